@@ -8,11 +8,12 @@ from session_cluster.commands.check.report import Finding
 
 
 class Use(NamedTuple):
-    """One request's use of an attribute (probe/WatchedRequest.java).
+    """One request's use of a session attribute, as probe/WatchedRequest.java reports it.
 
-    `before` and `after` are checksums of its content; `before` is "" if it was set without being
-    read. `saved_by` is "set", "change" if the library saves a change in place, "read" if the
-    repository saves all that was read, or "".
+    `before` and `after` are checksums of the attribute's content. `before` is "" if the request set
+    the attribute without reading it. `saved_by` is "set" for a call of setAttribute, "change" if
+    the kit's Java library saves an in-place change, "read" if the session repository saves every
+    attribute that was read, or "" if the attribute isn't saved.
     """
 
     tag: str
@@ -40,7 +41,8 @@ def read_uses(instances: Sequence[LocalApp]) -> list[Use]:
 
 
 def attribute_findings(uses: Sequence[Use]) -> Iterator[Finding]:
-    # Spring keeps each session-scoped bean a second time, to destroy it.
+    # Spring stores each session-scoped bean again in a destruction callback, which would duplicate
+    # the bean's findings.
     own = [use for use in uses if ".DESTRUCTION_CALLBACK." not in use.attribute]
     for use in sorted(own, key=lambda use: not use.saved_by):
         if use.error:

@@ -1,4 +1,4 @@
-"""A test visitor of the local site who keeps all responses."""
+"""A test visitor that sends the journey (scripted requests) and records the responses."""
 
 import ssl
 from statistics import median
@@ -16,21 +16,21 @@ from session_cluster.shared.visits.sessions import session_cookies
 from session_cluster.shared.visits.visitor import REQUEST_ID, Visitor, cookie_jar
 from session_cluster.shared.visits.walk import StepFailedError
 
-# The probe watches requests with this header (probe/Watcher.java).
+# The probe inside the app records only requests with this header (probe/Watcher.java).
 TAG = "X-Probe-Tag"
 RESPONSE_SECONDS = 30
-# With round robin, each server gets the last step twice.
+# How often to repeat the last step. With round robin, each of the two servers gets it twice.
 LOOKS = 4
 TIMED_LOOKS = 20
 
 
 class Browser(Visitor):
-    """Sends all requests for a URL to a port of this machine, whatever their host is."""
+    """A visitor that connects to one local port, whichever host the site's URL names."""
 
     def __init__(self, settings: Settings, url: str, port: int) -> None:
         self.settings, self.is_watched = settings, True
         self.responses: list[httpx.Response] = []
-        # The check has just started this nginx itself.
+        # Skip certificate verification, because the check has just started this nginx itself.
         context = trusting(None)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         client = httpx.Client(
@@ -64,7 +64,7 @@ class Browser(Visitor):
     def visit_for_sure(self) -> None:
         """Like visit, but also fail on error pages with status 200."""
         self.visit()
-        # What the app does for a missing page is no finding.
+        # Don't record the request for a missing page, so that it causes no findings.
         self.is_watched = False
         self.rule_out_error_page()
         self.is_watched = True

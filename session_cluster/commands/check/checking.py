@@ -1,4 +1,4 @@
-"""Runs the parts of a check in their order, beginning with what the JAR and the settings show."""
+"""Runs `session-cluster check`: inspects the JAR and the settings, then tests the running app."""
 
 import re
 import subprocess
@@ -32,9 +32,10 @@ from session_cluster.shared.cluster.settings import Settings
 
 
 def check_app(settings: Settings, servers: int, previous: Settings | None) -> Report:
-    """Check an app; raises RefusedError if that is not possible.
+    """Check an app and return the report; raises RefusedError if the check can't run.
 
-    `servers` is the number of the site's app servers, or 0. `previous` has the previous JAR.
+    `servers` is the number of the site's app servers, or 0 if unknown. `previous` holds the
+    settings with the JAR that --previous names.
     """
     began, artifact = monotonic(), read_artifact(settings.jar)
     secrets = [*journey_secrets(settings.journey).values()]
@@ -61,7 +62,7 @@ def check_app(settings: Settings, servers: int, previous: Settings | None) -> Re
 
 
 def _refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:
-    """Raise RefusedError if the app can't run here, or would use another Redis."""
+    """Raise RefusedError if the app can't run on this machine or would bypass the local Redis."""
     clustered = settings.model_copy(update={"session_profile": Profile.CLUSTERED})
     refuse_packaged_contradictions(artifact, clustered)
     java = {name: program(name) for name in PROGRAMS}["java"]
@@ -77,7 +78,7 @@ def _refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:
 def _findings_before_start(
     artifact: Artifact, settings: Settings, servers: int
 ) -> Iterator[Finding]:
-    """Yield the findings for a site with so many app servers; 0 is an unknown number."""
+    """Yield the findings that need no running app; `servers` is 0 if their number is unknown."""
     for problem in job_sentences(artifact, configuration_of(settings), servers):
         yield Finding("job", problem, LOCK_ADVICE, severity="warning")
     for warning in ddl_warnings(artifact, settings):
@@ -90,7 +91,8 @@ def _findings_before_start(
         problem = "The app has no Spring Session, so it can't run in clustered."
         yield Finding("redis", problem, f"Add {' and '.join(starters)} to its build.")
     if not keeps_own_sessions(artifact):
-        # A factory may be for another profile. If it is used, the journey fails too.
+        # Only warn, because the app's Redis connection factory may belong to an inactive Spring
+        # profile. If the factory is active, the test visitor's requests fail as well.
         for change in factory_changes(artifact, settings):
             yield Finding("redis", change.problem, change.fix, severity="warning")
         for change in cache_changes(artifact, settings):

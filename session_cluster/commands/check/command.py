@@ -52,7 +52,7 @@ def check(
             if previous is not None and not isfile(expanduser(previous)):
                 raise click.UsageError(f"--previous {previous} is no file: name the site's JAR.")
             for number in (signal.SIGTERM, signal.SIGHUP):
-                # Stops the processes and deletes the files, as Ctrl-C does.
+                # Treat the signal like Ctrl-C, so that no processes or temporary files remain.
                 signal.signal(number, signal.default_int_handler)
             site = checked_site(jar, inventory, data, allow_database)
             old = checked_site(previous, inventory, data, allow_database) if previous else None

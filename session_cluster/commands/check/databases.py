@@ -32,11 +32,12 @@ def configuration_of(settings: Settings) -> Configuration:
 def refuse_site_database(
     site: Settings, checked: Settings, has_inventory: bool, replaced: Collection[str] = ()
 ) -> None:
-    """Raise RefusedError if the app would use a database that a deploy gives it too.
+    """Raise RefusedError if the checked app would use the deployed site's database.
 
-    `checked` are the settings of the `site` after --data, and `replaced` the canonical names of the
-    properties that the scratch database overrides. Only without an inventory is a database at
-    localhost taken for the developer's own: it could be a tunnel, or this could be the server.
+    `checked` is `site` with --data applied. `replaced` holds the canonical names of the properties
+    that the scratch (disposable) database overrides. A database at localhost counts as the
+    developer's only if there is no inventory, because localhost could otherwise be a tunnel to the
+    site or the site's server itself.
     """
     artifact, configuration = read_artifact(checked.jar), configuration_of(checked)
     used = {name: url.partition("?")[0] for name, url in databases(configuration).items()}
@@ -57,7 +58,7 @@ def refuse_site_database(
             )
     has_driver = has_library(artifact, *DRIVERS, MONGO_DRIVER)
     if has_driver and not (used or replaced or has_library(artifact, *EMBEDDED_DRIVERS)):
-        # A missing secret may be the database's URL.
+        # Report a missing secret first, because that secret may hold the database's URL.
         app_secrets(checked)
         raise RefusedError(
             f"{artifact.path.name} has a database driver, but its configuration names no database, "

@@ -1,4 +1,4 @@
-"""Reads from the scratch database which migrations it has (probe/History.java)."""
+"""Reads the migration history of the scratch (disposable) database, using probe/History.java."""
 
 import subprocess
 from collections.abc import Sequence
@@ -24,7 +24,10 @@ READ_SECONDS = 120
 def applied(
     migrations: Sequence[Migration], settings: Settings, arguments: Sequence[str]
 ) -> list[Migration]:
-    """Return those that the database has; `arguments` start the app. Raises RefusedError."""
+    """Return the `migrations` that the scratch database has applied; raises RefusedError.
+
+    `arguments` are the JVM arguments that start the app.
+    """
     if not migrations:
         return []
     rows = _read_history(settings, arguments)
@@ -44,7 +47,7 @@ def _read_history(settings: Settings, arguments: Sequence[str]) -> set[str]:
     password = scratch_password(settings)
     try:
         ended = subprocess.run(
-            # Instead of the app's main class.
+            # HISTORY replaces the last argument, which is the app's main class.
             [program("java"), "-XX:TieredStopAtLevel=1", *arguments[:-1], HISTORY, *tables],
             env={"url": url, "user": settings.scratch_database_user, "password": password},
             capture_output=True,

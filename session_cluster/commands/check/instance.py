@@ -37,9 +37,10 @@ from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.cluster.secrets import app_secrets
 
 REPLY_SECONDS = 60
-# Options that name files of the servers, or ports that two instances can't share.
+# JVM options to omit, because they can name files on the real servers, or ports that two local
+# instances can't share.
 FOR_SERVERS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
-# Java's own errors don't say where a connection was meant to go.
+# These exceptions may not name the target address, so `last_error` adds the database's address.
 UNREACHABLE = re.compile(r"java\.net\.(Connect|NoRouteToHost|SocketTimeout|UnknownHost)Exception")
 DRIVER_ERROR = re.compile(r"SQL\w*Exception|SQLServerException|CommunicationsException")
 REJECTED_HISTORY = re.compile(r"FlywayValidateException|liquibase.*ValidationFailedException")
@@ -62,7 +63,7 @@ class AppError(Exception):
 
 
 class LocalApp:
-    """One server: the app's process with its own `disk`, and the probe in it."""
+    """One local app server: a JVM with a private folder (`disk`) and the probe (probe/*.java)."""
 
     def __init__(self, folder: Path, port: int, stack: ExitStack) -> None:
         self.folder, self.port, self._stack = folder, port, stack
@@ -70,7 +71,7 @@ class LocalApp:
         for name in ("state", "cache", "tmp", "home", "logs"):
             (self.disk / name).mkdir(parents=True)
         self._listener = stack.enter_context(socket.socket(socket.AF_UNIX))
-        # The path of a socket may have about 100 characters.
+        # Bind a relative path, because a Unix socket's path is limited to about 100 characters.
         with chdir(folder):
             self._listener.bind("socket")
         self._listener.listen()
@@ -91,7 +92,7 @@ class LocalApp:
         self._process = self._stack.enter_context(process)
 
     def _with_own_files(self, text: str) -> str:
-        """Replace the servers' folder of app_files by this instance's."""
+        """Replace the path that app_files have on the real servers with their local path."""
         return text.replace(self._settings.paths.app_files_folder, f"{self.folder}/files")
 
     def _write_configuration(self) -> str:
@@ -144,7 +145,7 @@ class LocalApp:
         self._probe.settimeout(REPLY_SECONDS)
 
     def ask(self, command: str) -> list[list[str]]:
-        """Return the rows of the probe's reply (probe/Probe.java); raises AppError."""
+        """Send a command to the probe and return the rows of the reply; raises AppError."""
         rows: list[list[str]] = []
         with suppress(OSError), self._probe.makefile(encoding="utf-8") as reply:
             self._probe.sendall(f"{command}\n".encode())

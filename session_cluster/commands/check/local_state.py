@@ -1,4 +1,4 @@
-"""Finds state outside the session that only one server has."""
+"""Finds state that the app keeps outside the session and doesn't share between servers."""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -11,14 +11,15 @@ from session_cluster.commands.check.report import Finding
 from session_cluster.shared.cluster.database_urls import EMBEDDED_DATABASE
 
 LOCAL_CACHE = re.compile(r"ConcurrentMap|SimpleCacheManager|caffeine|ehcache|cache2k")
-# Logs, the probe's recording, compiled pages, and H2's files, which have their own finding.
+# Files to ignore: logs, the check's flight recording, compiled pages, native libraries, temporary
+# uploads, and H2's files (an embedded database is reported separately).
 NO_STATE = re.compile(r"(^|/)logs?/|\.(log|jfr|class|java|so|mv\.db|trace\.db)$|/upload_\w+\.tmp$")
-# The app's folders, as it knows them.
+# Maps each local folder to the name by which the app knows it, for use in findings.
 FOLDERS = {"state": ".", "tmp": "/tmp", "cache": "$CACHE_DIRECTORY", "home": "~"}
 
 
 class LocalState:
-    """The state of a server at one moment, to find out what visitors change afterwards."""
+    """A snapshot of one server's fields and files, to detect what later requests change."""
 
     def __init__(self, instance: LocalApp) -> None:
         self.instance = instance
@@ -27,7 +28,7 @@ class LocalState:
         self.note_fields()
 
     def note_fields(self) -> None:
-        """Ignore the changes of fields until now, as many are set on their first use."""
+        """Take a new snapshot of the fields, so that lazy initialisation isn't reported."""
         self._fields = dict(self.instance.ask("fields"))
 
     def _read_files(self) -> dict[Path, int]:
@@ -42,9 +43,9 @@ class LocalState:
         return {name for name, content in now if self._fields.get(name, content) != content}
 
     def written_folders(self) -> dict[str, str]:
-        """Return the folders with changed files, each with the app's line that wrote, if known."""
+        """Map each folder with changed files to the line of app code that wrote them, or to ""."""
         disk, folders = self.instance.disk, dict[str, str]()
-        # The recording misses files that were moved, as uploads are.
+        # Also compare modification times: the flight recorder misses moved files, such as uploads.
         written = {path: "" for path, _ in self._read_files().items() - self._files.items()}
         for path, place in sorted(self.instance.ask("writes")):
             written[Path(normpath(disk / "state" / path))] = place

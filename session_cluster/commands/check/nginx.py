@@ -20,7 +20,7 @@ from roles.lb.upstream import ProxiedApp, render_upstream
 from session_cluster.commands.check.processes import LOOPBACK, serving
 from session_cluster.shared.cluster.cluster import Cluster
 
-# Relative paths start in the folder of this file.
+# nginx resolves these relative paths against the folder that contains nginx.conf.
 NGINX_CONF = """
 pid nginx.pid;
 error_log error.log;
@@ -37,7 +37,7 @@ http {
     include site.conf;
 }
 """
-# Every version accepts the files for these features.
+# A minimal feature set, so that every nginx version accepts the rendered files.
 ANY_NGINX = HostNginx(ipv6=False, says_http2=False, connections=512, open_files=1024)
 TICKET_KEY_BYTES = 80
 
@@ -46,7 +46,7 @@ def write_configuration(folder: Path, upstream: str, site: str) -> Path:
     """Write nginx's files to a folder; return the main file."""
     (folder / "upstream.conf").write_text(upstream)
     (folder / "site.conf").write_text(site.replace("/var/log/nginx/", ""))
-    # Only its owner can read the folder, and root's nginx would switch to another user.
+    # If root starts nginx, the workers would switch to a user who can't read this private folder.
     user = "user root root;" if os.geteuid() == 0 else ""
     (folder / "nginx.conf").write_text(user + NGINX_CONF)
     return folder / "nginx.conf"
@@ -55,7 +55,8 @@ def write_configuration(folder: Path, upstream: str, site: str) -> Path:
 def running_nginx(configuration: Path) -> AbstractContextManager[None]:
     folder = configuration.parent
     arguments = ["-p", str(folder), "-c", str(configuration), "-g", "daemon off;"]
-    # nginx writes this file once it has all its ports. Until then, it may listen on some of them.
+    # Wait for the PID file, which nginx writes after binding all ports. One open port doesn't show
+    # that the other ports are ready.
     return serving("nginx", arguments, folder, (folder / "nginx.pid").exists)
 
 

@@ -1,6 +1,8 @@
-"""Lets the new release migrate the scratch database while the previous one runs on it.
+"""Implements `check --previous`, which tests the previous release against the new migrations.
 
-Reports whether the previous release survives that, and the plan of a deploy.
+The new release migrates the scratch (disposable) database while the previous release is using it.
+The report shows whether the previous release still passes the journey (a test visitor's scripted
+requests), and how a deploy would proceed.
 """
 
 from collections.abc import Callable, Sequence
@@ -40,9 +42,10 @@ OVERRIDE = (
 
 
 def try_previous(previous: Settings, stages: Stages) -> bool:
-    """Add the answer to the report, and return whether the new release has started.
+    """Test the previous release, update the report, and return whether the new release started.
 
-    Raises RefusedError if the scratch database can't give an answer.
+    Raises RefusedError if the scratch database is missing, embedded, unreadable or already
+    migrated.
     """
     settings, report, jar = stages.settings, stages.report, previous.jar.name
     url = settings.scratch_database_url
@@ -65,7 +68,7 @@ def try_previous(previous: Settings, stages: Stages) -> bool:
             report.previous = _answer(jar, None, changes)
             return False
         has_started = trial.start_new()
-        # Even a release that doesn't start may have migrated.
+        # Visit in any case: the new release may have run migrations before it failed to start.
         failure = trial.visit_again()
     is_migrated = has_started and (not new or bool(applied(new, settings, stages.arguments)))
     if failure:
@@ -78,13 +81,13 @@ def try_previous(previous: Settings, stages: Stages) -> bool:
 
 
 class Trial:
-    """The previous release behind nginx, and the new one next to it, which gets no visitor."""
+    """Runs the previous release behind nginx, and the new release without traffic."""
 
     def __init__(self, stages: Stages, stack: ExitStack) -> None:
         self.stages, self.stack, self.folder = stages, stack, stages.folder / "previous"
 
     def start_previous(self, settings: Settings) -> str:
-        """Start it and run the journey; return what has failed, or ""."""
+        """Start the previous release and run the journey; return the failure, or ""."""
         click.echo("Starting the previous release …", err=True)
         self.folder.mkdir()
         arguments = unpack_with_probe(read_artifact(settings.jar), self.folder)
@@ -112,7 +115,7 @@ class Trial:
         return True
 
     def visit_again(self) -> str:
-        """Return what fails for a new visitor, or for the one from before; "" if nothing does."""
+        """Test the existing visitor, then a new visitor; return the first failure, or ""."""
         failure = self._failure(self._early.look)
         self._early.leave()
         return failure or self._failure(self._late.visit_for_sure)
@@ -162,7 +165,7 @@ def _answer(jar: str, survives: bool | None, changes: Changes) -> Previous:
 
 
 def _failure_finding(jar: str, failure: str, changes: Changes) -> Finding:
-    """Return what it means that the previous release fails after the migrations."""
+    """Return the finding for a previous release that fails after the migrations."""
     problem = f"After the new release has started, {jar} fails: {failure}"
     if changes.method == "breaking":
         fix = (

@@ -15,9 +15,9 @@ from tenacity import Retrying, retry_if_not_result, stop_after_delay, wait_fixed
 from roles.engine.errors import RefusedError
 
 LOOPBACK = "127.0.0.1"
-# Below the ports that the kernel assigns by itself, which another program could get in between.
+# Below the ephemeral range, so the kernel can't assign a chosen port to another program.
 PORTS = range(20_000, 32_000)
-# More than one check needs, and far below the limit of open files.
+# How many ports stay reserved: enough for one check, and far below the limit of open files.
 MOST_MARKS = 64
 START_SECONDS = 20
 PROGRAMS = ("java", "javac", "nginx", "redis-server", "redis-cli")
@@ -31,7 +31,7 @@ def find_program(name: str) -> str | None:
 
 
 def program(name: str) -> str:
-    """Return a program's path; raises RefusedError with all that are missing."""
+    """Return a program's path, or raise a RefusedError that lists every missing program."""
     if path := find_program(name):
         return path
     missing = ", ".join(each for each in PROGRAMS if not find_program(each))
@@ -43,8 +43,9 @@ def program(name: str) -> str:
 
 
 def reserve(port: int) -> bool:
-    """Return whether a TCP port is free; if so, no check on this machine gets it again for now."""
-    # A program listens on the port much later. Until then, the UDP port of that number marks it.
+    """Try to reserve a free TCP port against other checks, and return whether that succeeded."""
+    # The TCP port is bound much later, so a concurrent check could choose it too. The UDP port with
+    # the same number serves as a lock.
     with suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as mark:
         mark.bind((LOOPBACK, port))
         socket.create_server((LOOPBACK, port)).close()

@@ -14,7 +14,8 @@ from session_cluster.commands.check.settings import SITE_NAME
 from session_cluster.shared.visits.visitor import keep_cookies
 
 ORIGIN = re.compile(r"(http|ws)(s?)://([\w.-]+|\[::1\])(:\d+)?", re.IGNORECASE)
-# In attributes and scripts; other URLs are only text. A script may add the host to ws://.
+# Matches quoted URLs, as in HTML attributes and scripts; unquoted URLs are only page text. A bare
+# ws:// matches too, because a script may append the host.
 QUOTED = re.compile(rf"""["'`]({ORIGIN.pattern}|ws://)""", re.IGNORECASE)
 LOCAL = re.compile(r"localhost|127\.[\d.]+|0\.0\.0\.0|\[::1\]")
 RELATIVE = "Use a relative URL, or build it from the request (ServletUriComponentsBuilder)."
@@ -48,7 +49,7 @@ def response_findings(response: httpx.Response) -> Iterator[Finding]:
 
 
 def _bypasses(url: str, site: httpx.URL) -> bool:
-    """Return whether a URL means this site, but doesn't lead through its load balancer."""
+    """Return whether a URL points to this site but bypasses the load balancer."""
     origin, is_https = ORIGIN.match(url.lower()), site.scheme == "https"
     if origin is None:
         return is_https
@@ -86,7 +87,7 @@ def socket_endpoints(browser: Browser, instance: LocalApp) -> dict[str, int]:
 
 
 def _handshake(browser: Browser, pattern: str) -> int:
-    # SockJS has its WebSocket below its path.
+    # SockJS serves the raw WebSocket at /websocket below the endpoint's path.
     path = re.sub(r"\{.*?\}|\*", "1", pattern.replace("/**", "/websocket")).lstrip("/")
     headers = {
         "Connection": "Upgrade",
@@ -108,7 +109,7 @@ def _handshake(browser: Browser, pattern: str) -> int:
 def socket_findings(
     browser: Browser, instance: LocalApp, direct: dict[str, int]
 ) -> Iterator[Finding]:
-    """Compare the handshakes through nginx with those without it."""
+    """Report SockJS endpoints, and handshakes that succeed directly but fail through nginx."""
     for path, status in socket_endpoints(browser, instance).items():
         if direct.get(path) == SWITCHING_PROTOCOLS and status != SWITCHING_PROTOCOLS:
             yield Finding(

@@ -1,7 +1,8 @@
 """Finds requests of one session that overwrite each other's attributes.
 
-Each request works on its own copy of the session. The probe holds one request after it has loaded
-its copy, until another has saved a change, so the result doesn't depend on timing.
+Each request works on its own copy of the session. The probe (the check's Java code in the app)
+pauses one request after it has loaded the session, until a second request has saved a change. The
+result therefore doesn't depend on timing.
 """
 
 from collections.abc import Iterator, Sequence
@@ -18,7 +19,7 @@ from session_cluster.commands.check.report import Finding
 from session_cluster.shared.visits.visitor import REQUEST_ID, keep_cookies
 from session_cluster.shared.visits.walk import Unique
 
-# The app can't change how Spring uses its own attributes.
+# Prefixes of Spring's attributes, which are skipped because the app can't fix races on them.
 SPRING = ("org.springframework.", "SPRING_SECURITY_")
 
 
@@ -31,7 +32,7 @@ def suspects(uses: Sequence[Use]) -> list[tuple[Use, Use]]:
 
 
 def race_findings(browser: Browser, instances: Sequence[LocalApp]) -> Iterator[Finding]:
-    """Repeat suspicious requests of a visitor's journey, two at a time."""
+    """Replay pairs of a visitor's requests concurrently, and report each lost update."""
     sent = {each.request.headers[TAG]: each.request for each in browser.responses}
     uses = read_uses(instances)
     in_order = [use for tag in sent for use in uses if use.tag == tag]
@@ -49,7 +50,7 @@ def race_findings(browser: Browser, instances: Sequence[LocalApp]) -> Iterator[F
 
 
 def overwrites(held: Use, overtaking: Use) -> bool:
-    """Return whether a request has saved an attribute without having seen another one's change."""
+    """Return whether `held` saved the attribute without having read the change by `overtaking`."""
     return bool(held.saved_by and overtaking.saved_by) and held.before not in ("", overtaking.after)
 
 
@@ -60,7 +61,7 @@ def _wait_until_held(request: Future[None], instances: Sequence[LocalApp]) -> No
 
 
 def _repeat(browser: Browser, sent: httpx.Request, tag: str) -> None:
-    """Send a request again with another unique text, which has the same length."""
+    """Resend a request, replacing the visitor's unique text with new text of the same length."""
     old, new = browser.name, Unique().text
     url, body = str(sent.url).replace(old, new), sent.read().replace(old.encode(), new.encode())
     request = browser.client.build_request(sent.method, url, headers=sent.headers, content=body)

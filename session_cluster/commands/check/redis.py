@@ -1,4 +1,4 @@
-"""Runs Redis on this machine, with the rights that a deploy would give the app."""
+"""Runs Redis on this machine, with the ACL rules that a deploy would give the app."""
 
 import re
 import subprocess
@@ -49,7 +49,7 @@ class LocalRedis:
         return sum(map(int, re.findall(r"total_net_(?:in|out)put_bytes:(\d+)", stats)))
 
     def refusals(self) -> Iterator[Finding]:
-        """Yield the keys that the app has tried to use without the right to."""
+        """Yield a finding for each key to which Redis's ACL has denied the app access."""
         for key in re.findall(r"reason\nkey\ncontext\n.*\nobject\n(.*)", self.ask("acl", "log")):
             prefix = re.sub(r"(:+).*", r"\1", key)
             problem = f"Redis denies the app access to keys that start with {prefix}"
@@ -72,7 +72,7 @@ def _fix_for(denied_key: str, prefix: str) -> str:
 def local_redis(settings: Settings, folder: Path, sets_up: bool = False) -> Iterator[LocalRedis]:
     """Run an empty Redis; `sets_up` is true for an app that configures Redis itself."""
     redis = LocalRedis(unused_port(), token_hex(16), token_hex(16))
-    # The owner of an external Redis decides on the rights.
+    # The kit doesn't manage the ACL of an external Redis, so allow everything in that case.
     rights = "~* &* +@all" if settings.redis_address else redis_rights(settings, sets_up)
     lines = [
         f"bind {LOOPBACK}",

@@ -20,7 +20,8 @@ PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
 class Finding:
     """A problem and its solution; `place` is the line of the app's code, if it is known.
 
-    An error breaks the site. A warning may, depending on what the app does beyond the journey.
+    An error breaks the site. A warning may break the site, depending on what the app does outside
+    the journey (the test visitor's scripted requests).
     """
 
     kind: Kind
@@ -54,8 +55,8 @@ class SessionCost:
 class Previous:
     """The result of `check --previous`.
 
-    `survives` is None if the check gave no answer. `deploy` is the method of a rollout, and
-    `plan` what a deploy would say about it.
+    `survives` is whether the previous release works after the new migrations, or None if the check
+    was inconclusive. `deploy` is the rollout method, and `plan` holds the lines that describe it.
     """
 
     jar: str
@@ -93,7 +94,7 @@ class Report:
     seconds: float = 0
 
     def add(self, findings: Iterable[Finding]) -> None:
-        """Add findings, each once; errors come first."""
+        """Add findings without duplicates, mask secrets, and sort errors before warnings."""
         for finding in findings:
             problem = masked(finding.problem, self.secrets)
             if all(problem != known.problem for known in self.findings):

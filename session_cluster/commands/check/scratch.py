@@ -1,4 +1,4 @@
-"""Gives the app the scratch database instead of the site's."""
+"""Points the checked app at the scratch (disposable) database instead of the site's database."""
 
 import re
 from collections.abc import Mapping
@@ -17,16 +17,18 @@ from session_cluster.shared.cluster.database_urls import (
 from session_cluster.shared.cluster.secrets import read_secrets
 from session_cluster.shared.cluster.settings import Settings
 
-# The properties for the URL, the user and the password. The first are always set.
+# Groups of properties for URL, user and password. The first group is always overridden, and each
+# other group only if the app configures it.
 LOGINS = (
     (DATASOURCE, "spring.datasource.username", "spring.datasource.password"),
     tuple(f"spring.datasource.hikari.{name}" for name in ("jdbc-url", "username", "password")),
     ("spring.flyway.url", "spring.flyway.user", "spring.flyway.password"),
     ("spring.liquibase.url", "spring.liquibase.user", "spring.liquibase.password"),
 )
-# For a part of the site's URL, such as DB_HOST: code that reads it reaches no server.
+# Replaces a part of the site's database URL, such as DB_HOST, so that code that reads the variable
+# directly can't reach the real database.
 NOWHERE = "replaced-by-the-check.invalid"
-# To MySQL and MariaDB, a schema is a database.
+# Properties that name a schema. In MySQL and MariaDB, a schema is a database and overrides the URL.
 SCHEMA = re.compile(r"spring.*(schemas?|catalog)")
 
 
@@ -39,7 +41,7 @@ def scratch_password(settings: Settings) -> str:
 def safe_settings(site: Settings, checked: Settings, has_inventory: bool, allows: bool) -> Settings:
     """Return the settings to start the app with; raises RefusedError if they could harm the site.
 
-    `checked` are the settings of the `site` after --data. `allows` is --allow-database.
+    `checked` is `site` with --data applied. `allows` is --allow-database.
     """
     safe, replaced = checked, set[str]()
     if checked.scratch_database_url:
@@ -52,13 +54,16 @@ def safe_settings(site: Settings, checked: Settings, has_inventory: bool, allows
 
 
 def _refuse_same_name(url: str, configuration: Configuration) -> None:
-    """Only the name is compared, because aliases and tunnels give a server many addresses."""
+    """Raise RefusedError unless the scratch `url` selects a database other than the app's database.
+
+    Only database names are compared, because aliases and tunnels give a server many addresses.
+    """
     if not url.startswith("jdbc:") or not database_name(url):
         raise RefusedError(
             "scratch_database_url names no database: expected a JDBC URL such as "
             "jdbc:postgresql://localhost/shop_scratch."
         )
-    # PostgreSQL's default is the user's name.
+    # If a URL names no database, PostgreSQL uses the database that is named after the user.
     user = configuration.value(LOGINS[0][1]).lower()
     names = {
         database_name(value) or user: configuration.entries[name]
@@ -103,14 +108,14 @@ def _with_scratch(settings: Settings) -> tuple[Settings, set[str]]:
                 f"{entry.name} in {entry.source} would override the scratch database: move it to "
                 "spring_properties or app_environment."
             )
-    # Others may refer to the URL.
+    # Also count the properties that get the scratch URL through a placeholder.
     return safe, replaced | {name for name, url in databases(after).items() if url == login[0]}
 
 
 def _with_parts(
     values: Mapping[str, str], configuration: Configuration, settings: Settings
 ) -> dict[str, str]:
-    """Add what only these properties refer to, such as DB_HOST or DB_PASSWORD."""
+    """Return `values` plus overrides for variables (such as DB_HOST) that only they refer to."""
     entries, found = configuration.entries, dict(values)
     parts = {name: _references(entry.text) for name, entry in entries.items()}
     queue = list(found)
@@ -131,7 +136,7 @@ def _with_parts(
         name: value
         for name, value in found.items()
         if name in values or canonical(name) not in shared
-        # A port or a name alone leads nowhere, and the code may expect its form.
+        # Keep ports and database names: they identify no server, and the app may parse them.
         if value != NOWHERE or canonical(name) in secrets or _is_address(name, configuration)
     }
 

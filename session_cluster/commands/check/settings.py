@@ -1,4 +1,4 @@
-"""The settings of a check: a site's own, or those that `init` would write for the JAR."""
+"""Builds the settings of a check from an inventory, or else from the JAR as `init` would."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -82,7 +82,7 @@ def _without_app_overrides(data: Sequence[str]) -> list[str]:
 
 def local_cluster(settings: Settings, profile: Profile, redis_port: int) -> Cluster:
     """Return a site on this machine; its two servers use app_port and second_port."""
-    # A proxy in front of the site usually ends TLS.
+    # A proxy in front of the site usually terminates TLS, so visitors use HTTPS in that case too.
     uses_tls = settings.uses_tls or settings.trusted_proxies
     local = {
         "session_profile": profile,

@@ -8,9 +8,10 @@ from session_cluster.commands.check.report import Finding, SessionCost, size_tex
 from session_cluster.shared.visits.sessions import session_keys
 
 ATTRIBUTE = "sessionAttr:"
-# Redis sends the whole session for each request, so 500 requests a second fill a link of 1 Gbit/s.
+# Warn above this many bytes. Redis sends the whole session for each request, so at this size 500
+# requests a second saturate a 1 Gbit/s link.
 LARGE = 250_000
-# Less may be a number or a date that has become longer.
+# Ignore growth below this many bytes, which may be only a number or a date that became longer.
 LEAST_GROWTH = 100
 
 
@@ -21,7 +22,7 @@ def stored_sizes(browser: Browser, redis: LocalRedis) -> dict[str, int]:
 
 
 def measure(browser: Browser, redis: LocalRedis, sticky_ms: float | None) -> SessionCost:
-    """Repeat the journey's last step; raises StepFailedError."""
+    """Measure the session's cost by repeating the visitor's last step; raises StepFailedError."""
     redis.ask("config", "resetstat")
     sent = len(browser.requests)
     milliseconds = browser.milliseconds()

@@ -1,4 +1,7 @@
-"""Runs the journey with one server, in `sticky` and in `clustered`, and collects the findings."""
+"""Runs the three stages of a check: one server, `sticky` and `clustered`.
+
+Each stage sends the journey (a test visitor's scripted requests) and collects findings.
+"""
 
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
@@ -26,9 +29,9 @@ from session_cluster.shared.visits.sessions import expects_session
 from session_cluster.shared.visits.walk import StepFailedError
 
 ALONE = STAGES[0]
-# The first two warm up both servers. The last one shows what each further visitor changes.
+# Two visitors warm up both servers. The third shows which state every further visitor changes.
 VISITORS = 3
-# For the first stage that fails.
+# The advice for a failed journey, by the first stage that failed.
 FIXES = {
     ALONE: "Check the journey and the app's settings: docs/journey.md.",
     Profile.STICKY: "Look for something that depends on the site's URL or the client's address.",
@@ -46,7 +49,7 @@ def _start_finding(settings: Settings, profile: Profile, error: AppError) -> Fin
 
 
 class Stages:
-    """The stages of one check, and what later ones compare their results with."""
+    """Runs the stages, and keeps the results that later stages need for comparison."""
 
     def __init__(self, settings: Settings, report: Report, redis: LocalRedis, folder: Path) -> None:
         self.settings, self.report, self.redis, self.folder = settings, report, redis, folder
@@ -79,7 +82,7 @@ class Stages:
 
     @contextmanager
     def _journey(self, stage: str, instances: Sequence[LocalApp]) -> Iterator[None]:
-        """Record whether the visitors in the block pass."""
+        """Record the stage as passed, or as failed if the block raises StepFailedError."""
         earlier = {"", *(instance.last_error() for instance in instances)}
         try:
             yield
@@ -90,11 +93,11 @@ class Stages:
             log = f" The app logged {min(logged)}" if logged else ""
             first = next(name for name in STAGES if self.report.stages[name] == FAILED)
             finding = Finding("journey", f"{stage}: {error}.{log}", FIXES[first])
-            # An app may need the site's real name, which it only has behind nginx.
+            # Without nginx, only warn: the app may need the site's host name instead of localhost.
             self.report.add([replace(finding, severity="warning") if stage == ALONE else finding])
 
     def _alone(self, instance: LocalApp) -> None:
-        """Visit one server as on a developer's laptop."""
+        """Run the journey against one server at localhost, without nginx."""
         url = f"http://localhost:{self.settings.app_port}"
         browser = Browser(self.settings, url, instance.port)
         with ExitStack() as stack, self._journey(ALONE, [instance]):
@@ -105,7 +108,7 @@ class Stages:
     def _behind_nginx(
         self, profile: Profile, browsers: Sequence[Browser], instances: Sequence[LocalApp]
     ) -> None:
-        # Without Spring Session, `sticky` shows what would break with it.
+        # An app without Spring Session can't run in `clustered`, so inspect it in `sticky` instead.
         looks_inside = profile.in_redis or not self.has_spring_session
         states = [LocalState(instance) for instance in instances] if looks_inside else []
         add, (*first, last) = self.report.add, browsers

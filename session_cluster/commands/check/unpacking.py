@@ -1,4 +1,4 @@
-"""Unpacks the app, and compiles the probe against the app's own libraries."""
+"""Unpacks the app, and compiles the probe (the check's Java agent) against the app's libraries."""
 
 import os
 import re
@@ -24,7 +24,7 @@ def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
     try:
         with open_archive(artifact.path) as archive:
             archive.extractall(app)
-            # In the order in which Spring Boot's launcher would load them.
+            # Keep the JARs in archive order, in which Spring Boot's launcher would load them.
             names = [name for name in archive.namelist() if re.match(r"\w+-INF/lib.*\.jar$", name)]
     except (OSError, *UNREADABLE) as error:
         raise RefusedError(
@@ -41,7 +41,8 @@ def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
     path = os.pathsep.join(map(str, [app, classes, *(app / name for name in names)]))
     return [
         f"-javaagent:{_build_probe(artifact, folder, path)}",
-        # As on a server, the library saves changes in place and logs the test visitors out.
+        # Load the kit's Java library as a deploy does. The library saves session attributes that
+        # were changed in place, and logs the test visitors out.
         f"-javaagent:{LIBRARY / 'loader.jar'}",
         f"-Dprobe.classes={classes}",
         f"-Dprobe.package={main[1].rpartition('.')[0]}",

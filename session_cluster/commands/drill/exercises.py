@@ -1,4 +1,7 @@
-"""The failures of a drill. Each ends by itself, so an interrupted drill leaves a healthy site."""
+"""The failures that `drill` causes.
+
+The hosts recover from each failure unaided, so an interrupted drill leaves a healthy site.
+"""
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -13,17 +16,22 @@ from session_cluster.commands.status.health import lasting_problems
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.visitor import Visitor
 
-# Longer than another load balancer needs to take over.
+# How long keepalived is stopped. Another load balancer needs less time to take over.
 STOPPED_SECONDS = 3
 # A Sentinel whose process has stalled starts no failover for this long.
 TILT_SECONDS = 30
-# Enough failover time-outs for three elections: after a tie, Sentinels wait for two.
+# How many failover timeouts to wait. This allows three elections, because Sentinels wait for two
+# timeouts after a tie.
 ELECTION_TIMEOUTS = 5
 
 
 @dataclass(frozen=True)
 class Exercise:
-    """`act` causes the failure and returns what has happened; `skipped` says why it can't."""
+    """One failure of a drill.
+
+    `act` causes the failure and returns a description of the outcome. `skipped` is the reason why
+    the exercise can't run on this site, or "".
+    """
 
     name: str
     act: Callable[[Run, Sequence[Visitor]], str]

@@ -18,7 +18,7 @@ from session_cluster.shared.run.run import Run
 
 
 def refuse_unconfirmed(run: Run) -> None:
-    """Raise RefusedError unless the site is for tests, or the operator has named it."""
+    """Raise RefusedError unless the site is a staging site or drill_confirm equals app_name."""
     settings = run.settings
     # pyinfra puts all hosts into a group with the name of the inventory file.
     is_staging = settings.staging or all("staging" in each.groups for each in run.inventory)

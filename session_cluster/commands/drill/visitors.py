@@ -1,4 +1,7 @@
-"""Visitors who keep using the site during an exercise, and what they notice."""
+"""Runs test visitors during a drill, and counts their failed requests and lost sessions.
+
+Each visitor completes the journey (a script of requests), then keeps repeating its last step.
+"""
 
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -25,7 +28,8 @@ from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 
 VISITORS = 10
-# Of round robin. One may miss a server, because other visitors' requests take turns too.
+# Requests per app server when checking that a session still exists. A single pass of round robin
+# may miss a server, because other visitors' requests also advance the rotation.
 ROUNDS = 3
 PAUSE_SECONDS, RESPONSE_SECONDS = 0.2, 15
 
@@ -72,7 +76,7 @@ def visitors_with_sessions(run: Run) -> Iterator[list[Visitor]]:
 
 
 def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
-    """Take the journey, and return the visitors who keep a session; raises StepFailedError.
+    """Run the journey, and return the visitors who keep a session; raises StepFailedError.
 
     An app that limits a user's sessions either refuses further logins or ends the older sessions.
     """
@@ -92,7 +96,8 @@ def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
     staying = [last]
     for visitor in earlier:
         with suppress(StepFailedError):
-            # Only the server of the login may know that a later one has ended the session.
+            # Try every server: possibly only the server that handled the login knows that a later
+            # login has ended this session.
             for _ in range(ROUNDS * servers if visitor.walk.login_url else 1):
                 visitor.look()
             staying.append(visitor)
@@ -101,7 +106,7 @@ def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
 
 @contextmanager
 def watching(settings: Settings, visitors: list[Visitor]) -> Iterator[Noticed]:
-    """Let visitors repeat their last page, and afterwards until each has got it once more."""
+    """Make the visitors reload their last page during the block, then wait for them to recover."""
     noticed, is_over = Noticed(), Event()
     jobs = [spawn(_keep_looking, settings, each, noticed, is_over) for each in visitors]
     try:
@@ -113,7 +118,7 @@ def watching(settings: Settings, visitors: list[Visitor]) -> Iterator[Noticed]:
 
 
 def _look(visitor: Visitor) -> None:
-    """Repeat the last request; like a browser, once more if its connection was closed."""
+    """Repeat the last request, and retry once if the connection was closed, as a browser does."""
     try:
         visitor.look()
     except StepFailedError as error:
@@ -129,7 +134,7 @@ def _keep_looking(settings: Settings, visitor: Visitor, noticed: Noticed, is_ove
         noticed.requests += 1
         try:
             _look(visitor)
-            # A start page shows only by its cookie what it has lost.
+            # A start page also loads without the session, so only a new cookie reveals the loss.
             is_new = session != session_cookies(settings, visitor.cookies)
             has_failed, is_lost = False, is_new and isinstance(settings.journey[-1], StartPage)
         except StepFailedError as error:

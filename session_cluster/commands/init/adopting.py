@@ -1,4 +1,4 @@
-"""Logs in to the hosts of a running site, and puts its settings and files together."""
+"""Reads a running hand-made site over SSH for `init --adopt`, and derives settings and files."""
 
 import os
 from collections.abc import Iterator
@@ -27,7 +27,8 @@ from session_cluster.shared.cluster.cluster import GROUPS
 from session_cluster.verify.host_keys import compare
 from session_cluster.verify.target import Target, open_target
 
-# Monitors and front ends ask for these. They stay closed if the app or nginx has closed them.
+# Actuator endpoints that monitors and front ends request. Listing an endpoint doesn't expose it if
+# the app or the site's nginx file blocks it.
 PUBLIC_ENDPOINTS = ["health", "info"]
 
 
@@ -52,7 +53,7 @@ def _logged_in(site: NewSite, inventory: Path, adds_keys: bool) -> Iterator[Targ
 
 @dataclass(frozen=True)
 class Adopted:
-    """A site's settings and files, what its operator should know, and what they must do."""
+    """The adopted site's settings and files, with notes and required actions for the operator."""
 
     site: NewSite
     files: SiteFiles
@@ -93,7 +94,7 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
             **carried.settings,
             **files.add_secrets(carried),
             **files.add_nginx(old, name),
-            # The old site has no limits but those of its own nginx file.
+            # Disable the kit's limits, because the old site has only the limits in its nginx file.
             "connections_per_address": 0,
             "uploads_per_address": 0,
             **sudo,
@@ -108,7 +109,7 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
 
 
 def _artifact(answers: Answers, running: RunningApp, files: SiteFiles) -> tuple[Artifact, str]:
-    """Return the JAR that was named, or else a copy of the running one; and its app_jar."""
+    """Return the JAR from --jar, or else a copy of the running JAR, and the value for app_jar."""
     if answers.is_given("jar"):
         artifact = ask_artifact(answers)
         return artifact, str(artifact.path)
@@ -119,7 +120,7 @@ def _artifact(answers: Answers, running: RunningApp, files: SiteFiles) -> tuple[
 
 
 def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], old: OldSite) -> str:
-    """Ask for a name that is free: the old service keeps its own, for the way back."""
+    """Ask for an unused app name, because the old service keeps its name to allow a rollback."""
 
     def is_taken(name: str) -> bool:
         is_upstream = any(name in front.upstream_names(own) for front, own in old.routes.items())

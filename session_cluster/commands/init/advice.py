@@ -48,7 +48,7 @@ def explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
 
 
 def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
-    """Yield what to know about the site and its app, although it can be deployed."""
+    """Yield warnings about the site and the app that don't prevent a deploy."""
     settings = cluster.settings
     if settings.server_names and not settings.uses_tls and not settings.nginx_site:
         yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": docs/https.md.'

@@ -1,4 +1,4 @@
-"""The questions about a new site, for which no option was given."""
+"""Reads the inputs of `init` from its options, prompts for missing inputs, and validates them."""
 
 import os
 import re
@@ -37,7 +37,7 @@ class Answers:
         return self._typed.get(name) is not None
 
     def given(self, name: str) -> str:
-        """Return an option that has no question; "" if it is missing."""
+        """Return an option's value without prompting; "" if the option is missing."""
         return (self._typed.get(name) or "").strip()
 
     def ask(
@@ -74,7 +74,7 @@ class Answers:
 
 
 def ask_artifact(answers: Answers) -> Artifact:
-    """Return the app's JAR; suggests the newest that is built in the current folder."""
+    """Ask for the app's JAR, and suggest the newest JAR built in the current folder."""
     built = [] if answers.is_given("jar") else _executable_jars(Path())
     if built[1:]:
         click.echo(_several(built))
@@ -93,7 +93,7 @@ def _read(typed: str) -> Artifact:
 def _executable_jars(folder: Path) -> list[Path]:
     found = []
     for path in jars_of_project(folder):
-        # A project's other modules are libraries.
+        # Skip JARs that aren't executable, such as the project's library modules.
         with suppress(RefusedError):
             found.append(read_artifact(path).path)
     return found
@@ -124,7 +124,7 @@ def ask_domains(answers: Answers) -> list[str]:
 
 
 def ask_tls(answers: Answers, domains: Sequence[str]) -> str:
-    """Offer HTTPS to a site with a name. Without a terminal, no CA is asked by default."""
+    """Ask for the `tls` setting if the site has a name; the default is "off" without a terminal."""
     if not domains and not answers.is_given("tls"):
         return "off"
     is_public = not any(NOT_PUBLIC.search(domain) for domain in domains)
@@ -162,7 +162,7 @@ def ask_ssh_key(answers: Answers) -> str:
 
 
 def _private_key(typed: str) -> str:
-    """Return the path of a private key; for a public key, the one next to it."""
+    """Validate a private key and return its path. For a .pub file, use the matching private key."""
     if not typed:
         return typed
     if not isfile(expanduser(typed)):
@@ -180,9 +180,9 @@ def _private_key(typed: str) -> str:
 
 
 def ask_journey(answers: Answers, places: Mapping[str, str]) -> list[dict[str, object]]:
-    """Return the steps of a test visitor who logs in; none if visitors don't log in.
+    """Ask for a test user, and return the steps that log this user in; [] without a user.
 
-    `places` are the properties that move the site.
+    `places` holds the Spring properties that determine the site's URLs, such as the context path.
     """
     question = "A test user for the health checks (empty: none)"
     user = answers.ask("login", question, "")
@@ -208,7 +208,7 @@ def valid_variable(name: str) -> None:
     _check(
         EnvironmentName,
         name,
-        # It may be the password.
+        # Don't print the value, because the user may have typed the password itself.
         "That is no name of an environment variable: use A-Z, 0-9 and _. The password itself "
         "belongs into that variable, not into a file.",
     )

@@ -1,4 +1,4 @@
-"""Reads from an app's JAR what its site needs."""
+"""Derives suggested settings and advice for `init` from the app's JAR."""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -26,19 +26,19 @@ def own_profiles(artifact: Artifact) -> str:
 
 
 def own_places(artifact: Artifact) -> dict[str, str]:
-    """Return the properties in a JAR that move the site or its Actuator."""
+    """Return the JAR's properties that determine the URLs of the site and of Actuator."""
     properties = active_properties(artifact.documents, own_profiles(artifact) or "prod")
     found = {name: effective(properties, name) for name in PLACES}
     return {name: str(entries[-1].value) for name, entries in found.items() if entries}
 
 
 def is_fixed(value: str) -> bool:
-    """Return whether a property's value is known, because it refers to no other one."""
+    """Return whether a property's value is free of ${...} placeholders."""
     return "${" not in value
 
 
 def open_properties(artifact: Artifact) -> Iterator[str]:
-    """Yield what to set for the properties of a JAR that depend on its environment."""
+    """Yield advice for each profile or URL property in the JAR that contains a placeholder."""
     for name, value in {ACTIVE: own_profiles(artifact), **own_places(artifact)}.items():
         if not is_fixed(value):
             setting = "spring_profiles" if name == ACTIVE else f"{name} in spring_properties"

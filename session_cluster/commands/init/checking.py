@@ -1,4 +1,4 @@
-"""Finds the addresses of a new site's hosts, checks the hosts, and says what is left to do."""
+"""Finds the addresses of a new site's hosts, checks the hosts, and prints the next step."""
 
 import os
 from collections import Counter
@@ -54,7 +54,8 @@ def check_hosts(
     except RefusedError as error:
         errors = [str(error)]
     try:
-        # An adoption has chosen its own name and port, and must keep its namespace.
+        # Skip an adopted site (`init --adopt`, which sets `more`): its name and port are already
+        # chosen, and its session namespace must not change.
         if not site.more:
             write_files(
                 apart_from_others(site, inventory, settings, asks_hosts=not errors), inventory
@@ -68,7 +69,7 @@ def check_hosts(
 
 
 def _with_addresses(site: NewSite, inventory: Path, adds_keys: bool) -> NewSite:
-    """Find the hosts' own addresses, and write them; raises RefusedError without a login."""
+    """Find the hosts' addresses and write the inventory; raises RefusedError if SSH fails."""
     if not compare(str(inventory), adds_keys, is_quiet_if_known=True):
         raise RefusedError(
             "Not all SSH keys are known yet. Compare them, and add them with: session-cluster "
@@ -85,13 +86,13 @@ def _with_addresses(site: NewSite, inventory: Path, adds_keys: bool) -> NewSite:
 
 @dataclass(frozen=True)
 class LoginFacts(SystemFacts):
-    """A host's addresses, and its port for SSH, which is the most likely one to be open."""
+    """A host's addresses and SSH port. Connection tests use this port, as it is probably open."""
 
     ssh_port: int = number(22)
 
 
 def choose_addresses(found: Mapping[str, SystemFacts], blocked: Collection[str]) -> dict[str, str]:
-    """Return each host's best address that no other one has too, and that the others reach."""
+    """Choose each host's address, preferring one that is unique and that all hosts can reach."""
     options = {name: candidates(facts) for name, facts in found.items()}
     owners = Counter(address for addresses in options.values() for address in addresses)
     return {

@@ -1,4 +1,4 @@
-"""The options of `session-cluster init`. Their questions are in answers.py."""
+"""The options of `session-cluster init`. answers.py prompts for options that are missing."""
 
 import sys
 from functools import partial
@@ -9,7 +9,7 @@ import click
 
 from session_cluster.shared.startup.refusals import showing_refusals
 
-# Takes a list with commas, and may be repeated.
+# An option that takes a comma-separated list and may be repeated.
 list_option = partial(
     click.option, multiple=True, callback=lambda _, __, typed: ",".join(typed) if typed else None
 )

@@ -1,4 +1,4 @@
-"""The questions about an app's database, and what to know about its jobs."""
+"""Prompts for the database settings in `init`, and warns about scheduled jobs without a lock."""
 
 import re
 from collections.abc import Iterator
@@ -35,14 +35,14 @@ LOCK_ADVICE = "To run a job only once, lock it with ShedLock's @SchedulerLock: d
 
 @dataclass(frozen=True)
 class Database:
-    """The settings for a site's database and for its scratch one, by their names."""
+    """Settings, by name, for the site's database and the scratch database that `check` uses."""
 
     site: dict[str, object] = field(default_factory=dict)
     scratch: dict[str, str] = field(default_factory=dict)
 
 
 def ask_database(answers: Answers, artifact: Artifact, profiles: str) -> Database:
-    """Ask if the app has a database server's driver; raises RefusedError."""
+    """Ask for database settings if there is a driver or a database option; raises RefusedError."""
     is_given = answers.is_given("database") or answers.is_given("scratch_database")
     if not is_given and not has_library(artifact, *DRIVERS):
         return Database()
@@ -86,7 +86,10 @@ def _valid_variable_or_none(name: str) -> None:
 
 
 def _site_settings(url: str, user: str, variable: str, others: list[str]) -> dict[str, object]:
-    """`others` are the JAR's own properties for that URL, such as Flyway's."""
+    """Return the settings that connect the app to the site's database.
+
+    `others` names further URL properties in the JAR, such as spring.flyway.url, to override too.
+    """
     environment = {
         "SPRING_DATASOURCE_URL": url,
         "SPRING_DATASOURCE_USERNAME": user,
@@ -94,7 +97,7 @@ def _site_settings(url: str, user: str, variable: str, others: list[str]) -> dic
     }
     for name in (each.replace(".", "_").replace("-", "").upper() for each in others):
         prefix = name.rpartition("_")[0]
-        # R2DBC's drivers have other options.
+        # Drop the query string for R2DBC, whose drivers have different options from JDBC drivers.
         environment[name] = "r2" + url[1:].partition("?")[0] if "R2DBC" in name else url
         is_tool = prefix in ("SPRING_FLYWAY", "SPRING_LIQUIBASE")
         environment[f"{prefix}_USER" if is_tool else f"{prefix}_USERNAME"] = user
@@ -119,7 +122,7 @@ def _valid_url(url: str) -> None:
 
 
 def missing_database(artifact: Artifact, settings: Settings) -> Iterator[str]:
-    """Yield a note if the app seems to need a database that nothing names."""
+    """Yield a warning if the app has a database driver but no database is configured."""
     if has_library(artifact, *DRIVERS) and not databases(Configuration(artifact, settings, {})):
         is_embedded = has_library(artifact, *EMBEDDED_DRIVERS)
         result = "keep its data in memory" if is_embedded else "not start"
@@ -130,7 +133,7 @@ def missing_database(artifact: Artifact, settings: Settings) -> Iterator[str]:
 
 
 def job_sentences(artifact: Artifact, configuration: Configuration, servers: int) -> Iterator[str]:
-    """Yield how often each job without a lock runs; `servers` is 0 if their number is unknown."""
+    """Yield a warning for each job without a lock; `servers` is 0 if their number is unknown."""
     where = {0: "each server", 1: "the server"}.get(servers, f"each of the {servers} servers")
     for job in unlocked_jobs(artifact, configuration):
         yield (

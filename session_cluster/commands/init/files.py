@@ -14,7 +14,7 @@ from session_cluster.commands.init.hosts import Host
 
 @dataclass(frozen=True)
 class NewSite:
-    """The content of a new site's files; `groups` has the names in lb, app and redis."""
+    """The content of a new site's files; `groups` maps lb, app and redis to host names."""
 
     name: str
     jar: str
@@ -29,12 +29,13 @@ class NewSite:
     journey: Sequence[Mapping[str, object]] = ()
     database: Database = field(default_factory=Database)
     tls: str = "off"
-    # The name is from --name, so it stays even if another site has it.
+    # Whether the name came from --name. Such a name is kept even if another site uses it.
     has_chosen_name: bool = False
-    # Settings from the JAR's properties, and those that keep it apart from other sites.
+    # `own_values` holds settings copied from the JAR's properties. `apart` holds settings that
+    # avoid conflicts with other sites on the same hosts.
     own_values: Mapping[str, object] = field(default_factory=dict)
     apart: Mapping[str, object] = field(default_factory=dict)
-    # Further settings, which an adoption has found.
+    # Further settings, which `init --adopt` has read from the running site.
     more: Mapping[str, object] = field(default_factory=dict)
     # The addresses that an adopted site uses already, by host.
     known_addresses: Mapping[str, str] = field(default_factory=dict)
@@ -48,7 +49,7 @@ class NewSite:
         return replace(self, hosts={**self.hosts, **hosts})
 
     def data(self, name: str, group: str) -> dict[str, object]:
-        """Return a host's data, which only one of its groups has."""
+        """Return a host's inventory data for its first group, and {} for its other groups."""
         if group != next(each for each in ("app", "lb", "redis") if name in self.groups[each]):
             return {}
         host = self.hosts[name]
@@ -89,7 +90,10 @@ def write_files(site: NewSite, inventory: Path) -> None:
 
 
 def write_draft(site: NewSite, inventory: Path) -> Path:
-    """Do the same before the hosts' own addresses are known. Nothing connects to these."""
+    """Write the files with placeholder addresses, and return the inventory's path.
+
+    The hosts' real addresses aren't known yet. Nothing connects to the placeholders.
+    """
     placeholders = {name: f"2001:db8::{number}" for number, name in enumerate(site.hosts, 1)}
     write_files(site.with_addresses(placeholders), inventory)
     return inventory

@@ -1,4 +1,4 @@
-"""Asks for the hosts of a new site, which are written as for ssh."""
+"""Prompts for the hosts of a new site, and parses them as ssh destinations."""
 
 import re
 import socket
@@ -28,7 +28,7 @@ QUESTIONS = {
 
 @dataclass(frozen=True)
 class Host:
-    """A host and its login. `address` is for the other hosts; "" until it is known."""
+    """A host and its SSH login. Other hosts connect to `address`, which is "" until it is known."""
 
     name: str
     destination: str
@@ -38,7 +38,7 @@ class Host:
 
     @property
     def has_user(self) -> bool:
-        """Return whether the answer or ssh's configuration names its user."""
+        """Return whether the input or ssh's configuration names an SSH user for this host."""
         return (
             bool(self.user) or read_route(self.destination, {}).user != getpwuid(getuid()).pw_name
         )
@@ -50,7 +50,7 @@ class Host:
 
 
 class NamedHosts:
-    """The hosts that the answers name, and the names in each group."""
+    """The hosts that the user has entered, and the host names in each inventory group."""
 
     def __init__(self) -> None:
         self.by_name: dict[str, Host] = {}
@@ -120,7 +120,7 @@ def _read_host(text: str, known: Iterable[Host]) -> Host:
 
 
 def _address(destination: str, port: int | None) -> str:
-    """Return the address that ssh connects to; "" if only the host itself can tell its own."""
+    """Return the IP address that ssh connects to; "" if the address must be read on the host."""
     route = read_route(destination, {"ssh_port": port})
     is_direct = not route.proxy_command
     try:
@@ -133,7 +133,7 @@ def _address(destination: str, port: int | None) -> str:
                 "configuration knows."
             ) from None
     except ValueError as error:
-        # Another port may be forwarded to a VM.
+        # Accept such an address with a non-standard SSH port, which may be forwarded to a VM.
         if is_direct and route.port == SSH_PORT:
             raise RefusedError(
                 f"The address of {destination} is {error}: write the one that other hosts use."

@@ -25,7 +25,7 @@ from session_cluster.shared.comparison.inventories import inventories_beside, na
 
 @dataclass
 class Taken:
-    """What the other sites have."""
+    """The app names and ports that are already in use on the hosts."""
 
     names: set[str] = field(default_factory=set)
     ports: set[int] = field(default_factory=set)
@@ -38,12 +38,15 @@ class Taken:
 def apart_from_others(
     site: NewSite, inventory: Path, settings: Settings, asks_hosts: bool
 ) -> NewSite:
-    """Return the site whose files are written, with what it needs of its own."""
+    """Return `site` with a name, ports and session namespace that avoid other sites on its hosts.
+
+    The site's files must already be written. With `asks_hosts`, deployed sites are read over SSH.
+    """
     taken = _taken_in_folder(site, inventory)
     all_facts = facts_of_hosts(inventory) if asks_hosts else []
     for facts in all_facts:
         _add_deployed(taken, facts, settings, inventory)
-    # Files that are written anew for a running site must not move it.
+    # If `init` is repeated for a site that is already running, keep the site's name and ports.
     if site.name not in taken.names and any(facts.healthy for facts in all_facts):
         return site
     if not taken.names or (site.name in taken.names and site.has_chosen_name):
@@ -58,7 +61,7 @@ def apart_from_others(
 
 
 def _taken_in_folder(site: NewSite, inventory: Path) -> Taken:
-    """Read the other inventories, whose sites may not be deployed yet."""
+    """Collect names and ports from the folder's other inventories, deployed or not."""
     taken, own = Taken(), {host.destination for host in site.hosts.values()}
     for other in inventories_beside(inventory):
         try:
@@ -84,7 +87,8 @@ def _add_deployed(taken: Taken, facts: HostFacts, settings: Settings, inventory:
     front = running_front(settings.paths, facts)
     has_other_names = front and not front.shares_a_name(desired_front(settings))
     if has_other_names or facts.site_inventory not in ("", name_of(inventory)):
-        # The same app has the same port for Actuator.
+        # Another site has this app name. Assume that it is the same app with the same Actuator
+        # port.
         taken.add(settings.app_name, [settings.actuator.port])
 
 

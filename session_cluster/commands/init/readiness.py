@@ -52,7 +52,10 @@ def _facts(target: Target, member: Member) -> HostFacts:
 
 
 def _obstacles(target: Target, member: Member, artifact: Artifact) -> Iterator[str]:
-    """Yield what a deploy would refuse. Its plan can't tell as long as the app isn't ready."""
+    """Yield the reasons why a deploy would refuse this host.
+
+    `deploy --dry` can't report these reasons while the app itself still needs changes.
+    """
     cluster, facts = target.cluster, _facts(target, member)
     yield from preflight_errors(cluster, member, facts, artifact)
     if member in cluster.app and (error := java_error(cluster.settings, facts, artifact)):
@@ -61,20 +64,22 @@ def _obstacles(target: Target, member: Member, artifact: Artifact) -> Iterator[s
 
 def _network_errors(target: Target) -> Iterator[str]:
     cluster, table = target.cluster, target.paths.firewall_table
-    # Where another app has the kit's firewall, the deploy opens the ports, and tests them then.
+    # Skip hosts that already have the kit's firewall for another app. On those hosts, the deploy
+    # opens the ports and then tests them.
     members = [each for each in cluster.members if not target.host(each).file(table).exists]
     for source in cluster.members:
         yield from (each.advice for each in blocked_from(target.ask, cluster, source, members))
     port = cluster.settings.visitor_port
     for lb in filter(members.__contains__, cluster.lb):
         error = connection_error(target.logins[lb.name].route.address, port)
-        # Nothing listens yet, so a refusal is the best answer. A site may be private on purpose.
+        # Nothing listens yet, so "connection refused" means that the port is reachable. Other
+        # errors only cause a note, because the site may be private on purpose.
         if error and not isinstance(error, ConnectionRefusedError):
             advice = opening_advice(target.ask, lb, [port], None)
             click.echo(f"\nNote: this machine can't connect to port {port} of {lb.name}. {advice}")
 
 
 def deploy_error(inventory: Path) -> str | None:
-    """Plan the deploy, and return its error."""
+    """Run `deploy --dry` and return its error, or None if it succeeds."""
     ended = run_kit(["deploy", "--dry", str(inventory.absolute())])
     return last_error(ended) if ended.returncode else None

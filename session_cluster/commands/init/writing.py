@@ -125,10 +125,10 @@ def _check_site(
     notes: list[str],
     to_do: list[str],
 ) -> list[str]:
-    """Print what to know and to do, and return the latter with the hosts' errors."""
+    """Print `notes` and `to_do`, check the hosts, and return `to_do` plus the hosts' errors."""
     for line in [*notes, *to_do]:
         click.echo(f"\n{line}")
-    # The hosts come last, because they may need an answer or take a while.
+    # Check the hosts last, because that may prompt the user or take a while.
     errors = check_hosts(
         site, cluster.settings, artifact, inventory, adds_keys, is_app_ready=not to_do
     )
@@ -179,9 +179,9 @@ def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
 
 
 def _completed(site: NewSite, artifact: Artifact | None, draft: Path) -> tuple[NewSite, Cluster]:
-    """Return the site with the app's own values, and its cluster.
+    """Return the site, completed with values from the app's properties, and the site's cluster.
 
-    An adoption has no `artifact` yet, because its JAR is among the draft's files.
+    `artifact` is None for `init --adopt`, where the JAR is read from the draft's files.
     """
     cluster = _read_like_a_deploy(site, draft)
     completed = with_own_values(site, artifact or read_artifact(cluster.settings.jar), cluster)
@@ -203,9 +203,9 @@ def _write(site: NewSite, cluster: Cluster, inventory: Path) -> None:
 
 
 def with_own_values(site: NewSite, artifact: Artifact, draft: Cluster) -> NewSite:
-    """Copy the app's own values into the site's settings, where the kit's would override them.
+    """Copy values from the app's properties into the settings, so the kit doesn't override them.
 
-    `draft` is the site's cluster without those values.
+    `draft` is the site's cluster without the copied values.
     """
     uses_spring_session = draft.settings.session_profile.in_redis or keeps_own_sessions(artifact)
     own = own_settings(Configuration(artifact, draft.settings, {}), uses_spring_session)

@@ -1,1 +1,1 @@
-"""`status`, and what counts as healthy."""
+"""The `status` command, and the health checks that other commands share with it."""

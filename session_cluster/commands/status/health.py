@@ -1,4 +1,4 @@
-"""Waits until hosts are healthy, before and after something disturbs one."""
+"""Checks that hosts are healthy before a disruptive command, and waits for them to recover."""
 
 from collections.abc import Collection
 
@@ -18,7 +18,7 @@ def peers(run: Run, member: Member) -> list[Member]:
 
 
 def problems(run: Run, members: Collection[Member]) -> list[str]:
-    """Return what is wrong with hosts, according to their last facts."""
+    """Return the hosts' problems, according to the most recently gathered facts."""
     found = {member: run.facts_or_error(member) for member in members}
     return [
         f"{member.name}: {problem}"
@@ -47,7 +47,7 @@ def refuse_unhealthy(run: Run, members: Collection[Member]) -> None:
 
 
 def lasting_problems(run: Run, members: Collection[Member]) -> list[str]:
-    """Read hosts until they are healthy; return the problems left after readiness_timeout."""
+    """Poll hosts until they are healthy; return the problems left after readiness_timeout."""
 
     def look() -> list[str]:
         for member in members:

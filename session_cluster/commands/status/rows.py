@@ -22,9 +22,11 @@ Found = Mapping[str, HostFacts | RefusedError]
 
 @dataclass(frozen=True)
 class SlotRow:
-    """A slot of an app server; `sessions_lost` have ended while no run could report it.
+    """The status of a slot, which is one of an app server's two JVM instances (blue or green).
 
-    While it `is_shared` in a handover, both slots count the same sessions.
+    `sessions_lost` describes sessions that were lost while no command was running to report them.
+    `is_shared` is true during a handover (moving in-memory sessions to the new JVM), when both
+    slots count the same sessions.
     """
 
     name: str
@@ -48,11 +50,11 @@ def _slot_row(slot: SlotFacts) -> SlotRow:
 
 @dataclass(frozen=True)
 class StatusRow:
-    """A host in one of its roles; None if a column does not apply or is unknown.
+    """The status of a host in one role. A field is None if it does not apply or is unknown.
 
-    `kit_version` is the version of the kit that last changed the host. `previous_until` is the time
-    at which a previous release ends that keeps its visitors, and `previous_sessions` the number of
-    their sessions.
+    `kit_version` is the version of the kit that last changed the host. If the previous release is
+    still serving its visitors, `previous_until` is the time at which that release stops, and
+    `previous_sessions` is the number of its sessions.
     """
 
     host: str
@@ -63,7 +65,7 @@ class StatusRow:
     health: str = ""
     in_rotation: bool | None = None
     sessions: int | None = None
-    # Also has the end of a certificate, and problems with the virtual address between hosts.
+    # Configuration drift, plus certificate expiry warnings and problems with the virtual IP.
     drift: Sequence[str] | None = None
     certificate_days: int | None = None
     has_virtual_ip: bool | None = None
@@ -71,9 +73,9 @@ class StatusRow:
     previous_until: str | None = None
     previous_sessions: int | None = None
     slots: Sequence[SlotRow] = ()
-    # This machine can't connect to the site's port.
+    # Whether this machine fails to connect to the site's port on the host.
     is_blocked: bool = False
-    # For monitoring (states.py): "ok", "warning" or "critical", and why.
+    # "ok", "warning" or "critical", for monitoring (states.py). `problems` lists the reasons.
     state: str = "ok"
     problems: Sequence[str] = ()
     # The version of each installed release whose JAR has one.
@@ -108,9 +110,10 @@ def status_rows(cluster: Cluster, found: Found) -> list[StatusRow]:
 
 
 def _virtual_ip_drift(cluster: Cluster, found: Found) -> str | None:
-    """Report that no load balancer, or more than one, has the virtual IP.
+    """Return a warning if no load balancer, or more than one, has the virtual IP.
 
-    A load balancer that can't be read, or is excluded by `without`, may have it.
+    A missing IP isn't reported if a load balancer is unreadable or excluded by `without`, because
+    that load balancer may have the IP.
     """
     address = cluster.settings.virtual_ip
     all_facts = {lb.name: found[lb.name] for lb in cluster.lb}

@@ -30,7 +30,7 @@ WIDE = 180
 
 
 class NothingToExecuteError(CliError, PyinfraError):  # type: ignore[misc]
-    """Ends pyinfra's run before its confirmation, because there is nothing to execute."""
+    """Prints a result and stops pyinfra before its confirmation prompt, as nothing is to be run."""
 
     def __init__(self, output: str, advice: Sequence[str], is_for_machines: bool) -> None:
         super().__init__(output)
@@ -59,7 +59,8 @@ def _result(run: Run) -> NothingToExecuteError:
     rows = with_states(run.cluster, status_rows(run.cluster, found), found)
     rows = Group().map(lambda row: _with_reachability(run, row, found), rows)
     advice = [str(error) for error in found.values() if isinstance(error, RefusedError)]
-    # click's options are only available in the main greenlet, and deploy files run in others.
+    # Read sys.argv: click's options exist only in the main greenlet, and pyinfra runs deploy files
+    # in other greenlets.
     if "--json" in sys.argv:
         output = json.dumps([asdict(row) for row in rows], indent=2) + "\n"
         return NothingToExecuteError(output, advice, is_for_machines=True)
@@ -70,7 +71,10 @@ def _result(run: Run) -> NothingToExecuteError:
 
 
 def _with_reachability(run: Run, row: StatusRow, found: Found) -> StatusRow:
-    """Add a warning for a closed port; visitors may still get through."""
+    """Add a warning if this machine can't connect to a load balancer's port.
+
+    The state isn't critical, because visitors on other networks may still be able to connect.
+    """
     if row.role != "lb" or health_of_row(run.cluster, row, found).outage:
         return row
     if not (problem := closed_to_this_machine(run, run.cluster.member(row.host))):
@@ -81,7 +85,7 @@ def _with_reachability(run: Run, row: StatusRow, found: Found) -> StatusRow:
 
 def show_backup(stored: Stored) -> NoReturn:
     """Make a backup, print a description and end the run; with --dry, only print the plan."""
-    # sys.argv for the same reason as above.
+    # Read sys.argv, because click's options exist only in the main greenlet.
     result = plan(stored) if "--dry" in sys.argv else back_up(stored)
     raise NothingToExecuteError(f"{result}\n", [], is_for_machines=False)
 
@@ -106,7 +110,7 @@ def _page(run: Run, rows: Sequence[StatusRow], found: Found, locks: Iterable[str
 
 
 def _versions(rows: Sequence[StatusRow]) -> str:
-    """Return this kit's version, and the hosts that another one changed last."""
+    """Return a line with the kit's version and the hosts last changed by a different version."""
     others = {row.host: row.kit_version for row in rows if row.kit_version not in (None, VERSION)}
     names = ", ".join(f"{host} with {version}" for host, version in others.items())
     return f"session-cluster {VERSION}{names and f'; last changed {names}'}"

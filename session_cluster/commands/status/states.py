@@ -1,4 +1,7 @@
-"""Decides how urgent the hosts' problems are; roles/agent/health/judging.py finds them."""
+"""Rates each status row as ok, warning or critical.
+
+roles/agent/health/judging.py detects the hosts' problems.
+"""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -31,7 +34,10 @@ def _warnings(facts: HostFacts | RefusedError) -> list[str]:
 
 
 def backup_warning(cluster: Cluster, found: Found) -> str | None:
-    """Report a failed or overdue backup; a host may have missed the last one."""
+    """Return a warning if the last backup failed, is overdue or is untested.
+
+    Uses the newest record among the hosts, because a host may have missed the last backup.
+    """
     all_facts = [found[member.name] for member in backed_up(cluster)]
     read = [each for each in all_facts if isinstance(each, HostFacts)]
     newest = max(read, key=lambda each: each.backup_time, default=None)

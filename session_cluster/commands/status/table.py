@@ -34,7 +34,7 @@ def status_table(rows: Sequence[StatusRow]) -> Table:
 
 
 def _sessions(row: StatusRow) -> str:
-    """Return the number of sessions; for each slot, if one drains with sessions of its own."""
+    """Return the session count, split into active and draining if an old JVM keeps sessions."""
     for slot in row.slots:
         if slot.state == "draining" and slot.sessions and not slot.is_shared:
             active = [] if row.sessions is None else [f"{row.sessions} active"]

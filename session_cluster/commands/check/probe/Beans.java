@@ -56,7 +56,7 @@ record Beans(ConfigurableApplicationContext context) {
         int sum = 0;
         for (Object owner : owners) {
             Object value = field.get(owner);
-            // Caches of Caffeine and Guava.
+            // Read the entries of Caffeine and Guava caches through asMap().
             Object entries = field.getType().getName().endsWith("Cache") ? Libraries.call(value, "asMap") : null;
             sum += new Content(
                 entries == null ? value : entries,
@@ -65,7 +65,7 @@ record Beans(ConfigurableApplicationContext context) {
         return sum;
     }
 
-    /** Returns databases, caches, brokers and WebSocket endpoints: the kind, a name, and a detail. */
+    /** Returns a row (kind, name, detail) for each database, cache, broker and WebSocket endpoint. */
     List<String> components() {
         List<String> rows = new ArrayList<>();
         for (Object bean : singletons()) {

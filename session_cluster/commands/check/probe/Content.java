@@ -17,12 +17,12 @@ import java.util.function.Predicate;
 import org.springframework.beans.BeanUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Checksums of all that an object refers to, by field. They are the same in every JVM. */
+/** Computes checksums of an object graph, one per field. Equal content has equal checksums in every JVM. */
 class Content {
 
     private static final int MOST_OBJECTS = 200_000;
     private static final int MOST_DEPTH = 40;
-    // Classes fill these when they are only read.
+    // These fields cache a computed value, so merely reading an object would look like a change.
     private static final Set<String> CACHED = Set.of("hash", "hashCode", "toStringValue");
 
     private final Map<String, Long> sums = new LinkedHashMap<>();
@@ -94,7 +94,7 @@ class Content {
 
     private static Object[] elements(Object value) {
         try {
-            // Hibernate's collections would query the database. Their fields have what is loaded.
+            // Iterating over a Hibernate collection would query the database. Its fields hold the loaded elements.
             if (value.getClass().getName().startsWith("org.hibernate.")) {
                 return new Object[0];
             } else if (value instanceof Object[] array) {

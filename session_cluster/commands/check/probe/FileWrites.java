@@ -19,7 +19,7 @@ class FileWrites {
         return List.of();
     }
 
-    /** Returns each path with the app's line that has written to it. */
+    /** Stops the recording, and returns each written path with the line of app code that wrote to it. */
     static List<String> recorded() throws IOException {
         Path file = Files.createTempFile("probe", ".jfr");
         RECORDING.dump(file);

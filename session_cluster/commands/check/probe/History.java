@@ -7,8 +7,8 @@ import java.sql.SQLException;
 import java.util.Properties;
 
 /**
- * Prints the migrations that a database has, with the app's own driver, for history.py. The arguments are the names of
- * Flyway's and of Liquibase's table.
+ * Prints a database's applied migrations for history.py, using the app's JDBC driver. The two arguments name the
+ * history tables of Flyway and Liquibase.
  */
 public class History {
 

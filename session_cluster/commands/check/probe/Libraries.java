@@ -4,7 +4,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import org.springframework.util.ReflectionUtils;
 
-/** Uses objects of libraries that an app may not have. Whatever is missing is null. */
+/** Accesses the app's optional libraries by reflection. A missing object, method or field yields null. */
 class Libraries {
 
     static Object call(Object target, String name, Object... arguments) {

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 class OwnCode {
 
     private static final String FOLDER = System.getProperty("probe.classes");
-    // Other modules of the app are libraries with the package of its main class.
+    // The app's other modules are packaged as library JARs, so recognise them by the main class's package.
     private static final String PACKAGE = System.getProperty("probe.package") + ".";
     private static final Map<String, Boolean> KNOWN = new ConcurrentHashMap<>();
 
@@ -18,7 +18,7 @@ class OwnCode {
             && (name.startsWith(PACKAGE) || new File(FOLDER, name.replace('.', '/') + ".class").exists()));
     }
 
-    /** Returns the app's line that has made a call; "" if a library has made it by itself. */
+    /** Returns the innermost line of app code in a stack trace; "" if only library code made the call. */
     static String caller(Stream<StackTraceElement> stack) {
         return stack
             .takeWhile(frame -> !frame.getClassName().contains("FilterChain"))

@@ -64,7 +64,7 @@ public class Probe implements ApplicationContextInitializer<GenericApplicationCo
         } catch (Exception | LinkageError error) {
             error.printStackTrace();
         }
-        // The app must not outlive the check, even if that was killed.
+        // Exit when the socket closes, so that the app stops even if the check was killed.
         Runtime.getRuntime().halt(0);
     }
 

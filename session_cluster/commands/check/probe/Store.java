@@ -9,7 +9,7 @@ import org.springframework.core.serializer.support.DeserializingConverter;
 import org.springframework.core.serializer.support.SerializingConverter;
 import org.springframework.util.ClassUtils;
 
-/** The app's repository of Spring Session, or its defaults if the app has none. */
+/** Describes how the app's Spring Session repository saves attributes. Assumes the defaults if the app has none. */
 class Store {
 
     private static final String BEAN = "sessionRepository";
@@ -23,13 +23,16 @@ class Store {
         filter = context.containsBean(FILTER) ? context.getBean(FILTER) : null;
     }
 
-    /** Returns whether the library's RepositoryProxy saves changes in place, or will once the app has Spring Session. */
+    /**
+     * Returns whether RepositoryProxy, in the kit's Java library, saves attributes that were changed in place. Also
+     * true for an app without Spring Session, because the proxy will do so once Spring Session is added.
+     */
     boolean savesChanges() {
         return filter == null || Libraries.field(filter, "sessionRepository") instanceof Proxy proxy
             && Libraries.field(Proxy.getInvocationHandler(proxy), "serializer") != null;
     }
 
-    /** Returns whether setting this value again writes nothing, as long as the request hasn't changed it. */
+    /** Returns whether the write to Redis is skipped when a request sets this value again unchanged. */
     boolean skipsUnchanged(Object value) {
         boolean isPlain = value instanceof String || value instanceof Enum
             || ClassUtils.isPrimitiveWrapper(value.getClass());
@@ -41,7 +44,7 @@ class Store {
         return mode != null && !mode.toString().equals("ON_SET_ATTRIBUTE");
     }
 
-    /** Returns why a value can't be written and read again; "" if it can. */
+    /** Serializes and deserializes a value, and returns the reason for a failure; "" on success. */
     String error(Object value, Content content) {
         Object redis = Libraries.call(repository, "getSessionRedisOperations");
         Object serializer = Libraries.call(redis, "getHashValueSerializer");
@@ -49,7 +52,7 @@ class Store {
             Object read = serializer == null
                 ? new DeserializingConverter().convert(new SerializingConverter().convert(value))
                 : Libraries.call(serializer, "deserialize", Libraries.call(serializer, "serialize", value));
-            // JSON without type information.
+            // A JSON serializer without type information deserializes objects as maps.
             return read instanceof Map && !(value instanceof Map) ? "it is read back as a Map" : "";
         } catch (RuntimeException error) {
             Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);

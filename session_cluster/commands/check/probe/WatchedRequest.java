@@ -16,7 +16,7 @@ class WatchedRequest extends HttpServletRequestWrapper {
 
     private static class Use {
         Object value;
-        // Null if the request has set the attribute without reading it.
+        // The content at the first read; null if the request has set the attribute without reading it.
         Content read;
         boolean isSet;
         boolean isReplaced;
@@ -97,7 +97,7 @@ class WatchedRequest extends HttpServletRequestWrapper {
         return use;
     }
 
-    /** Returns the fields of `Use` in attributes.py. */
+    /** Returns one row per used attribute, with the fields of `Use` in attributes.py. */
     synchronized List<String> uses(String tag, Store store) {
         return uses.entrySet().stream().filter(entry -> entry.getValue().value != null).map(entry -> {
             Use use = entry.getValue();

@@ -16,10 +16,13 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.Ordered;
 
-/** Watches the requests that have a tag, and holds one until another has overtaken it. */
+/**
+ * Records how requests with an X-Probe-Tag header use the session. To provoke a race, the filter pauses a request whose
+ * tag starts with "held" after that request has loaded the session.
+ */
 class Watcher implements Filter, Ordered {
 
-    // An app with a lock for each session lets no request overtake.
+    // The pause needs a timeout: if the app locks each session, the second request waits for the paused request.
     private static final int HOLD_SECONDS = 5;
 
     private final ApplicationContext context;
@@ -31,7 +34,7 @@ class Watcher implements Filter, Ordered {
         this.context = context;
     }
 
-    /** Comes right after Spring Session's filter. */
+    /** Places this filter right after Spring Session's filter. */
     @Override
     public int getOrder() {
         return Integer.MIN_VALUE + 51;
@@ -69,7 +72,7 @@ class Watcher implements Filter, Ordered {
         return held.complete(null) ? List.of("released") : List.of();
     }
 
-    /** Waits for open requests first: a visitor can have its response before the request ends. */
+    /** Returns the recorded uses. Waits for running requests, since a response can arrive before its request ends. */
     List<String> uses() throws InterruptedException {
         if (requests.writeLock().tryLock(HOLD_SECONDS, TimeUnit.SECONDS)) {
             requests.writeLock().unlock();
