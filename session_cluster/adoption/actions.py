@@ -1,4 +1,7 @@
-"""Carries out the actions of an adoption on the hosts, with roles/agent/steps/adoption.py."""
+"""Runs the actions of an adoption (taking over a hand-made site) on the hosts.
+
+roles/agent/steps/adoption.py implements the actions.
+"""
 
 import json
 from collections.abc import Iterable
@@ -24,7 +27,10 @@ from session_cluster.shared.run.run import Run
 
 
 def revised_files(run: Run, lb: Member) -> dict[str, str]:
-    """Return the old nginx files that can't come back as they were, because of other sites."""
+    """Return the text to restore, by path, for old nginx files that other sites share.
+
+    A file is included only if the other sites prevent restoring its original text.
+    """
     facts = run.facts(lb)
     if facts.adoption != "done":
         return {}
@@ -45,7 +51,7 @@ def call_for(run: Run, member: Member, action: str) -> AgentCall:
         "session_seconds": settings.session_timeout_seconds,
         "lb_count": len(run.cluster.lb),
     }
-    # The guard, which outlives the run, needs these too.
+    # The guard service needs these values too. It restores the old site if this command dies.
     shared = {**run.paths.variables, **{name: str(value) for name, value in limits.items()}}
     order = adoption.AdoptionOrder(
         action,

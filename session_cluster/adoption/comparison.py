@@ -1,4 +1,4 @@
-"""Compares the old site of a load balancer with the one that an adoption has put in its place."""
+"""Compares a load balancer's responses before and after the kit takes over a hand-made site."""
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -22,16 +22,17 @@ from session_cluster.shared.cluster.settings import Settings
 
 # The new JVM is still cold, so it gets more time.
 WITH_OLD, WITH_NEW = Patience(4, 30), Patience(15, 60)
-# The seconds before each round. A time in a URL has changed after them, and a hiccup may be over.
+# The pause before each round of requests, in seconds. It lets timestamps in URLs change and
+# transient errors clear.
 PAUSES_OF_OLD, PAUSES_OF_NEW = (0, 1), (0, 1, 2)
-# With these, the old site hasn't shown what it answers.
+# These statuses hide the old site's normal response, so such a request is not compared.
 UNANSWERED = (TIMED_OUT, 429, 502, 503, 504)
 MOST_NAMED = 5
 
 
 @dataclass
 class Comparison:
-    """The comparison on one load balancer. Its methods raise RefusedError if that can't ask."""
+    """The comparison on one load balancer; raises RefusedError if requests can't be sent."""
 
     settings: Settings
     lb: Member
@@ -44,7 +45,7 @@ class Comparison:
     _compared: int = 0
 
     def ask_old_site(self) -> None:
-        """Ask twice, to learn what varies."""
+        """Record the old site's responses, sending each request twice to find parts that vary."""
         requests, seen = self.questions.requests, defaultdict[Request, list[Response]](list)
         for pause in PAUSES_OF_OLD:
             self.sleep(pause)
@@ -62,7 +63,7 @@ class Comparison:
                 self._before[request] = parts
 
     def differences(self) -> list[Difference]:
-        """Ask the new site; return the differences that the plan doesn't name, and that last."""
+        """Send the requests to the new site; return unplanned differences that survive retries."""
         requests, seen = list(self._before), defaultdict[Request, list[Response]](list)
         for pause in PAUSES_OF_NEW:
             if not requests:
@@ -93,7 +94,7 @@ class Comparison:
         return in_maintenance or response.status == self.questions.refusals.get(request)
 
     def _is_named(self, request: Request, response: Response) -> bool:
-        """The plan says that Actuator's paths get 404, except for `public_endpoints`."""
+        """Return whether the response is a planned 404 for a non-public Actuator path."""
         settings, actuator = self.settings, self.settings.actuator
         if response.status != 404 or actuator.has_own_port:
             return False

@@ -1,4 +1,4 @@
-"""Says how an adopted site differs behind the kit, as far as that applies to the site."""
+"""Describes how a hand-made site will behave differently once the kit has taken it over."""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -22,7 +22,11 @@ def actuator_difference(artifact: Artifact, public_endpoints: Sequence[str]) -> 
 
 
 def may_be_behind_proxy(own: OwnSite) -> bool:
-    """A site without TLS often has a proxy for it. A CDN may also leave no trace in nginx."""
+    """Return whether the nginx file suggests that a CDN or another proxy is in front.
+
+    A site without TLS counts, because a proxy often terminates TLS for it. False is not conclusive:
+    a CDN may leave no trace in nginx's configuration.
+    """
     servers = own.app_servers
     has_real_ip = any(each.inherited("set_real_ip_from") for each in servers)
     reads_headers = any(READS_FORWARDED_HEADER.search(each.written) for each in servers)

@@ -1,4 +1,4 @@
-"""Finds where a location of nginx leads, and chooses a harmless request for it."""
+"""Finds the backends of an nginx location, and chooses test requests without side effects."""
 
 import re
 from collections.abc import Collection, Iterator, Mapping
@@ -11,12 +11,12 @@ from roles.lb.own_routes import kind_of, matches_pattern
 from roles.lb.syntax import Directive
 from session_cluster.rollout.proof.entrances import MADE_UP
 
-# These run a program, or send a copy, whatever the path and the method are.
+# Directives that run a program or mirror the request, whatever its path and method are.
 RUNS_SOMETHING = re.compile(
     r"(fastcgi|uwsgi|scgi|grpc|memcached)_pass|content_by_lua\w*|js_content|perl|mirror"
 )
 ON_THIS_HOST = re.compile(r"unix:.*|(127\.[\d.]+|localhost|\[::1\]|0\.0\.0\.0)(:\d+)?")
-# In a regular expression: a group without further groups, and any text.
+# These two match parts of a location's regex: a group with no nested group, and a wildcard like .*
 INNERMOST_GROUP = re.compile(r"(?<!\\)\((?:\?:|\?P?<\w+>)?([^()|]*)[^()]*\)")
 ANY_TEXT = re.compile(r"(?:(?<!\\)\.|\\w|\[[^]]*\])[*+]")
 RATE = re.compile(r"rate=([1-9]\d{0,8})r/([sm])")
@@ -25,7 +25,10 @@ CLOSES = 444
 
 
 def harmless_requests(location: Directive) -> list[tuple[str, str]]:
-    """Return methods and paths. A real path gets a GET only if nginx answers it by itself."""
+    """Return the (method, path) pairs that test a location without side effects.
+
+    A real path gets a GET only if nginx serves it without a backend.
+    """
     modifier, text = kind_of(location)
     path = _example(text) if modifier.startswith("~") else text
     if not path.startswith("/"):
@@ -37,7 +40,7 @@ def harmless_requests(location: Directive) -> list[tuple[str, str]]:
     made_up = path if MADE_UP in path else f"{path.removesuffix('/')}/{MADE_UP}"
     if modifier.startswith("~") and not matches_pattern(location, path):
         return []
-    # A rewrite may turn every path into one that does something.
+    # A rewrite to a fixed target could send even a made-up path to an endpoint with side effects.
     is_fixed = is_passed_on and any(
         "$" not in "".join(r.values[1:]) for r in location.named("rewrite")
     )
@@ -64,7 +67,7 @@ def _example(pattern: str) -> str:
 
 @dataclass(frozen=True)
 class RateLimit:
-    """The seconds between two requests, and the status for those that come sooner."""
+    """A limit_req: the minimum seconds between requests, and the status of a rejection."""
 
     interval: float
     status: int
@@ -117,7 +120,7 @@ def _zone(directive: Directive) -> str:
 
 
 def _handlers(block: Directive) -> Iterator[Directive]:
-    """Yield a block's directives, also those in its `if` and in the location that it falls to."""
+    """Yield the directives of a block, its `if` blocks and its named try_files fallback."""
     server = block.around("server")
     names = {each.values[-1] for each in block.named("try_files") if each.values}
     named = [e for e in server.named("location") if e.value in names] if server and names else []

@@ -1,4 +1,4 @@
-"""Chooses the requests with which an adoption compares the old site and the new one."""
+"""Chooses the requests that compare a hand-made site with the kit's site that replaces it."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
@@ -17,7 +17,7 @@ from session_cluster.shared.cluster.settings import Settings
 
 MOST_REQUESTS = 300
 UNKNOWN_HOST = f"{MADE_UP}.invalid"
-# No request waits longer for a rate limit, in seconds. The margin is for nginx's clock.
+# The longest pause for a rate limit, in seconds, and a factor that allows for nginx's clock.
 LONGEST_INTERVAL, MARGIN = 1, 1.1
 
 
@@ -26,9 +26,9 @@ class Questions:
     """The requests for one load balancer, the most important first."""
 
     requests: list[Request] = field(default_factory=list)
-    # The status with which a rate limit may refuse a request although it has waited.
+    # The rejection status of each request whose rate limit needs more than the longest pause.
     refusals: dict[Request, int] = field(default_factory=dict)
-    # nginx_site still passes these to an app of `adopt_apps`.
+    # The requests that nginx_site still proxies to an old app (`adopt_apps`).
     to_old_app: set[Request] = field(default_factory=set)
     # The locations that get no request, as they are written.
     left_out: set[str] = field(default_factory=set)
@@ -49,7 +49,7 @@ class Block:
 
 
 def questions_for(settings: Settings, facts: LbFacts, addresses: Sequence[str]) -> Questions:
-    """Return those for a load balancer; `addresses` are those of the site's own hosts."""
+    """Return the requests for a load balancer; `addresses` lists the site's hosts."""
     return _Chooser(settings, _blocks(settings, facts), addresses).choose()
 
 
@@ -96,7 +96,7 @@ class _Chooser:
             yield Request(entrance._replace(host=UNKNOWN_HOST), "/")
 
     def _other_pages(self) -> list[Request]:
-        """Return those of each block's first name before those of its other names."""
+        """Return the requests for all locations, starting with each block's first host name."""
         first, others = list[Request](), list[Request]()
         for block in (each for each in self.blocks if each.entrances):
             pages = list(self._pages_of(block))
@@ -122,7 +122,8 @@ class _Chooser:
         blocks = self.blocks_at.get(request.entrance, [])
         handlers = [(block, block.handler(request.path)) for block in blocks]
         leaving = [h for block, h in handlers if block.configuration.leaves_the_site(h, self.known)]
-        # The old file may name the app in a way that only nginx understands.
+        # If the new site proxies the request to the app, send it even if the old backend looks
+        # external: the old file may name the app in a way that only nginx can resolve.
         is_apps = any(self._is_apps(block, handler) for block, handler in handlers)
         is_start_page = (request.method, request.path) == ("GET", "/")
         if leaving and not is_apps and not is_start_page:
@@ -138,7 +139,10 @@ class _Chooser:
             self.found.to_old_app.add(request)
 
     def _rate_limits(self, request: Request) -> list[RateLimit]:
-        """Any block at its port may get a request for an unknown name."""
+        """Return the rate limits that may apply to a request.
+
+        A request for an unknown host name may reach any server block on its port.
+        """
         port = request.entrance.port
         at_port = (b for b in self.blocks if any(each.port == port for each in b.entrances))
         blocks = self.blocks_at.get(request.entrance, at_port)
@@ -158,7 +162,7 @@ def _one_per_port(entrances: Sequence[Entrance]) -> list[Entrance]:
 
 
 def _app_pages(settings: Settings) -> list[str]:
-    """Return where visitors find the app's start page, the journey's pages and the health."""
+    """Return the public paths of the start page, the scripted test GETs and the health checks."""
     actuator = settings.actuator
     journey = [step.path for step in settings.journey if step.method == "GET"]
     endpoints = [f"{actuator.base}/{name}" for name in ("health", *settings.public_endpoints)]

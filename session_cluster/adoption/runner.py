@@ -1,6 +1,7 @@
-"""The first deploy to a site that was set up by hand, as a blue-green release.
+"""Runs an adoption: the first deploy to a hand-made site, as a blue-green release.
 
-It is on trial until its watch has ended. If the run dies, the hosts bring the old site back.
+The adoption is provisional until the watch (error monitoring after the cutover) has ended. If the
+command dies before then, the hosts restore the old site by themselves.
 """
 
 from collections.abc import Callable, Iterator
@@ -67,7 +68,7 @@ class AdoptingRunner(Runner):
         self.old_site = old_apps_of(self.run)
         plan = super()._make_plan()
         plan.losses |= dict.fromkeys(lost_by_adoption(self._cluster.settings, self.old_site))
-        # An interrupted run may have left slots that need no change, and have had no watch.
+        # An interrupted deploy may have left JVMs that are up to date but were never watched.
         if self.goal.watches and not plan.slots("watch"):
             plan.steps.append(Step("watch", self.final_slots(plan)))
         return plan
@@ -77,14 +78,14 @@ class AdoptingRunner(Runner):
 
     def routing(self, step: Step) -> Routing:
         old = self.old_site
-        # The old app stops after this, and may not finish its requests then.
+        # Drain nginx's requests first, because the old app may abort them when it is stopped.
         routing = replace(super().routing(step), drains=not old.stopping)
         if all(each.member in old.stopping for each in old.apps):
             return routing
         return replace(routing, backends=[*routing.backends, *old.backends])
 
     def roll_out(self) -> None:
-        """Carry out the rollout on trial, and confirm it; raises StepError."""
+        """Roll out provisionally, then confirm the adoption on all hosts; raises StepError."""
         last = self.plan.steps[-1]
         self._comparisons = self._new_comparisons()
         try:
@@ -92,7 +93,8 @@ class AdoptingRunner(Runner):
             self._on_each(lambda comparison: comparison.ask_old_site(), "Ask the old site")
             self._write_probe()
             super().roll_out()
-            # The load balancers last: as long as they may go back, the old app must stay.
+            # Confirm on the load balancers last. The old app must remain available for as long as a
+            # load balancer may roll back to it.
             act(self.run, "confirm", [each for each in self._hosts if each not in self._cluster.lb])
             act(self.run, "confirm", self._cluster.lb)
         except RefusedError as error:
@@ -120,7 +122,7 @@ class AdoptingRunner(Runner):
         return problems or (self._unread_session(step) if step.action == "check" else [])
 
     def _new_comparisons(self) -> list["Comparison"]:
-        # Imported here, because only one run in a site's life needs these modules.
+        # Imported lazily, because only the adopting deploy needs these modules.
         from session_cluster.adoption.comparison import Comparison
         from session_cluster.adoption.questions import questions_for
 
@@ -132,7 +134,7 @@ class AdoptingRunner(Runner):
         ]
 
     def _on_each(self, work: Callable[["Comparison"], Result], title: str) -> list[Result]:
-        """Work on all load balancers at once; raises RefusedError."""
+        """Call `work` for all load balancers in parallel; raises RefusedError."""
 
         def on(comparison: "Comparison") -> Result | RefusedError:
             try:
@@ -165,7 +167,10 @@ class AdoptingRunner(Runner):
         self._comparisons = []
 
     def _make_room(self, start: Step) -> list[Problem]:
-        """Stop old apps that leave no room for these slots; hold the requests if none is left."""
+        """Stop the old apps that can't run alongside the JVMs that this step starts.
+
+        If no new JVM serves yet, first make nginx delay incoming requests.
+        """
         starting = {slot.server for slot in start.slots}
         members = [each for each in self.old_site.stopping if each.name in starting]
         if members and not self._has_cut_over:

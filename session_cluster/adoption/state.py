@@ -1,4 +1,4 @@
-"""Tells from the hosts' facts how far an adoption has come, and what follows from that."""
+"""Derives the state of an adoption (taking over a hand-made site) from the hosts' facts."""
 
 from collections.abc import Iterator
 from hashlib import sha256
@@ -10,12 +10,13 @@ from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.cluster.old_apps import OldApp, old_apps
 from session_cluster.shared.run.run import Run
 
-# Shorter than a slot's, so that no session ID is taken for its suffix.
+# The length of an old app's backend ID. The IDs of the kit's JVMs, which session IDs carry as a
+# suffix, are longer, so no such suffix can match an old app.
 ID_LENGTH = 8
 
 
 def is_pending(run: Run) -> bool:
-    """Return whether a load balancer still serves the old site, or may go back to it."""
+    """Return whether a load balancer still serves the old site, or may roll back to it."""
     named = set(run.settings.adopt_nginx)
     return any(
         facts.adoption != "done" and (facts.adoption or named & {s.file for s in facts.nginx_sites})
@@ -41,7 +42,7 @@ def ends_draining(run: Run) -> bool:
 
 
 def keeps_visitors(run: Run) -> bool:
-    """Return whether an old app runs whose sessions are in its memory."""
+    """Return whether a running old app must keep serving its in-memory sessions."""
     if not run.settings.adopt_apps or ends_draining(run) or not running_apps(run):
         return False
     if is_pending(run):
@@ -50,7 +51,7 @@ def keeps_visitors(run: Run) -> bool:
 
 
 def old_backends(run: Run, state: str = ADOPTED) -> list[Backend]:
-    """Return all old apps in their order, so that ip_hash finds each visitor's."""
+    """Return all old apps as backends, in order, so that ip_hash maps visitors as before."""
     return [
         Backend(sha256(address.encode()).hexdigest()[:ID_LENGTH], address, Profile.STICKY, state)
         for address in run.settings.adopt_apps
@@ -62,7 +63,7 @@ def backends_with_visitors(run: Run) -> list[Backend]:
 
 
 def adoption_errors(run: Run, member: Member) -> Iterator[str]:
-    """Yield why a run can't work on a host at this point of an adoption."""
+    """Yield an error if an unfinished adoption blocks this command on a host."""
     state = run.facts(member).adoption or ""
     if state.startswith("trial") and run.lease.id not in state:
         yield (

@@ -1,4 +1,4 @@
-"""Ends the old app, once the load balancers no longer go back to it."""
+"""Stops or drains the hand-made site's app once the adoption (the kit's takeover) is confirmed."""
 
 from collections.abc import Iterator
 
@@ -35,7 +35,7 @@ def end_old_app(run: Run, member: Member) -> Commands:
 
 
 def _outliving(run: Run) -> str:
-    """Return the names of the old apps that have outlived their adoption."""
+    """Return the names of the old apps that still run after a completed adoption."""
     if not run.settings.adopt_apps or not is_done(run):
         return ""
     return " and ".join(name_of(run, each) for each in running_apps(run))

@@ -1,4 +1,4 @@
-"""The site that was set up by hand: its state, and the switch between it and the slots."""
+"""Plans the switch from a hand-made site to the kit's site, and rolls that switch back."""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -29,11 +29,14 @@ UNSEEN = "in the old app, which adopt_apps doesn't name"
 
 @dataclass(frozen=True)
 class OldApps:
-    """The old apps that run, with their names; `backends` if they keep their visitors."""
+    """The running old apps with their names.
+
+    `backends` is empty unless the old apps keep serving their in-memory sessions.
+    """
 
     apps: Mapping[OldApp, str]
     backends: Sequence[Backend]
-    # The servers where they can't run next to the new app, with the reason.
+    # The servers whose old app must stop before the new app starts, each with the reason.
     stopping: Mapping[Member, str]
 
 
@@ -60,14 +63,14 @@ def old_apps_of(run: Run) -> OldApps:
 
 
 def lost_by_adoption(settings: Settings, old: OldApps) -> list[str]:
-    """Return where an unknown number of sessions ends."""
+    """Return a phrase for each old app that will lose an unknown number of sessions."""
     in_memory = old.apps.items() if not settings.session_profile.in_redis else ()
     stopped = [f"in {name}" for app, name in in_memory if app.member in old.stopping]
     return stopped if settings.adopt_apps else [UNSEEN]
 
 
 def announced_files(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
-    """Say what becomes of the old site's nginx files."""
+    """Yield the plan's sentences about changes to the old site's nginx files."""
     settings = cluster.settings
     for lb in cluster.lb:
         if removed := removed_files(settings, facts(lb)):
@@ -116,9 +119,9 @@ def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
 
 
 def bring_back(run: Run, hosts: Sequence[Member], crowded: Sequence[Member]) -> None:
-    """Start the old apps, restore nginx's files and stop the slots; raises RefusedError.
+    """Start the old apps, restore nginx's files and stop the kit's JVMs; raises RefusedError.
 
-    On `crowded` hosts, the slots stop first.
+    `crowded` hosts can't run both apps, so the kit's JVMs stop first and nginx delays requests.
     """
     old_backends = state.old_backends(run, "active")
     if crowded:
@@ -126,7 +129,7 @@ def bring_back(run: Run, hosts: Sequence[Member], crowded: Sequence[Member]) -> 
         act(run, "stop_slots", crowded)
     act(run, "start_old", hosts)
     if crowded:
-        # This ends the hold.
+        # Release the delayed requests to the old apps.
         _route(run, old_backends)
     act(run, "restore_nginx", run.cluster.lb)
     act(run, "stop_slots", run.cluster.app)
@@ -134,7 +137,10 @@ def bring_back(run: Run, hosts: Sequence[Member], crowded: Sequence[Member]) -> 
 
 
 def _route(run: Run, backends: Sequence[Backend]) -> None:
-    """Try to load backends. If that fails, requests fail for a while instead of waiting."""
+    """Point nginx at these backends, ignoring errors.
+
+    After an error, visitors' requests fail for a while instead of being delayed.
+    """
     if backends:
         routing = Router(run).routing(Step("route"), backends)
         Group().map(lambda lb: load(run, lb, routing), run.cluster.lb)

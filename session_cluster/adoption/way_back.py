@@ -1,4 +1,4 @@
-"""Brings back the site that was set up by hand, on request."""
+"""Implements `rollback` to the original, hand-made site that the kit has taken over."""
 
 from collections.abc import Iterator
 
@@ -34,7 +34,7 @@ def _adopted_hosts(run: Run) -> list[Member]:
 
 
 def _in_memory(run: Run) -> list[int | None]:
-    """Return the sessions of each slot that keeps them in memory; None is unknown."""
+    """Return the session count of each slot (JVM) with in-memory sessions; None if unknown."""
     slots = (slot for member in run.cluster.app for slot in run.facts(member).slots)
     return [slot.sessions for slot in slots if slot.profile.saves_sessions]
 
@@ -63,7 +63,7 @@ def _go_back(state: State, host: Host, run: Run) -> bool:
     try:
         bring_back(run, hosts, crowded)
     except RefusedError as error:
-        # The slots may have stopped or not.
+        # The slots may already have stopped, so the number of lost sessions is unknown.
         record.lost_sessions += [None for count in in_memory if count != 0]
         return refuse(state, host, f"{error}. Fix that, and run the same command again.")
     record.lost_sessions += in_memory
@@ -82,9 +82,9 @@ def go_back(run: Run, member: Member) -> Commands:
 
 
 def apply(run: Run, member: Member) -> None:
-    """Plan the way back; every host calls this.
+    """Plan the rollback to the old site; called once for each host.
 
-    Raises RefusedError if there is none, or if the site is another inventory's.
+    Raises RefusedError if no old site was kept, or if the site belongs to another inventory.
     """
     if not _adopted_hosts(run) or not run.settings.adopt_nginx:
         raise RefusedError(

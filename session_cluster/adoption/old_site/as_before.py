@@ -1,4 +1,4 @@
-"""Spells out nginx's defaults in the locations of an adopted app, where the kit has others."""
+"""Writes nginx's defaults into a hand-made site's locations, so that the kit's don't apply."""
 
 from collections.abc import Collection, Iterator
 
@@ -7,7 +7,7 @@ from roles.lb.own_headers import stated_headers
 from roles.lb.own_site import other_backends_in
 from roles.lb.syntax import Directive, word
 
-# nginx passes on the visitor's, unless a location sets them. The kit would add its own.
+# By default nginx forwards these headers as the visitor sent them. The kit would overwrite them.
 ADDED_BY_THE_KIT = (
     "X-Real-IP",
     "X-Forwarded-For",
@@ -20,7 +20,10 @@ EXPLANATION = "# As before. Without these lines, the kit would use its own defau
 
 
 def as_before(proxy_pass: Directive, host: str, of_app: Collection[Directive]) -> Iterator[Edit]:
-    """Yield the edits of a location whose proxy_pass led to `host`; `of_app` are all of those."""
+    """Yield the edits that preserve the behaviour of a location that proxied to `host`.
+
+    `of_app` holds all locations that proxy to the app.
+    """
     location = proxy_pass.around("location")
     if not location:
         return
@@ -52,7 +55,7 @@ def _headers(location: Directive, host: str) -> list[str]:
     ]
     if location.named("proxy_set_header"):
         return missing
-    # A block that sets one header inherits none.
+    # A block with any proxy_set_header inherits no others, so repeat the inherited headers.
     inherited = [each.written for each in location.inherited("proxy_set_header")]
     if not missing and not any("$proxy_host" in each for each in inherited):
         return []
@@ -60,7 +63,11 @@ def _headers(location: Directive, host: str) -> list[str]:
 
 
 def _redirect(proxy_pass: Directive, location: Directive) -> list[str]:
-    """nginx has no default with a variable, and a nested location inherits the one around it."""
+    """Return an explicit proxy_redirect line if the location relied on nginx's default.
+
+    nginx has no default if proxy_pass contains a variable. A location nested in another proxying
+    location inherits the outer proxy_redirect.
+    """
     passes_around = (block.named("proxy_pass") for block in [*location.outward()][1:])
     if "$" in proxy_pass.value or location.inherited("proxy_redirect") or any(passes_around):
         return []

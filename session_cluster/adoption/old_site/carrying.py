@@ -1,4 +1,4 @@
-"""Turns the old app's configuration into settings, and into private files for its secrets."""
+"""Converts a hand-made app's configuration to settings and secret files, for `init --adopt`."""
 
 import re
 from collections.abc import Iterable, Iterator
@@ -46,7 +46,7 @@ READ_BY_THE_KIT = re.compile(
     r"|spring(data)?redis(connect)?timeout|springsession(data)?redisconfigureaction"
     r"|servermaxhttpheadersize"
 )
-# Only one process can open such a file.
+# Files of an embedded database, which only one process can open at a time.
 DATABASE = re.compile(r".*\.(db|sqlite3?|lck|lock)")
 OPTION_WITH_PORT = re.compile(
     r"-agentlib:jdwp|-Xrunjdwp|-Dcom\.sun\.management\.jmxremote\.port|-javaagent:[^=]*(?==.*\d{4})"
@@ -57,7 +57,7 @@ PLAIN_OPTION = re.compile(r"[\w@%+=:;,./*-]+")
 OPTIONS_FILE = "jvm.options"
 IN_OPTIONS_FILE = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
 DISTRIBUTIONS_JAVA = re.compile(r"/usr/lib/jvm/java-\d+-openjdk-\w+/bin/java")
-# What the kit's own unit does too, or has been read from the process.
+# systemd options that need no warning: the kit's unit covers them, or reading the process does.
 UNIT_OPTIONS = re.compile(
     r"Description|Documentation|After|Wants|WantedBy|Type|User|Group|WorkingDirectory|ExecStart"
     r"|Environment(File)?|SuccessExitStatus|Restart(Sec)?|Standard\w+|SyslogIdentifier|LimitNOFILE"
@@ -87,7 +87,7 @@ def _is_secret(name: str, value: str) -> bool:
 
 
 def free_ports(taken: Iterable[int], start: int) -> Iterator[int]:
-    """Yield ports that are free with their second ones."""
+    """Yield each free port whose paired port, for the server's second JVM, is free too."""
     used = set(taken)
     return (p for p in count(max(start, 8080)) if used.isdisjoint((p, second_port_of(p))))
 
@@ -157,7 +157,7 @@ def _can_work_in(folder: str, defaults: AppSettings) -> bool:
 def _carry_paths(
     carried: Carried, instance: RunningApp, configuration: Configuration, ports: Iterator[int]
 ) -> None:
-    """State where the site and its Actuator are, wherever the old app has that from."""
+    """Copy the properties that locate the site and Actuator; move a separate Actuator port."""
     carried.properties |= {name: value for name in PLACES if (value := configuration.value(name))}
     if carried.properties.pop(PORT, "-1") not in (str(instance.port), "-1"):
         port = carried.properties[PORT] = str(next(ports))
@@ -183,14 +183,15 @@ def _carry_redis(
 
 
 def _carry_locations(started: Started, configuration: Configuration) -> None:
-    """Tell Spring where its files are in the JVM's options: it reads spring_properties later."""
+    """Move spring.config.* to JVM options, because Spring reads spring_properties too late."""
     steering = {
         name: configuration.value(name)
         for name in (LOCATION, MORE_LOCATIONS, "spring.config.name", "spring.config.import")
         if canonical(name) in started.names
     }
     started.remove(steering)
-    # The kit needs the additional location for itself. These come in the same order.
+    # The kit sets additional-location itself. Appending the app's value to spring.config.location
+    # preserves the order of precedence.
     if more := steering.pop(MORE_LOCATIONS, ""):
         steering[LOCATION] = f"{steering.get(LOCATION) or DEFAULT_LOCATIONS},{more}"
     started.options += (f"-D{name}={value}" for name, value in steering.items())
@@ -203,7 +204,10 @@ def _carry_from_files(
     configuration: Configuration,
     defaults: AppSettings,
 ) -> None:
-    """Copy the properties that the kit reads or would override: a deploy doesn't see the files."""
+    """Copy the properties that the kit reads or would override from the files on the host.
+
+    A deploy doesn't read these files, so it would miss their values.
+    """
     of_the_kit = {*plain_names(defaults, True, ()), canonical(ADDRESS)}
     on_host = [each for each in configuration.in_order if each.source.startswith("/")]
     copied = {}
@@ -231,7 +235,7 @@ def _carry_from_files(
 
 
 def _carry_defaults(carried: Carried, configuration: Configuration, has_both_schemes: bool) -> None:
-    """Keep Spring's defaults where the kit has others, or say that they change."""
+    """Preserve the Spring defaults that the kit would override, or add a note on the change."""
     if not configuration.value(FORWARDING):
         carried.properties[FORWARDING] = "none"
     if has_both_schemes:
@@ -250,7 +254,7 @@ def _carry_properties(carried: Carried, started: Started) -> None:
     for given in (variables, started.arguments):
         for name, value in given.items():
             if canonical(name) == EXCLUDE:
-                # The session profile decides about these.
+                # session_profile determines whether Redis's auto-configurations are excluded.
                 value = ",".join(c for c in value.split(",") if c not in REDIS_AUTO_CONFIGURATIONS)
             if _is_the_kits(name) or (canonical(name) == EXCLUDE and not value):
                 continue
@@ -264,7 +268,7 @@ def _carry_properties(carried: Carried, started: Started) -> None:
 
 
 def _carry_options(carried: Carried, started: Started, folder: str) -> None:
-    """Put options with a secret or a space into a file, which the JVM reads with @."""
+    """Copy JVM options to app_java_opts, using an @file for secrets and special characters."""
     plain, private = list[str](), list[str]()
     for option in started.options:
         name, _, value = option.removeprefix("-D").partition("=")

@@ -1,4 +1,4 @@
-"""The files of an adopted site besides its settings: nginx's, and the private ones."""
+"""Writes the nginx file, the JAR and the secrets that `init --adopt` copies from the old site."""
 
 import re
 from collections.abc import Mapping
@@ -13,10 +13,10 @@ from roles.lb.syntax import Directive, parse
 from session_cluster.adoption.old_site.carrying import Carried
 from session_cluster.adoption.old_site.finding import OldSite
 
-# A header, variable or directive whose name suggests a secret, and a value that is none.
+# `NGINX_SECRET` matches names that suggest a secret. `NO_SECRET` matches harmless values.
 NGINX_SECRET = re.compile(r"(?i)authorization|api.?key|token|secret|password|secure_link_md5")
 NO_SECRET = re.compile(r"(?i)|on|off|always|build|=|!=|\d{1,4}|((basic|bearer) )?(\$\w+)+")
-# Their values are paths, or names of hosts and headers.
+# Directives whose values are not secret: paths, host names and header names.
 PUBLIC_DIRECTIVES = re.compile(
     r"(?i)(location|server_name|root|alias|include|\w+_(log|file|certificate\w*|(pass|hide)_header)"
     r"|add_header (access-control-\S+|vary)) .*",
@@ -25,14 +25,17 @@ PUBLIC_DIRECTIVES = re.compile(
 
 
 class SiteFiles:
-    """Contents by their paths from the inventory's folder. Adding some returns their settings."""
+    """The files to write, by path relative to the inventory's folder.
+
+    Each `add_` method returns the settings, or the value, that refer to the added files.
+    """
 
     def __init__(self, inventory: Path) -> None:
         self.inventory, self.private = inventory, Path("private", inventory.stem)
         self.files: dict[Path, bytes] = {}
 
     def add_jar(self, name: str, content: bytes) -> str:
-        """It is private, because a JAR may contain passwords."""
+        """Add the JAR as a private file, because it may contain passwords; return its path."""
         self.files[self.private / name] = content
         return str(self.private / name)
 

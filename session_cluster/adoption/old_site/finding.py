@@ -1,4 +1,4 @@
-"""Chooses the site to adopt among all that runs on the hosts."""
+"""Chooses the site that `init --adopt` takes over, among the Java apps that nginx serves."""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -21,10 +21,11 @@ from session_cluster.adoption.old_site.survey import OldHost
 from session_cluster.adoption.old_site.targets import URL
 from session_cluster.verify.target import open_target
 
-# They would start the app again after the kit has stopped it.
+# Process supervisors that would restart the old app after the kit has stopped it.
 SUPERVISORS = ("supervisord", "runsv", "s6-supervise", "PM2", "monit")
 ACTUATOR = re.compile(r"actuator|manage|metrics|health|prometheus")
-# The command of another program than /usr/sbin/nginx, or of one with files outside /etc/nginx.
+# Matches an nginx command whose binary isn't /usr/sbin/nginx, or that uses files outside
+# /etc/nginx.
 OTHER_NGINX = re.compile(r"^(?!/usr/sbin/nginx\b)|\s-[cp]\s*(?!\s|/etc/nginx\b)")
 IN_CONTAINERS = "The guide for such sites has the steps: session-cluster docs containers"
 BY_HAND = (
@@ -37,9 +38,9 @@ BY_HAND = (
 
 @dataclass(frozen=True)
 class OldSite:
-    """The load balancers with their routes to the app; the first one's files are carried over.
+    """Each load balancer's routes to the app. nginx_site is built from the first load balancer.
 
-    `other_ports` lead to the same JVMs, but not to their site: usually to Actuator.
+    `other_ports` holds the routes to other ports of the same JVMs, usually to Actuator.
     """
 
     routes: dict[OldNginx, list[Route]]
@@ -89,7 +90,7 @@ class OldSite:
 def find_site(hosts: Sequence[OldHost], domains: Sequence[str], old_app: str = "") -> OldSite:
     """Return the Java app that nginx serves; raises RefusedError.
 
-    `domains` choose among several, and so does `old_app`, a port with or without its address.
+    If there are several apps, `domains` or `old_app` (PORT or ADDRESS:PORT) selects one.
     """
     fronts = [OldNginx(host, hosts) for host in hosts]
     apps = _by_app([route for front in fronts for route in front.routes])
@@ -117,7 +118,11 @@ def _is_at(route: Route, old_app: str) -> bool:
 
 
 def _by_app(routes: Sequence[Route]) -> list[list[Route]]:
-    """Group routes that share a JVM. Each load balancer may have its own copy on loopback."""
+    """Group the routes by app.
+
+    Routes belong together if they share a JVM, or if they lead to the same JAR name and loopback
+    port: each load balancer may run a local copy of the app.
+    """
     apps: list[tuple[set[object], list[Route]]] = []
     for route in routes:
         marks: set[object] = {(each.host.name, each.process.id) for each in route.instances}
@@ -150,7 +155,7 @@ def _chosen(apps: Sequence[list[Route]], domains: Sequence[str], old_app: str) -
 
 
 def _by_port(app: Sequence[Route], old_app: str) -> tuple[set[Directive], list[Route]]:
-    """Return the directives that lead to the port of the JVMs' site, and the other routes."""
+    """Return the proxy_pass directives for the app's main port, and the routes to other ports."""
 
     def likelihood(route: Route) -> tuple[bool, bool, bool, int]:
         location = route.directive.around("location") or route.directive
@@ -182,7 +187,10 @@ def running_site(inventory: Path) -> str | None:
 def _refuse_app_in_kits_site(
     fronts: Sequence[OldNginx], domains: Sequence[str], old_app: str
 ) -> None:
-    """The next deploy of the other app would undo any change of its nginx file on the host."""
+    """Raise RefusedError if the app is served through the nginx_site of another app.
+
+    The other app's next deploy would undo any change to that file on the host.
+    """
     for front in fronts:
         for route in front.routes_in_kits_sites():
             if not _is_for(route, domains) or (old_app and not _is_at(route, old_app)):

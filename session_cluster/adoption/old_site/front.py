@@ -1,4 +1,4 @@
-"""Finds the app behind nginx, and turns its server blocks into the operator's nginx file."""
+"""Finds the app behind a hand-made nginx site, and converts its server blocks to nginx_site."""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -48,9 +48,9 @@ class RunningApp:
 
 @dataclass(frozen=True)
 class Route:
-    """A proxy_pass to Java apps. `strangers` are servers of its upstream that weren't found.
+    """A proxy_pass to Java apps. `strangers` lists upstream servers where no app was found.
 
-    It has no `target` if it only may lead to them, depending on its variables.
+    `target` is None if the variables in the URL can't be resolved to a fixed destination.
     """
 
     file: str
@@ -79,7 +79,7 @@ class Route:
 
 
 class OldNginx:
-    """The nginx of one host; `hosts` are all that its apps may run on."""
+    """The nginx configuration of `host`; its backends are searched for on all `hosts`."""
 
     def __init__(self, host: OldHost, hosts: Sequence[OldHost]) -> None:
         self.host, self._hosts = host, hosts
@@ -106,7 +106,7 @@ class OldNginx:
         return {name for name, (file, _) in self._upstreams.items() if file not in gone}
 
     def _leaving(self, file: str) -> str:
-        """Return the file if an adoption would remove it, and "" if only its server blocks go."""
+        """Return `file` if the takeover may delete it, or "" if only server blocks are removed."""
         return "" if must_exist(file, self._configuration) else file
 
     def _movable(self, file: str, text: str) -> str:
@@ -115,7 +115,7 @@ class OldNginx:
         return self._with_includes(text).rstrip() + "\n"
 
     def _with_includes(self, text: str, depth: int = 0) -> str:
-        """Put in those included files that the kit must see, to complete the locations."""
+        """Inline the included files that have proxy, listen, server name or certificate lines."""
         edits = []
         includes = parse(text).below("include") if depth < MOST_INCLUDES else ()
         for include in includes:
@@ -182,7 +182,7 @@ class OldNginx:
         return None
 
     def _files_with(self, routes: Sequence[Route]) -> list[str]:
-        """Return the files with these routes, their upstreams, and other blocks for their names."""
+        """Return the files that contain the routes, their upstreams or their server names."""
         names = {name for route in routes for name in route.names} - {"_", ""}
         used = {route.file for route in routes}
         upstreams = {route.upstream[1].value for route in routes if route.upstream}
@@ -213,7 +213,7 @@ class OldNginx:
         return files
 
     def own_file(self, routes: Sequence[Route], app_name: str) -> str:
-        """Return the files as one, in which the routes lead to the kit's upstream."""
+        """Return the text of nginx_site: the old files, merged and proxying to the kit's app."""
         parts = []
         upstreams = {route.upstream[1].value for route in routes if route.upstream}
         for file in self.files_of(routes):
@@ -240,7 +240,8 @@ class OldNginx:
         logs = (
             log for s in self._servers(file) if s not in others for log in s.below("access_log")
         )
-        # nginx needs these before their first use, and may read the kit's files first.
+        # nginx must read log formats and map sizes before their first use, and may read the kit's
+        # files before this file. In that case the whole file moves.
         depends_on_order = any(formats.intersection(each.values) for each in logs) or any(
             each.name in BEFORE_ALL_MAPS for each in shared
         )
@@ -251,7 +252,7 @@ class OldNginx:
         return [each for each in self._servers(file) if each not in staying]
 
     def notes(self, routes: Sequence[Route]) -> Iterator[str]:
-        """Yield what the file doesn't carry over, or needs on each load balancer."""
+        """Yield notes on what changes with nginx_site, and on the files that it depends on."""
         moving = [each for file in self.files_of(routes) for each in self._moving(file, routes)]
         if along := [each for each in self.other_servers(routes) if each in moving]:
             yield (
@@ -286,7 +287,7 @@ def _unindented(block: Directive) -> str:
 
 
 def _to_app(routes: Sequence[Route], app_name: str) -> Iterator[Edit]:
-    """Yield the edits after which routes lead to the kit's upstream, and mean what they did."""
+    """Yield the edits that point routes at the kit's upstream and preserve their behaviour."""
     locations = {route.directive.around("location"): route for route in routes}
     of_app = set(filter(None, locations))
     for route in routes:

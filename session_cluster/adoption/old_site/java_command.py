@@ -8,7 +8,7 @@ from dataclasses import dataclass
 OPTION_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
 # -jar makes Java ignore these.
 CLASS_PATH = ("-cp", "-classpath", "--class-path")
-# Their value may be the next word.
+# Options whose value may be a separate argument.
 WITH_VALUE = (
     *CLASS_PATH,
     "-p",
@@ -22,7 +22,7 @@ WITH_VALUE = (
     "--patch-module",
     "--enable-native-access",
 )
-# In a file, # begins a comment, and a quote ends with its line, unless a backslash continues that.
+# In an @file, # begins a comment. Quoted text ends at a line break, unless a backslash escapes it.
 QUOTED_IN_FILE = r"""(["'])((?:\\\r?\n|\\.|(?!\1)[^\\\r\n])*)\1?"""
 PART_IN_FILE = re.compile(rf"""{QUOTED_IN_FILE}|([^\s"'#]+)|#.*|\s+""")
 PART_IN_VARIABLE = re.compile(r"""(["'])(.*?)\1|([^\s"']+)|\s+""", re.DOTALL)
@@ -33,7 +33,10 @@ Read = Callable[[str], str | None]
 
 @dataclass(frozen=True)
 class JavaCommand:
-    """Each option is one word. `jar` is as it was written; "" if Java runs something else."""
+    """A parsed `java` command, in which each option and its value form one string.
+
+    `jar` is the path as written, or "" if the command has no -jar.
+    """
 
     options: tuple[str, ...]
     jar: str
@@ -46,7 +49,7 @@ def parse_command(command: Sequence[str], variables: Mapping[str, str], read: Re
         list(_words(PART_IN_VARIABLE, variables.get(name, ""))) for name in OPTION_VARIABLES
     )
     given = list(command[1:])
-    # The command of a `java` that is a script begins with its interpreter.
+    # If `java` is a wrapper script, the command is its interpreter followed by the script's path.
     if given and re.fullmatch("/.*/java", given[0]):
         del given[0]
     remaining, from_file = [*launcher, *given], list[str]()
@@ -78,7 +81,7 @@ def parse_command(command: Sequence[str], variables: Mapping[str, str], read: Re
 
 
 def _words(parts: re.Pattern[str], text: str) -> Iterator[str]:
-    """Yield the words of a text; quotes may be around any part of one."""
+    """Split a text into arguments; any part of an argument may be quoted."""
     word: list[str] = []
     for part in parts.finditer(f"{text}\n"):
         quote, quoted, plain = part.groups()

@@ -1,4 +1,4 @@
-"""Turns the old app's properties that the kit owns into settings: profiles, sessions and Redis."""
+"""Converts a hand-made app's profile, session and Redis properties to the kit's settings."""
 
 from collections.abc import Iterator
 from urllib.parse import unquote, urlsplit
@@ -14,7 +14,7 @@ REDIS_PORT = "6379"
 
 
 def _redis(configuration: Configuration, name: str) -> str:
-    """Return a property of Redis, by the name of Spring Boot 3 or else of 2."""
+    """Return a Redis property by its Spring Boot 3 name, falling back to the Boot 2 name."""
     return configuration.value(f"spring.data.redis.{name}") or configuration.value(
         f"spring.redis.{name}"
     )
@@ -31,7 +31,7 @@ def keeps_sessions_in_redis(artifact: Artifact, configuration: Configuration) ->
 
 
 def redis_login(configuration: Configuration) -> tuple[dict[str, object], str]:
-    """Return the settings of the old app's Redis as an external one, and its password."""
+    """Return the settings for using the old app's Redis as an external Redis, and its password."""
     url = urlsplit(_redis(configuration, "url"))
     host = url.hostname or _redis(configuration, "host") or "localhost"
     password = unquote(url.password or "") or _redis(configuration, "password")
@@ -65,7 +65,7 @@ def redis_notes(configuration: Configuration) -> Iterator[str]:
 
 
 def session_settings(artifact: Artifact, configuration: Configuration) -> dict[str, object]:
-    """Return the settings that would otherwise override the app's own properties."""
+    """Return the app's values for the settings whose defaults would override its properties."""
     profiles = ",".join(configuration.values("spring.profiles.active"))
     uses_spring_session = keeps_sessions_in_redis(artifact, configuration) or keeps_own_sessions(
         artifact

@@ -1,6 +1,7 @@
-"""Follows Spring through the old app's configuration files on its host, and through their imports.
+"""Reads a hand-made app's configuration files and their imports, in the order that Spring does.
 
-The files stay there, and the new app reads them too. `init` needs them for the kit's own settings.
+The files remain on the host, where the new app reads them too. `init --adopt` derives the kit's
+settings from them.
 """
 
 import re
@@ -16,14 +17,14 @@ from roles.engine.errors import RefusedError
 from session_cluster.adoption.old_site.front import RunningApp
 
 LOCATION, MORE_LOCATIONS = "spring.config.location", "spring.config.additional-location"
-# Commas separate groups. In a group, the files of profiles override all others.
+# Commas separate location groups. Within a group, profile-specific files override the other files.
 DEFAULT_LOCATIONS = (
     "optional:classpath:/;optional:classpath:/config/,"
     "optional:file:./;optional:file:./config/;optional:file:./config/*/"
 )
-# Such as file:.env[.properties]
+# A location's prefix, path and extension hint, as in file:.env[.properties]
 PLACE = re.compile(r"(?:optional:)?(?:([A-Za-z][\w-]*):(?://(?=/))?)?(.*?)(?:\[(\.\w+)\])?")
-# A later one overrides an earlier one.
+# File extensions, from the lowest precedence to the highest.
 KIND_ORDER = (".yaml", ".yml", ".properties")
 TREE_DEPTH = 10
 # Returns the properties that apply with these documents.
@@ -31,9 +32,10 @@ Configure = Callable[[Sequence[Document]], Configuration]
 
 
 class SpringFiles:
-    """`documents` has those of the JAR and of the host, for all profiles; later ones win.
+    """The app's configuration from the JAR and from the host, for all Spring profiles.
 
-    `unread` are the kinds of sources that only the app can read, such as configserver.
+    Later `documents` override earlier ones. `unread` lists the source types that only the app can
+    read, such as configserver.
     """
 
     def __init__(
@@ -61,7 +63,7 @@ class SpringFiles:
 
     def _read_group(self, group: str, importer: Document | None) -> list[Document]:
         found = [each for place in group.split(";") for each in self._read(place.strip(), importer)]
-        # Imports may form a circle.
+        # Skip circular imports.
         new = (each for each in found if each.file not in _files_leading_to(importer))
         plain_first = sorted(new, key=lambda document: bool(document.profile))
         return [replace(document, imported_by=importer) for document in plain_first]
@@ -89,7 +91,7 @@ class SpringFiles:
             yield from self._read_files(dirname(path), stem, {ending: hint or ending})
 
     def _read_files(self, folder: str, stem: str, kinds: dict[str, str]) -> Iterator[Document]:
-        """Read a file with those of its profiles; `kinds` has the format for each ending."""
+        """Read a file and its profile-specific variants; `kinds` maps extensions to formats."""
         paths = self._files_in(folder, depth=1)
         for ending, kind in kinds.items():
             name = re.compile(f"{re.escape(stem)}(?:-(.+))?{re.escape(ending)}")
@@ -99,7 +101,7 @@ class SpringFiles:
                         yield replace(document, file=path, profile=found[1] or "")
 
     def _read_tree(self, folder: str) -> Iterator[Document]:
-        """In a tree, each file is one property."""
+        """Read a `configtree:` folder, in which each file holds one property."""
         above = len(folder.split("/"))
         properties = tuple(
             (".".join(path.split("/")[above:]), content.decode(errors="replace").rstrip("\r\n"))
@@ -109,7 +111,7 @@ class SpringFiles:
         yield Document(folder, "", properties)
 
     def _files_in(self, folder: str, depth: int) -> list[str]:
-        """Return the files down to a depth; the folder's name may be * for all folders there."""
+        """List a folder's files down to `depth`; a trailing /* stands for every subfolder."""
         if basename(folder) != "*":
             return self._host.files_of(self._process, folder, 1, depth)
         return self._host.files_of(self._process, dirname(folder), 2, depth + 1)

@@ -21,7 +21,7 @@ INCIDENTAL = re.compile(
     r"|DEBIAN_FRONTEND|LESS(OPEN|CLOSE)|RUNTIME_DIRECTORY|LC_TERMINAL\w*"
     r"|(SSH|DBUS|SUDO|SYSTEMD|MEMORY_PRESSURE|SDKMAN|NVM|TMUX|XDG_(SESSION|RUNTIME))(_.*)?"
 )
-# systemd gives the slots these, or they have nothing that an app runs.
+# PATH entries that needn't be copied: systemd sets them, or they hold nothing that an app runs.
 USUAL_FOLDER = re.compile(r"(/usr(/local)?)?/(s?bin|games)|/snap/bin")
 
 
@@ -40,12 +40,12 @@ class Started:
 
     @property
     def given(self) -> dict[str, str]:
-        """All properties but those of files; later ones win."""
+        """The properties from variables, -D options and arguments, in rising precedence."""
         return self.variables | self.system_properties | self.arguments
 
     @property
     def names(self) -> set[str]:
-        """The canonical names of these properties."""
+        """The canonical names of the properties in `given`."""
         return set(map(canonical, self.given))
 
     def remove(self, names: Iterable[str]) -> None:
@@ -91,7 +91,7 @@ def _matters(process: Process, name: str, value: str) -> bool:
 def configuration_of(
     process: Process, artifact: Artifact, defaults: AppSettings, documents: Sequence[Document]
 ) -> Configuration:
-    """Return the properties that apply in the old app, if these are its files."""
+    """Return the old app's effective properties, with `documents` as its configuration files."""
     of_the_jvm = {"user.home": process.home, "user.dir": process.folder, "user.name": process.user}
     # Placeholders may name any variable.
     variables = {n: value for n, value in process.variables.items() if n not in OPTION_VARIABLES}
@@ -107,7 +107,7 @@ def configuration_of(
 
 
 def differences(instances: Sequence[RunningApp]) -> Iterator[str]:
-    """Yield the names of what differs between the JVMs of a site, without the values."""
+    """Yield a message for each JVM that differs from the first, with names but no values."""
     first, *others = instances
     model = _compared(first)
     for each in others:

@@ -1,4 +1,4 @@
-"""Reads what runs on a host, as root."""
+"""Reads a host's nginx configuration and running JVMs as root, for `init --adopt`."""
 
 import shlex
 from base64 import b64decode
@@ -28,10 +28,11 @@ def _words() -> Any:
 
 @dataclass(frozen=True)
 class Process:
-    """A running JVM. `writes` are the files that it has open for writing.
+    """A running JVM. `writes` lists the files that it has open for writing.
 
-    `user` is "" if it has no account, and `group` if that is the user's primary one. A
-    `foreign_unit` has only started it. `option_files` has the name and the text of each @file.
+    `user` is "" if the UID has no account. `group` is "" for the user's primary group.
+    `foreign_unit` is a systemd unit that started the JVM but may have other work. `option_files`
+    holds the name and text of each @file.
     """
 
     id: str = text("")
@@ -128,10 +129,13 @@ class OldHost:
         return replace(process, option_files=tuple(texts.items()))
 
     def _run_as(self, process: Process, *command: str) -> Any:
-        """The app's user controls the app's paths, and could lead root to any file."""
+        """Run a command with the user and groups of a process.
+
+        The app's user controls the app's paths, and could trick root into reading any file.
+        """
         groups = ",".join([process.group_id, *process.further_group_ids])
         ids = (f"--reuid={process.user_id}", f"--regid={process.group_id}", f"--groups={groups}")
-        # A file may be a pipe that nobody writes to.
+        # Without the timeout, reading a named pipe with no writer would hang.
         return self._shell.run(shlex.join(["setpriv", *ids, "timeout", "30", *command]))
 
     def _lines(self, command: str, *arguments: str) -> list[str]:
@@ -148,12 +152,12 @@ class OldHost:
         return "".join(self._lines("sha256sum <%s", path))[:64]
 
     def read_as(self, process: Process, path: str) -> bytes | None:
-        """Return a file of its configuration; None if the process could not read it."""
+        """Read a configuration file as the process's user; return None if that fails."""
         result = self._run_as(process, "head", f"--bytes={CONFIGURATION_SIZE + 1}", "--", path)
         return bytes(result.stdout_bytes) if result.succeeded else None
 
     def files_of(self, process: Process, folder: str, least: int, most: int) -> list[str]:
-        """Return the paths of the files that a process finds between two depths of a folder."""
+        """List a folder's files from depth `least` to `most`, as the process's user."""
         depths = ("-mindepth", str(least), "-maxdepth", str(most))
         found = self._run_as(process, "find", "-L", folder, *depths, "-type", "f", "-print0")
         return sorted(found.stdout_bytes.decode(errors="replace").split("\0")[:-1])
@@ -164,7 +168,7 @@ class OldHost:
         return lines[0].split()[0] if lines else ""
 
     def has_name(self, name: str) -> bool:
-        """Return whether a user, a unit or a folder is in the way of an app with that name."""
+        """Return whether an existing user, group, unit or path conflicts with this app name."""
         places = "/etc/$0 /opt/$0 /var/lib/$0 /var/log/$0 /var/cache/$0 /usr/share/$0"
         script = (
             f"getent passwd $0; getent group $0; systemctl cat $0.service; ls -d {places}"

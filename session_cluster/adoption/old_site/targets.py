@@ -1,4 +1,4 @@
-"""Reads where a proxy_pass leads, also through variables."""
+"""Resolves the destination of an nginx proxy_pass, expanding `set` and `map` variables."""
 
 import re
 from collections.abc import Iterator
@@ -8,13 +8,13 @@ from roles.lb.syntax import Directive
 
 URL = re.compile(r"(https?)://([^/$]+)(.*)", re.DOTALL)
 VARIABLE = re.compile(r"\$\{(\w+)\}|\$(\w+)")
-# A variable's value may have further variables.
+# The limit on expansions, because a variable's value may contain further variables.
 DEEPEST_VARIABLE = 5
 
 
 @dataclass(frozen=True)
 class Destination:
-    """`host` is an address with its port, or an upstream; `rest` follows it in the URL."""
+    """A parsed proxy_pass URL; `host` is ADDRESS:PORT or an upstream, and `rest` follows it."""
 
     scheme: str
     host: str
@@ -22,12 +22,16 @@ class Destination:
 
 
 def target_of(proxy_pass: Directive) -> Destination | None:
-    """Return None if it depends on the request, or can't be written without its variables."""
+    """Return the destination of a proxy_pass.
+
+    Returns None if the destination depends on the request, or can't be written without variables.
+    """
     url = proxy_pass.value
     for _ in range(DEEPEST_VARIABLE):
         if (found := URL.fullmatch(url)) and not found[2].endswith((":", ".", "-", "_")):
             target = Destination(*found.groups())
-            # With a variable, nginx sends a path as it is, instead of replacing the location's.
+            # If the URL has a variable, its path replaces the whole request path. Without the
+            # variable, nginx would replace only the location's prefix.
             has_fixed_path = url != proxy_pass.value and target.rest and "$" not in target.rest
             return None if has_fixed_path else target
         url = VARIABLE.sub(lambda name: _constant(proxy_pass, name), url, count=1)
@@ -42,7 +46,7 @@ def _definitions(proxy_pass: Directive, name: str) -> list[Directive]:
 
 
 def _constant(proxy_pass: Directive, variable: re.Match[str]) -> str:
-    """Return the only value that a variable can have there, or else the variable."""
+    """Return a variable's value if it is constant at this proxy_pass, or else the variable."""
     definitions = _definitions(proxy_pass, variable[1] or variable[2])
     if any(each.name == "map" or each.around("if") for each in definitions):
         return variable[0]

@@ -25,9 +25,9 @@ CHUNK = 2**20
 
 
 class Snapshot(BaseModel):
-    """A snapshot of a whole Redis, in its own format (RDB).
+    """The metadata of an RDB snapshot of a whole Redis.
 
-    `format` is the file's first word with its version, `memory` what Redis used, in bytes.
+    `format` is the RDB header, such as REDIS0011. `memory` is Redis's memory use in bytes.
     """
 
     model_config = ConfigDict(frozen=True)
@@ -39,7 +39,7 @@ class Snapshot(BaseModel):
     format: Annotated[str, StringConstraints(pattern=r"^REDIS[0-9]{4}$")]
     redis: str
     memory: int
-    # The app's sessions that an empty Redis has restored from it; None if it wasn't tested.
+    # The number of sessions that a test restore recovered; None if the test was skipped.
     restored: int | None = None
 
 
@@ -114,7 +114,8 @@ def write_archive(
             try:
                 add(SESSIONS, manifest.sessions.bytes, summed)
             except OSError as error:
-                # Errors with a number are from this machine's disk; tarfile's have none.
+                # An error with an errno comes from the local disk. tarfile reports truncated input
+                # without an errno.
                 if error.errno:
                     raise
                 raise RefusedError(
@@ -140,7 +141,7 @@ def _entries(file: Path, private_key: Path | None) -> Iterator[Iterator[tuple[st
                 )
         except tarfile.TarError as error:
             fault = error
-        # `opened` detects damage only at the end.
+        # Read the rest, because age reports damage only at the end of the stream.
         while content.read(CHUNK):
             sleep(0)
     if fault:

@@ -40,9 +40,10 @@ from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.settings import Settings
 
 SCRIPT_TIMEOUT = 30
-# So many sessions may all end between the count and the snapshot.
+# An empty snapshot is accepted if Redis had at most this many sessions: they may have just expired.
 MAY_EXPIRE = 5
-# The time in a backup's name; another app's name may begin with this one's.
+# A glob for the timestamp in a backup's name. A plain * would also match the backups of another app
+# whose name begins with this app's name.
 TAKEN = f"{'[0-9]' * 8}T{'[0-9]' * 6}Z"
 
 
@@ -98,7 +99,7 @@ def _head(output: ChannelFile) -> tuple[list[str], bool]:
 
 
 def backup_error(cluster: Cluster) -> str | None:
-    """Report why no backup can be made, as far as this machine knows without the hosts."""
+    """Return why no backup can be made, or None; doesn't contact the hosts."""
     key = cluster.settings.backup_public_key
     if not backed_up(cluster):
         return (
@@ -148,7 +149,7 @@ def back_up(stored: Stored) -> str:
 
 
 def _note(stored: Stored, name: str = "", is_untested: bool = False, error: str = "") -> None:
-    """Tell the hosts; one that misses it reports an overdue backup later."""
+    """Record the result on the hosts; an unreachable host later reports an overdue backup."""
     variables = {"name": name, "untested": "yes" if is_untested else "", "error": error}
     for member in backed_up(stored.cluster):
         if isinstance(stored.facts_or_error(member), HostFacts):
@@ -182,16 +183,16 @@ def _files_of_app(settings: Settings) -> list[Path]:
 
 
 def backup_files(settings: Settings, all_facts: Iterable[object]) -> list[Path]:
-    """Return the backups that a site's hosts know of, the oldest first.
+    """Return the backup files that this site's hosts have recorded, oldest first.
 
-    Another site of the same app, such as staging, may use the same folder and file names.
+    Another site of the same app, such as staging, may use the same folder and name pattern.
     """
     names = {name for each in all_facts if isinstance(each, HostFacts) for name in each.backups}
     return [file for file in _files_of_app(settings) if file.name in names]
 
 
 def remove_old(settings: Settings, all_facts: Iterable[object], new: Path) -> Iterator[str]:
-    """Apply keep_backups, and yield what it did; raises RefusedError if an old backup stays."""
+    """Delete backups beyond keep_backups and yield messages; raises RefusedError on failure."""
     if not settings.keep_backups:
         return
     own = [*(each for each in backup_files(settings, all_facts) if each != new), new]

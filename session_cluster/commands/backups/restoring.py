@@ -1,4 +1,4 @@
-"""Restores a backup: existing sessions and certificates are newer, and stay."""
+"""Restores a backup without overwriting existing sessions and certificates, which are newer."""
 
 from base64 import b64encode
 from collections.abc import Mapping
@@ -25,7 +25,7 @@ from session_cluster.commands.backups.encryption import ENCRYPTED
 from session_cluster.commands.backups.stored import Stored, certificate_paths, second_redis
 from session_cluster.shared.cluster.settings import Settings
 
-# receive_sessions.sh prints them before and after it receives the snapshot.
+# What receive_sessions.sh prints before and after it receives the snapshot.
 READY, WHOLE = "ready", "whole"
 COPY_TIMEOUT = 1800
 

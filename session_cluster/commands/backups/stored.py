@@ -1,4 +1,4 @@
-"""Finds on the hosts what a backup contains."""
+"""Locates the sessions and certificates on the hosts, for `backup` and `restore`."""
 
 from functools import cache
 
@@ -49,12 +49,12 @@ class Stored(ClusterHosts):
 
 @cache
 def stored_of(inventory: Inventory) -> Stored:
-    """Return the data of an inventory's hosts; all of them share one object."""
+    """Return the `Stored` object that all hosts of an inventory share."""
     return Stored(inventory)
 
 
 def certificate_paths(settings: Settings, paths: Paths) -> list[str]:
-    """Return the folders of a load balancer's certificates, keys and ACME account."""
+    """Return the paths of a load balancer's certificates, keys and ACME account."""
     certbots = [
         f"{CertificatePaths.letsencrypt}/accounts",
         f"{CertificatePaths.letsencrypt}/archive/{paths.lineage}",

@@ -7,7 +7,8 @@ from dataclasses import dataclass, replace
 from roles.agent.facts import facts_in
 from roles.engine.facts import all_of, flag, read_facts, text
 
-# Installing these restarts a role's service, or replaces files that it loads later.
+# For each role, the packages whose update restarts its service or replaces files that it loads
+# later.
 PACKAGES = {
     "lb": re.compile("nginx|keepalived"),
     "app": re.compile("-(jre|jdk)"),
@@ -20,29 +21,29 @@ class Updates:
     """The packages to update, and what earlier updates still need."""
 
     packages: tuple[str, ...] = all_of("update")
-    # The version of Redis among them.
+    # The version to which Redis will be updated, if `packages` includes Redis.
     redis_version: str | None = text()
     needs_reboot: bool = flag()
     # The roles whose processes use files that have been replaced.
     outdated: tuple[str, ...] = all_of()
-    # A run has begun with this host, and hasn't seen it healthy again.
+    # An earlier `patch` started on this host, and ended before the host passed its health check.
     unfinished: bool = flag()
     half_installed: tuple[str, ...] = all_of()
     lacks_needrestart: bool = flag()
 
-    # Updates that apt leaves out, by its reason.
+    # Updates that apt skips, with one field for each reason.
     on_hold: tuple[str, ...] = all_of()
     pinned: tuple[str, ...] = all_of()
     phased: tuple[str, ...] = all_of()
     kept_back: tuple[str, ...] = all_of()
-    # Services without a role that use files that have been replaced.
+    # Services outside the kit's roles that still use replaced files.
     other_services: tuple[str, ...] = all_of("other_service")
 
     source_errors: tuple[str, ...] = all_of("source_error")
     lacks_security_source: bool = flag()
     install_errors: tuple[str, ...] = all_of("install_error")
     unsafe_to_reboot: bool = flag()
-    # Whether all of this could be read, and otherwise why not.
+    # Whether find_updates.sh ran to its end. If it didn't, `errors` holds the reason.
     complete: bool = flag()
     errors: tuple[str, ...] = all_of("error")
 
@@ -70,12 +71,15 @@ class Updates:
         return self.needs_reboot or role in self.outdated
 
     def interrupts(self, role: str) -> bool:
-        """Return whether a role is known to restart; a new library only shows after the update."""
+        """Return whether a role is already known to need a restart.
+
+        A restart for an updated shared library is detected only after the installation.
+        """
         return self.will_reboot or self.restarts(role) or self.replaces(role)
 
 
 def read_updates(lines: Sequence[str]) -> Updates:
-    """Read the output of find_updates.sh; if it broke off, no part of it leads to new work."""
+    """Parse the output of find_updates.sh; if incomplete, keep only errors and `unfinished`."""
     found = read_facts(Updates, facts_in(lines))
     if found.complete:
         return found

@@ -1,4 +1,4 @@
-"""Patches one host: its roles move to other hosts only if they have to restart."""
+"""Patches one host. Other hosts take over a service's traffic only if that service must restart."""
 
 from collections.abc import Collection, Iterable
 from contextlib import suppress
@@ -27,7 +27,7 @@ from session_cluster.rollout.plan.model import StepError
 from session_cluster.rollout.runner import Runner
 from session_cluster.shared.run.run import Run
 
-# A reboot empties /run.
+# A marker file whose absence shows that the host has rebooted, because a reboot empties /run.
 BEFORE_REBOOT = "/run/session-cluster-rebooting"
 
 
@@ -62,7 +62,7 @@ class HostPatch:
                 self._update_and_return()
         except RefusedError:
             if "lb" in self._left and shares_address(run.cluster):
-                # It only takes the address if its nginx works.
+                # Starting keepalived is safe: it claims the virtual IP only if nginx works.
                 with suppress(RefusedError):
                     command(run, member, "systemctl start keepalived")
             raise
@@ -71,10 +71,10 @@ class HostPatch:
             service = archive_service(run, facts.release, run.decision.java(member))
             required(run, member, "background", service)
             self.host.log("makes a new class archive in the background")
-        # The same lists, so that an update that appears meanwhile is no failure.
+        # Reuse the package lists, so that a newly published update doesn't count as a failure.
         after = find_updates(run, member, refreshes=not self.updates.complete)
         after = replace(after, source_errors=after.source_errors or self.updates.source_errors)
-        # apt may have listed nothing while dpkg was interrupted.
+        # An interrupted dpkg may have hidden the updates from apt. If so, install them now.
         if self.updates.unfinished and not self.updates.packages and after.packages:
             return HostPatch(run, member, after).patch()
         return replace(after, install_errors=self._errors)
@@ -136,7 +136,7 @@ class HostPatch:
             )
 
     def _leave(self, roles: Iterable[str]) -> None:
-        """Let other hosts take over."""
+        """Take these roles of the host out of service, failing over where possible."""
         run, member, cluster = self.run, self.member, self.run.cluster
         for role in roles:
             if role in self._left:
@@ -169,9 +169,9 @@ class HostPatch:
         def is_back() -> bool:
             if reconnect(self.host) or not responds(self.member):
                 return False
-            # The host may be the bastion of others.
+            # Reconnect to the other hosts too, because the rebooted host may be their SSH bastion.
             Group().map(lambda each: responds(each) or reconnect(run.host(each)), run.members)
-            # After a long reboot, the lock counts again once it has been renewed.
+            # The deploy lock may have expired during a long reboot. Wait for its renewal.
             return run.lease.lost_on is None
 
         limit = stop_after_delay(seconds)

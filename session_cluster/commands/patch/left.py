@@ -20,7 +20,7 @@ def _quoted(lines: Sequence[str]) -> str:
 
 
 def notes(host: str, found: Updates) -> Iterator[str]:
-    """Name what is left on purpose, which is no failure."""
+    """Yield messages about deliberately skipped updates and restarts, which aren't failures."""
     for names, what in (
         (found.on_hold, "not updated because of a hold (apt-mark showhold)"),
         (found.pinned, "not updated because of a pin (apt-cache policy)"),
@@ -32,7 +32,7 @@ def notes(host: str, found: Updates) -> Iterator[str]:
 
 
 def obstacles(host: str, found: Updates) -> Iterator[str]:
-    """Name what keeps a patch from bringing a host up to date."""
+    """Yield the errors that prevent `patch` from bringing a host up to date."""
     if not found.complete:
         yield (
             f"{host}: can't find its updates ({_quoted(found.errors)}). Check `apt-get update`, "
@@ -54,7 +54,7 @@ def obstacles(host: str, found: Updates) -> Iterator[str]:
 
 
 def undone(host: str, found: Updates) -> Iterator[str]:
-    """Name the work that a host still has after it was patched."""
+    """Yield an error if updates or restarts are still pending after a host was patched."""
     work = {
         f"updating {_names(found.packages)}": found.packages,
         f"configuring {_names(found.half_installed)}": found.half_installed,

@@ -21,7 +21,11 @@ def is_primary(facts: HostFacts) -> bool:
 def patch_order(
     cluster: Cluster, all_facts: AllFacts, updates: Mapping[Member, Updates]
 ) -> list[Member]:
-    """Return the hosts with work: an unfinished one first, and spares before those they replace."""
+    """Return the hosts that need patching, in order.
+
+    A host whose last patch was interrupted comes first. Standby hosts come before the holder of the
+    virtual IP and the Redis primary.
+    """
 
     def place(member: Member) -> tuple[bool, ...]:
         has_address = has_virtual_ip(all_facts[member], cluster.settings.virtual_ip)

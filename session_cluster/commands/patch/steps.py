@@ -23,7 +23,7 @@ from session_cluster.shared.run.run import Run
 
 @cache
 def _failures(run: Run) -> dict[Member, list[str]]:
-    """Return why hosts aren't up to date; the run fails for that only at its end."""
+    """Return the shared, mutable errors of each host, which fail the command at its end."""
     return {}
 
 
@@ -37,7 +37,7 @@ def _up_to_date(run: Run) -> str:
 
 @once
 def _plan(run: Run) -> dict[Member, Updates]:
-    """Print the plan, and return the hosts with work in their order; raises RefusedError."""
+    """Print the plan, and return the hosts to patch, in order; raises RefusedError."""
     cluster = run.cluster
     finding = {each: Once(partial(find_updates, run, each)) for each in run.members}
     updates = {each: job.get() for each, job in finding.items()}
@@ -73,7 +73,8 @@ def _configure(state: State, host: Host, run: Run, member: Member) -> bool:
     try:
         if closed := run.settings.window_error(datetime.now(UTC)):
             raise RefusedError(closed)
-        # Decided now, because the audit log needs it even if this host stays down.
+        # Cache the revision (the release plus its settings) now, because the audit log needs it
+        # even if this host doesn't come back up.
         _ = run.decision.revision
         after = HostPatch(run, member, plan[member]).patch()
     except RefusedError as error:

@@ -27,10 +27,9 @@ from session_cluster.commands.retire.settings import Retirement, build_retiremen
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.run.hosts import inventory_hosts
 
-# Words that retire.sh prints: what is still in use, what it would remove, that the app was ever
-# deployed there, another app, the user that runs the script, and what it has left.
+# The prefixes of the lines that retire.sh prints. The script's header explains each of them.
 SERVES, DELETE, KNOWS, OTHER, USER, LEFT = "serves ", "delete ", "knows", "other ", "user ", "left "
-# Clients before their servers: a load balancer before the app, the app before Redis.
+# The order of removal. Clients stop first: the load balancer before the app, the app before Redis.
 ROLES = ("metrics", "adoption", "lb", "app", "redis", "baseline", "firewall", "needrestart")
 LOOK_TIMEOUT = 30
 # Time for an app to finish its requests, in seconds, in addition to the wait for other runs.
@@ -46,13 +45,13 @@ class Look:
     deletes: tuple[str, ...]
     was_here: bool
     others: tuple[str, ...]
-    # Files with the app's name that the kit has not made, by role. These roles stay as they are.
+    # Files named after the app that the kit didn't create, by role. These roles are skipped.
     foreign: Mapping[str, Sequence[str]]
     site: InstalledSite
 
     @property
     def spared(self) -> str:
-        """Return a sentence about the roles that stay, after a space; "" if there are none."""
+        """Return a sentence about the skipped roles, with a leading space; "" if there are none."""
         files = ", ".join(file for each in self.foreign.values() for file in each)
         roles = " and ".join(self.foreign)
         return files and f" All files of the role {roles} stay: the kit has not made {files}."
@@ -174,7 +173,7 @@ def retire(retirement: Retirement) -> Commands:
 
 def apply(retirement: Retirement) -> None:
     """Remove the app from a host; every host calls this."""
-    # With -y, pyinfra doesn't evaluate operations before it runs them.
+    # Print the plan outside the operation: with -y, pyinfra doesn't evaluate operations in advance.
     announce(retirement)
     retire(name=f"Stop {retirement.app_name} and take its secrets", retirement=retirement)
 

@@ -1,6 +1,5 @@
 # shellcheck shell=sh
-# Prints those of `paths` that exist on this load balancer, certificates with their keys, as a
-# base64-encoded tar.
+# Prints this load balancer's certificates and keys (`paths`) as a base64-encoded tar. Skips missing paths.
 set -eu
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -1,16 +1,15 @@
 # shellcheck shell=sh
-# Prints a snapshot of this host's Redis: `bytes`, `sha256`, `format`, Redis's own fields (`redis-ver`,
-# `ctime`, `used-mem`), the number of `sessions` that an empty Redis has restored from it, an empty line, and
-# the snapshot itself (RDB). Redis writes it in the background
-# and keeps serving. The file is deleted as soon as it is open, so nothing remains however this script
-# ends. If there is no snapshot, prints only the reason.
+# Prints metadata, an empty line, and an RDB snapshot of this host's Redis. The metadata is `bytes`, `sha256`, `format`,
+# `redis-ver`, `ctime`, `used-mem`, and the number of `sessions` that a test restore recovered. Redis keeps serving
+# while it writes the snapshot. The script deletes the file right after opening it, so that a later crash leaves no copy
+# behind. On failure, the script prints only the reason.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . commands/backups/scripts/parts/free_disk.sh
 . commands/backups/scripts/parts/second_redis.sh
 interval=0.1
 
-# Redis refuses while it writes another file.
+# Redis rejects BGSAVE during another save or an AOF rewrite, so the command is retried.
 begins() { ask_redis bgsave | grep -q started; }
 has_ended() { [ "$(redis_says persistence rdb_bgsave_in_progress)" = 0 ]; }
 
@@ -31,13 +30,13 @@ done
     as_redis tail -n 5 "$redis_log"
     exit 1
 }
-# Redis has named this path, and its user could replace the file by a link.
+# Check the open file's owner. Redis's user controls the path, and could use a symlink to make root read any file.
 exec 7<"$file"
 [ "$(stat -L -c %U /dev/fd/7)" = "$redis_account" ] || give_up "the snapshot $file doesn't belong to $redis_account"
 as_redis rm -f "$file"
 exec 8>&-
 
-# Without the memory for a restore, only the format is tested.
+# Test a restore if the host has enough memory. Otherwise validate only the file's format.
 available=$(sed -n 's/^MemAvailable: *\([0-9]*\) kB/\1/p' /proc/meminfo)
 if [ "$((available * 1024))" -gt "$(($(redis_says memory used_memory) * 5 / 4))" ]; then
     mkdir -m 0700 "$folder"

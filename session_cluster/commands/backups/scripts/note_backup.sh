@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Remembers the result of a backup for the status and the metrics. Needs no lock: no run writes these files.
+# Records the result of a backup for the status and the metrics. Needs no lock: no other command writes these files.
 . engine/scripts/parts/common.sh
 
 [ -d "$state" ] || exit 0
@@ -8,7 +8,7 @@ printf '%s\n' "$error" | place_input "$state/backup-error" 0644
 {
     echo "backup_time $(now)"
     echo "backup_untested $untested"
-    # More than keep_backups can be.
+    # Keep more names than the highest allowed value of keep_backups.
     grep -s '^backup ' "$state/backups" | tail -n 1000
     echo "backup $name"
 } | place_input "$state/backups" 0644

@@ -6,7 +6,7 @@ set -eu
 
 # Leftovers of interrupted restores.
 rm -rf "${folder%-*}"-*
-# Redis's user could place links there, so it gets the folder only after root's last write (parts/second_redis.sh).
+# Root owns the folder until its last write (parts/second_redis.sh), so that Redis's user can't plant symlinks in it.
 install -d -m 0700 "$folder"
 trap '[ -e "$folder/whole" ] || rm -rf "$folder"' EXIT
 printf '%s' "$format" >"$folder/head"

@@ -1,6 +1,5 @@
 # shellcheck shell=sh
-# Restores those of `paths` that this load balancer lacks from `copy`, a base64-encoded tar. Existing
-# files are newer and don't change.
+# Extracts each missing path in `paths` from `copy`, a base64-encoded tar. Existing files are newer, and are kept.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

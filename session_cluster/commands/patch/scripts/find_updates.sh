@@ -7,7 +7,7 @@
 
 renice -n 10 -p $$ >/dev/null
 export LC_ALL=C
-# Any failure ends this block before its last line.
+# A failure ends this block before it prints "complete yes", so the caller can detect partial output.
 {
     [ ! -e "$state/patching" ] || say "unfinished yes"
     if [ "$refreshes" = yes ]; then

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Updates the packages of the plan as far as apt can, and prints its errors and what needs a restart now. Changed
-# configuration files stay, and no package is removed.
+# Installs as many planned updates as possible, then prints apt's errors and the required restarts. Keeps locally
+# modified configuration files, and removes no package.
 . engine/scripts/parts/common.sh
 . system/scripts/parts/package_lists.sh
 . commands/patch/scripts/parts/updates.sh
@@ -13,7 +13,7 @@ export LC_ALL=C DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 has_failed=
 
 attempt() { # attempt COMMAND...: sets `output`
-    # Not into a file, because the disk may be full.
+    # Capture the output in a variable rather than a file, because the disk may be full.
     ! output=$("$@" 2>&1 9>&-) || return 0
     has_failed=yes
     output=$(say "$output" | printable)
@@ -27,13 +27,13 @@ apt_get() {
         -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"
 }
 
-# The old lists of a dead source still offer its packages: --fix-missing installs the others.
+# The cached lists of an unreachable source still offer its packages. --fix-missing skips them instead of failing.
 # shellcheck disable=SC2086
 update() { apt_get $with_phased $updating --fix-missing $1; }
 
 configure
 update "$packages"
-# apt stops at a package that dpkg fails on, so the others get a run of their own.
+# apt aborts when dpkg fails on a package, so retry the remaining packages one by one.
 if say "$output" | grep -q '^E: Sub-process .*dpkg'; then
     configure
     for package in $(upgradable); do

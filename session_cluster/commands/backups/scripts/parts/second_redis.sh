@@ -23,13 +23,14 @@ tls_options() {
         "--tls-key-file $certificate --tls-ca-cert-file $certificate"
 }
 
-# Once the folder is Redis's, root opens nothing in it: any name there could be a link.
+# Runs a command as Redis's user. Root must not open files in a folder of that user: any of them could be a symlink.
 as_redis() { setpriv --reuid "$redis_account" --regid "$redis_account" --clear-groups "$@"; }
 
 ask_second() { as_redis "$redis_cli" -s "$folder/socket" "$@" 2>&1; }
 
-# Redis deletes expired keys as soon as it has loaded a snapshot, but not before it has run the commands of an
-# append-only file. So the first of these commands extends the sessions' expiry times.
+# Starts the temporary Redis. Loading a plain snapshot would drop the sessions that have expired since the backup. Redis
+# expires no keys while it replays an append-only file, so the snapshot becomes the base of such a file, followed by a
+# command that extends the expiry times.
 load() {
     mkdir "$folder/appendonlydir"
     mv "$folder/sessions.rdb" "$folder/appendonlydir"

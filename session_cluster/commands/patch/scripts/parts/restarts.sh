@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Finds what updates still need: a reboot, or restarts. The kit needn't have installed those updates.
+# Finds the reboot or service restarts that installed updates require, whoever installed them.
 
 units_of() { # units_of ROLE
     case "$1" in
@@ -11,8 +11,9 @@ units_of() { # units_of ROLE
 
 has_needrestart() { command -v needrestart >/dev/null; }
 
-# The host's own configuration could hide services. Only programs and libraries in the system's folders count:
-# apps delete native libraries that they have unpacked, and the check of interpreters goes by the times of open JARs.
+# needrestart gets a separate configuration, because the host's configuration could hide services. Two sources of false
+# positives are excluded: files outside the system's folders (apps unpack and delete native libraries), and the
+# interpreter scan (it compares the timestamps of open JARs).
 find_outdated() { # sets `outdated` to the services that use replaced files
     outdated=
     has_needrestart || return 0
@@ -23,8 +24,9 @@ find_outdated() { # sets `outdated` to the services that use replaced files
 
 is_outdated() { say "$outdated" | grep -qFx "$1"; }
 
-# needrestart skips kernels in containers, and wants a reboot whenever the newest kernel doesn't run, even if the
-# host is set to boot another. dpkg keeps a file's modification time, so only that of its last status change tells.
+# Succeeds if a kernel was installed since boot. Compares ctime, because dpkg preserves the packaged mtime. needrestart
+# is unsuitable: it skips kernels in containers, and requests a reboot whenever the newest kernel isn't running, even if
+# the host is set to boot another kernel.
 has_new_kernel() {
     booted=$(LC_ALL=C ps -o lstart= -p 1)
     [ -n "$(find /boot/vmlinu?-* -maxdepth 0 -newerct "$booted 2 seconds" 2>/dev/null)" ]
@@ -35,7 +37,7 @@ print_needs() {
     if [ -e /run/reboot-required ] || has_new_kernel; then say "needs_reboot yes"; fi
     has_needrestart || say "lacks_needrestart yes"
     find_outdated
-    # The app's own unit only relays the log, but restarting it would restart both slots.
+    # Don't report the app's main unit. It only relays the log, and restarting it would restart the blue and green JVMs.
     own=$app_name
     for role in $roles; do
         for each in $(units_of "$role"); do

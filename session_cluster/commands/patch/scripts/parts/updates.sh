@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154,SC2086
-# Asks apt which updates a host has, and why it leaves some out.
+# Queries apt for a host's available updates, and for the reasons why some updates are skipped.
 unpinned="-o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o APT::Default-Release="
 with_phased="-o APT::Get::Always-Include-Phased-Updates=true"
 # With --mark-auto, a package that is already installed keeps its mark, whether automatic or manual.
@@ -30,7 +30,7 @@ simulate() { # simulate ARGUMENT...: sets `simulated` to apt's steps, and `possi
     possible=$(say "$simulated" | awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }')
 }
 
-take() { # take NAMES: moves those that are in `left` to `taken`
+take() { # take NAMES: moves these package names from `left` to `taken`
     taken=$(say "$left" | grep -Fx -e "$1") || true
     left=$(say "$left" | grep -Fxv -e "$1") || true
 }
@@ -39,13 +39,13 @@ print_each() { # print_each FACT NAMES
     for name in $2; do say "$1 $name"; done
 }
 
-# A new kernel is a new package that an installed one depends on.
+# Simulates an upgrade. Needs --with-new-pkgs, because a kernel update arrives as a new dependency.
 try_upgrade() { # try_upgrade OPTION...
     simulate --with-new-pkgs --no-install-recommends "$@" upgrade
     take "$possible"
 }
 
-blame() { # blame REASON OPTION...: the updates that are left, but possible with these options
+blame() { # blame REASON OPTION...: prints REASON for each remaining update that these options unblock
     reason=$1
     shift
     [ -n "$left" ] || return 0
@@ -59,12 +59,12 @@ print_updates() {
         left=$(upgradable $unpinned)
         left=$(printf '%s\n' $left $candidates | sort -u)
         try_upgrade
-        # Without the downgrades that a pin asks for.
+        # Exclude the downgrades that a pin would cause.
         possible=$taken
     else
         left=$(with_security_fix)
         [ -d "$work/lists" ] || say "lacks_security_source yes"
-        # A fix doesn't wait for the phasing of a later version.
+        # Include phased updates, so that the phasing of a later version doesn't delay a security fix.
         try_upgrade $with_phased
         # The fixes may need newer versions of other packages, which can restart a service too.
         simulate $with_phased $updating $taken
@@ -72,7 +72,8 @@ print_updates() {
     print_each update "$possible"
     say "$simulated" | sed -nE "s/^Inst $redis_server [^(]*\(([0-9]+:)?([0-9]+\.[0-9]+).*/redis_version \2/p"
 
-    # Each option also frees the packages that wait for one that is phased, held or pinned.
+    # Lift one restriction at a time to find why each remaining update is skipped. This also classifies the updates that
+    # only depend on a phased, held or pinned package.
     take "$(apt-mark showhold)"
     print_each on_hold "$taken"
     blame phased $with_phased
