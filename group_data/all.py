@@ -8,11 +8,11 @@ A time may be written with units (30min, 1h30m, PT30M), and a path with ~: see d
 
 from roles.engine.ssh.transport import prompt_transport
 
-# How the site keeps its sessions. "clustered": round robin, sessions in Redis. "sticky": nginx
-# ip_hash, sessions in each server's memory. "local": round robin with sessions in memory, which
-# loses them; it exists only for comparison and needs allow_session_loss. allow_session_loss also
-# lets `drain` stop slots that still have sessions, and lets a run go on if its returning visitor
-# loses its session.
+# Where sessions are stored. "clustered": round robin, sessions in Redis. "sticky": nginx ip_hash,
+# sessions in each server's memory. "local": round robin with sessions in memory, which loses them;
+# it exists only for comparison and needs allow_session_loss. allow_session_loss also lets `drain`
+# stop JVMs that still have sessions, and lets a deploy continue if a test visitor loses its
+# session.
 session_profile = "clustered"
 allow_session_loss = False
 
@@ -20,7 +20,7 @@ allow_session_loss = False
 # hosts.
 app_name = "image-studio"
 
-# The oldest version of the kit that may use these settings; "" is any.
+# The oldest kit version that may use these settings; "" allows every version.
 minimum_version = ""
 
 # Prefix of the session keys in Redis, and how long an idle session lives (a time with its unit;
@@ -46,14 +46,15 @@ redis_down_after_ms = 3000
 redis_tls = False
 redis_tls_port = 6380
 
-# Your own certificate and key for Redis instead: PEM files on this machine. The certificate must be
-# valid for the host's address and include its chain up to the CA, which the app will trust.
+# Your own certificate and key for Redis, instead of generated ones: PEM files on this machine. The
+# certificate must be valid for the host's address and include its chain up to the CA, which the app
+# will trust.
 redis_tls_certificate = ""
 redis_tls_key = ""
 
-# An external Redis instead of a host in the group redis: its name or address (the port is
-# redis_port), the app's user there, and the variable with the password, in this machine's
-# environment or in app_env_file.
+# An external Redis, instead of a host in the group redis: its name or address (the port is
+# redis_port), the app's Redis user, and the name of the variable that contains the password. Set
+# that variable in this machine's environment or in app_env_file.
 redis_address = ""
 redis_user = ""
 redis_password_from = ""
@@ -61,30 +62,30 @@ redis_password_from = ""
 # The largest upload in megabytes. The limits of nginx, Spring and Tomcat are derived from it.
 upload_limit_mb = 10
 
-# How a visitor gets a session, step by step. The last step proves that the session still exists and
-# is repeated on every server. The health checks, the verification and the test visitors use it;
-# docs/journey.md has examples with a login and a cart. [] requests the start page, and if that
-# creates a session, checks that it is kept; the sample app gets a picture upload.
+# The scripted requests with which a test visitor gets a session, in health checks and the
+# verification. The last step checks that the session still exists, and is repeated on every server.
+# With [], the visitor requests the start page and checks that any session it gets is kept; on the
+# sample app, it uploads a picture. See docs/journey.md for examples with a login and a cart.
 journey: list[dict[str, object]] = []
 
-# The name of the session cookie, if the site sets several that could be it; "" detects it.
+# The name of the session cookie, if the site sets several candidates; "" detects the name.
 session_cookie = ""
 
-# Written by `session-cluster init --adopt`, for a site that was set up by hand: the addresses of
-# its app as nginx has them, such as ["127.0.0.1:8080"], and the nginx files that nginx_site
-# replaces. The first deploy takes their place, and keeps them for the way back (docs/moving-in.md).
+# Written by `session-cluster init --adopt` to take over (adopt) a hand-made site: the old app's
+# upstream addresses, such as ["127.0.0.1:8080"], and the nginx files that nginx_site replaces. The
+# first deploy replaces the app and the files, but keeps both for a rollback (docs/moving-in.md).
 adopt_apps: list[str] = []
 adopt_nginx: list[str] = []
 
-# For sites that an earlier version has adopted; app_user has replaced it. Folders of the old app
-# that the app's own user may use too: {"/home/ubuntu/shop/uploads": "uploads"}. The value is the
-# folder's name in the app's working directory, "." to work in that folder, or "". They keep their
-# owner, and get an ACL for the app.
+# Only for sites adopted by a previous kit version; otherwise use app_user. Folders of the old app
+# that the new app may use too: {"/home/ubuntu/shop/uploads": "uploads"}. Each value is the folder's
+# name in the app's working directory, "." to make it the working directory, or "" for neither. The
+# folders keep their owner, and get an ACL for the app's user.
 adopt_folders: dict[str, str] = {}
 
-# The database that `session-cluster check` gives the app instead of the site's, and may migrate and
-# fill: its JDBC URL, its user, and the environment variable on this machine that contains the
-# password. It needs another name than the site's database. See docs/check.md.
+# A disposable database that the app uses during `session-cluster check`, and may migrate and fill:
+# its JDBC URL, its user, and the environment variable on this machine that contains the password.
+# The database must not have the same name as the site's database. See docs/check.md.
 scratch_database_url = ""
 scratch_database_user = ""
 scratch_database_password_from = ""
@@ -93,30 +94,29 @@ scratch_database_password_from = ""
 # new VM updates itself at its first boot.
 apt_lock_timeout = 300
 
-# How long a run waits for another that holds the deploy lock, in seconds (3600 at most); 0 fails
-# at once, as `restore` and `retire` always do. Useful for pipelines that may start two at a time.
+# How long a command waits for the deploy lock, in seconds (3600 at most). With 0, it fails at once
+# if the lock is taken, as `restore` and `retire` always do. Useful if pipelines may overlap.
 lock_wait = 0
 
-# Hosts that are down, for the command line: --data without=app3, or --data without=app3,lb2. The
-# run deploys to all others and leaves these unchanged. The next run without this option brings them
-# up to date.
+# Hosts to skip because they are down, on the command line: --data without=app3, or --data
+# without=app3,lb2. The next deploy without this option brings the skipped hosts up to date.
 without = ""
 
-# For the command line, after a run has stopped because it would destroy something. allow_empty
-# names the live secrets that may become empty. replace_site lets this inventory replace the site
-# that another one has deployed under the same app_name.
+# Command-line overrides for a deploy that was refused as destructive. allow_empty names the
+# deployed secrets that may become empty. replace_site lets this inventory replace a site that
+# another inventory has deployed under the same app_name.
 allow_empty = ""
 replace_site = False
 
-# For the command line, after a deploy was undone because the site answered differently than before.
-# It takes the IDs that this run has printed, and accepts only those differences.
+# For the command line, after a deploy was rolled back because the site's responses changed: the IDs
+# of the differences to accept, as the failed deploy printed them.
 accept_differences = ""
 
-# Shell commands that run on this machine; "" is none. before_roll runs right before the first
-# app server changes, and its failure stops the run (a database migration). after_deploy
-# runs at the end of a run that changed something or failed (a notification). Both get the release,
-# the profile, the hosts and the outcome as SESSION_CLUSTER_* variables, and may take hook_timeout
-# seconds each: docs/commands.md.
+# Shell commands (hooks) that run on this machine; "" runs nothing. before_roll, such as a database
+# migration, runs just before the first app server changes, and its failure stops the run.
+# after_deploy, such as a notification, ends a run that changed something or failed. Both get the
+# release, profile, hosts and outcome as SESSION_CLUSTER_* variables, and time out after
+# hook_timeout seconds each. See docs/commands.md.
 before_roll = ""
 after_deploy = ""
 hook_timeout = 600
@@ -134,17 +134,17 @@ backup_public_key = ""
 # How many backups to keep in backup_folder; 0 keeps all.
 keep_backups = 0
 
-# How many hours old the last backup may be, before the status and the alerts report it as overdue;
-# 0 expects no backups.
+# The age of the last backup, in hours, above which `status` and the alerts report a backup as
+# overdue; 0 disables the check.
 backup_max_hours = 26
 
 # For `restore` and `drill`: the backup file, and the private key file that decrypts it.
 backup = ""
 backup_private_key = ""
 
-# For `session-cluster patch`: "all" updates or only those for "security"; the time of day in UTC in
-# which a host may begin, such as "22:00-04:30" ("" is always); and how long a reboot may take, in
-# seconds. See docs/patching.md.
+# For `session-cluster patch`: which updates to install, "all" or "security"; the UTC time window in
+# which patching a host may begin, such as "22:00-04:30" ("" is any time); and the timeout for a
+# reboot, in seconds. See docs/patching.md.
 patch_updates = "all"
 patch_window = ""
 reboot_timeout = 600
@@ -156,30 +156,28 @@ metrics_folder = ""
 # The folder on this machine for the report of each run, as HTML and JSON; "" writes none.
 report_folder = "reports"
 
-# `session-cluster drill` only runs on a site for tests: one with staging = True, or the inventory
-# staging.py. Any other needs --data drill_confirm=<app_name>.
+# `session-cluster drill` only runs on a test site, which has staging = True or an inventory named
+# staging.py. On any other site, confirm the drill with --data drill_confirm=<app_name>.
 staging = False
 drill_confirm = ""
 
-# Whether each host gets a firewall that allows only what the cluster needs (docs/firewall.md).
-# "auto" adds it unless something else would suffer: another firewall, or a service that the kit
-# doesn't know and that listens for other machines; the plan says which hosts and why. "on" adds it
-# to every host, "off" to none.
+# Whether each host gets a firewall that allows only what the cluster needs (docs/firewall.md). "on"
+# adds it to every host, "off" to none. "auto" skips hosts that have another firewall, or an unknown
+# service that listens for other machines. The deploy's plan lists those hosts and the reasons.
 firewall = "auto"
 
-# Further ports to open, with the networks that may connect: {"9100": ["10.0.0.5"],
-# "51820/udp": []}; [] allows every address. Protocols without ports go by name: ah, esp, gre, ipip,
-# l2tp, ospf, pim, sctp, sit or vrrp. Use it for other services on the hosts, such as a monitoring
-# agent.
+# Further ports to open, such as for monitoring, with the networks that may connect: {"9100":
+# ["10.0.0.5"], "51820/udp": []}; [] allows every address. For a protocol without ports, use its
+# name as the key: ah, esp, gre, ipip, l2tp, ospf, pim, sctp, sit or vrrp.
 firewall_open: dict[str, list[str]] = {}
 
 # The networks that may connect with SSH, such as ["203.0.113.0/24"]; [] allows every address. They
 # must include this machine as the hosts see it: behind a bastion, the bastion's address.
 ssh_allow: list[str] = []
 
-# SSH host keys must be known in advance. Fill the file once: `session-cluster host-keys INVENTORY`
-# shows each host's key, so that you can compare it with the host's own, and adds them. Outside a
-# checkout, the file is known_hosts.
+# SSH host keys must be known in advance. Run `session-cluster host-keys INVENTORY` once: it shows
+# each key's fingerprint for you to verify, and adds the keys to the file. Outside a clone of the
+# kit, the default file is known_hosts.
 ssh_strict_host_key_checking = "yes"
 ssh_known_hosts_file = "inventory/known_hosts"
 
@@ -187,5 +185,5 @@ ssh_known_hosts_file = "inventory/known_hosts"
 # "" if sudo asks for none.
 sudo_password_from = ""
 
-# Disables Nagle's algorithm, which would make small commands ten times slower.
+# Disables Nagle's algorithm for SSH, because the algorithm makes small commands ten times slower.
 ssh_paramiko_connect_kwargs = {"transport_factory": prompt_transport}

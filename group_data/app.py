@@ -16,14 +16,14 @@ java_package = "default-jre-headless"
 # installed. "" uses java_package.
 java_command = ""
 
-# The maximum heap in percent of the host's memory, and further JVM options. On a host that is also
-# in the group redis, redis_memory_percent needs its share too.
+# The maximum heap in percent of the host's memory, and further JVM options. On a host that also
+# runs Redis, leave room for redis_memory_percent.
 app_heap_percent = 50
 app_java_opts = ""
 
-# The value of SPRING_PROFILES_ACTIVE, as "prod,eu" or a list; "" sets none, None means "prod". If
-# the JAR activates other profiles itself (spring.profiles.active), the first deploy is refused
-# until you choose.
+# The value of SPRING_PROFILES_ACTIVE, as "prod,eu" or a list; "" sets no profile, None means
+# "prod". If the JAR activates other profiles itself (spring.profiles.active), the first deploy is
+# refused until you set spring_profiles.
 spring_profiles: str | list[str] | None = None
 
 # Further Spring properties, nested or dotted: {"logging.level.root": "WARN"}.
@@ -38,27 +38,26 @@ app_secrets: list[str] = []
 # A .env file on this machine with further variables, which are all treated as secrets.
 app_env_file = ""
 
-# Configuration and key files, by their name in /etc/<app_name>/files, where only the app can read
-# them: {"keystore.p12": "private/keystore.p12"}. Spring loads application.yml, its .properties and
-# its profiles from there. Like the variables, they are part of a revision, and a rollback restores
-# them. See docs/apps.md.
+# Configuration and key files to upload to /etc/<app_name>/files, where only the app can read them.
+# Maps each name to a local path: {"keystore.p12": "private/keystore.p12"}. Spring loads
+# application.yml, application.properties and their profile variants from that folder. A rollback
+# restores the files along with the environment variables. See docs/apps.md.
 app_files: dict[str, str] = {}
 
-# Further folders that the app may write to, such as ["/srv/uploads"]. Missing ones are created for
-# the app's user; existing ones keep their owner. Each server has its own. See docs/apps.md.
+# Further folders that the app may write to, such as ["/srv/uploads"]. Missing folders are created
+# for the app's user; existing ones keep their owner. Servers don't share them. See docs/apps.md.
 app_folders: list[str] = []
 
 # An existing user that the app runs as: "ubuntu", or with a group "ubuntu:www-data". The app then
-# has that user's home and permissions, and no sandbox. "" is a user of its own, named like the app.
-# `init --adopt` writes the old app's user. See docs/apps.md.
+# has that user's home and permissions, and no sandbox. "" creates a dedicated user named after the
+# app. `init --adopt` sets app_user to the old app's user. See docs/apps.md.
 app_user = ""
 
-# The working directory of an app with app_user. It must exist on each app server, and Spring reads
-# the application.yml there and in its folder config. "" is /.
+# The app's working directory if app_user is set; "" means /. The directory must exist on each app
+# server. Spring reads application.yml and config/application.yml from it.
 app_working_directory = ""
 
-# The permissions that the app's new files don't get, as a string such as "0027". "" is "0077", or
-# "0022" with app_user.
+# The app's umask, as a string such as "0027". "" means "0077", or "0022" with app_user.
 app_umask = ""
 
 # A suffix for the release's identifier, which starts with the JAR's SHA-256: "v2-3", for example.
@@ -68,51 +67,53 @@ release_label = ""
 # always kept.
 keep_releases = 5
 
-# Only for `session-cluster rollback`: the release to return to, with its last settings, or a
-# revision (a release with certain settings); "" is the previous one. "original" is the site from
-# before its adoption.
+# Only for `session-cluster rollback`: the release to roll back to, with the settings that it last
+# had, or a revision (a release plus specific settings). "" selects the previous one. "original"
+# restores the hand-made site that the kit adopted.
 release = ""
 
 # What is rolled back when a server fails a health check: "fleet", all servers that were already
 # updated, so that every server runs the same release, or "host", only the failed one.
 rollback_on_failure = "fleet"
 
-# Whether `patch` may restart the only app server. A reboot can outlast its held requests.
+# Whether `patch` may restart the only app server. A reboot can take longer than nginx can delay
+# requests, so visitors may get errors.
 allow_downtime = False
 
-# How app servers change to another release, profile or other settings: "side_by_side" (blue-green),
-# "in_place", or "auto" to let the kit choose.
-# With blue-green, the new one starts in the other slot, on all servers at once, and gets the new
-# visitors when it has passed all health checks. This needs memory for both and a second port
-# (app_port + 10000, or - 10000 above 22767). "in_place": the servers restart one after the other,
-# with their sessions. "auto": blue-green where that is possible; the plan gives the reason if not.
+# How app servers change to a new release, profile or settings. "side_by_side" (blue-green): on all
+# servers at once, a new JVM starts in the other slot (each server has two, blue and green), and
+# gets the new visitors after passing all health checks. This needs memory for two JVMs and a second
+# port (app_port + 10000, or - 10000 if app_port is above 22767). "in_place": the servers restart
+# one after the other and keep their sessions. "auto": blue-green where possible; otherwise the plan
+# gives the reason.
 restarts = "auto"
 
-# Overrides the kit's judgement of a release's database migrations. "compatible": the running
-# release keeps serving while the new one migrates. "breaking": it stops first, and requests wait.
+# Overrides how the kit classifies a release's database migrations. "compatible": the old release
+# keeps serving while the new one migrates. "breaking": the old release stops first, and requests
+# wait.
 migrations = "auto"
 
-# How long visitors with a session in memory keep their release: a time with its unit, or None to
-# hand their sessions over at once. Those that can't move then keep it for session_timeout. After
-# that time, their slot restarts with the active release, unless that would harm a session. A
-# shorter time than the rollout needs, such as "0s", is raised: to 15 s, plus drain_timeout and
-# twice watch_seconds where these apply.
+# How long visitors with an in-memory session stay on the old release: a time with its unit. None
+# moves the sessions to the new JVM at once, and sessions that can't be moved stay for
+# session_timeout. Afterwards, the old JVM restarts with the active release, unless that would harm
+# a session. A time too short for the rollout, such as "0s", is raised to 15 s, plus drain_timeout
+# and twice watch_seconds where these apply.
 linger: str | None = None
 
-# Whether sessions may move between two running JVMs, or into Redis and out of it. With False, no
-# command moves them: the old slot drains, and then restarts with its saved sessions, as it does
-# with `linger`.
+# Whether sessions may be moved between two running JVMs, or into and out of Redis. With False, no
+# command moves them: the old JVM drains, and then restarts with its saved sessions, as with
+# `linger`.
 handover = True
 
-# Whether an app server restarts a JVM that hangs. With False, it doesn't examine the JVM or send it
-# any signal, and the status only shows that the app doesn't answer. See docs/troubleshooting.md.
+# Whether an app server restarts a JVM that hangs. With False, the JVM is neither examined nor sent
+# any signal, and `status` only shows that the app doesn't respond. See docs/troubleshooting.md.
 restart_hung_jvm = True
 
-# In "clustered", a release is rehearsed with copies of this many live sessions before it gets
-# visitors; 0 is no rehearsal. It continues if at most rehearsal_tolerance of them can't be read: a
-# number, or a share such as "1%". With a rehearsal_path, the app runs that page for each copy, as
-# for the real visitor, so it must not change anything. With "", it only loads the session: the copy
-# sends OPTIONS to the journey's last page. See docs/sessions.md.
+# In "clustered", a release is tested on copies of rehearsal_sessions live sessions before it gets
+# visitors; 0 skips this rehearsal. The deploy continues if at most rehearsal_tolerance copies are
+# unreadable: a number, or a share such as "1%". rehearsal_path is requested with each copy, as if
+# by the real visitor, so that page must have no side effects. With "", an OPTIONS request to the
+# journey's last page only loads the session. See docs/sessions.md.
 rehearsal_sessions = 200
 rehearsal_tolerance: int | str = 0
 rehearsal_path = ""
@@ -123,9 +124,8 @@ rehearsal_path = ""
 rolling_batch: int | str = 1
 rolling_keep: int | str = 1
 
-# The full path, including the context path, that answers 200 when the server can take requests. ""
-# asks the app: Actuator's readiness endpoint, or the JVM if the app has no Actuator, or a login in
-# front of it.
+# The full path, including the context path, that returns 200 when the server can take requests. ""
+# uses Actuator's readiness endpoint, or queries the JVM if Actuator is missing or needs a login.
 readiness_path = ""
 
 # Actuator's port, also used for readiness_path, if it differs from app_port. Actuator is then only
@@ -133,27 +133,27 @@ readiness_path = ""
 # management.server.port from spring_properties, or else app_port.
 readiness_port: int | None = None
 
-# How long the app waits for a response from Redis and for a connection, in milliseconds. None is
-# 2500 for a response: a Redis that stalls for two seconds causes no errors, and as a request needs
-# two responses, visitors wait five seconds at most. With several Redis hosts it is twice
-# redis_down_after_ms, which covers a failover. For a connection None is 1300, or 2500 with
-# redis_tls, because a JVM's first TLS connection is slow; with several Redis hosts it is 600, so
-# that the app quickly asks the next host if one has disappeared.
+# The app's Redis timeouts for a response and for connecting, in milliseconds. For a response, None
+# means 2500: a two-second stall causes no errors, and a request, which needs two responses, waits
+# five seconds at most. With several Redis hosts, None means twice redis_down_after_ms, to cover a
+# failover. For connecting, None means 1300, or 2500 with redis_tls, because a JVM's first TLS
+# connection is slow. With several Redis hosts, it means 600, so that the app quickly tries the next
+# host.
 redis_timeout_ms: int | None = None
 redis_connect_timeout_ms: int | None = None
 
-# For how many seconds a deploy watches a release after the cutover, and goes back if it is clearly
-# worse than the previous one; 0 turns that off.
+# How long a deploy monitors errors after the cutover (the watch), in seconds; 0 skips the watch.
+# The deploy rolls back if the new release is clearly worse than the previous one.
 watch_seconds = 60
 
-# Paths that have worked, and now refuse visitors on purpose, such as ["/old-shop/*"]. The watch and
-# the status then accept 4xx there. They are the app's paths, and * stands for any text.
+# Paths that used to work and now return 4xx on purpose, such as ["/old-shop/*"]. The watch and
+# `status` ignore 4xx for them. Write the paths as the app receives them; * matches any text.
 removed_pages: list[str] = []
 
-# Time limits for updating one server, in seconds: for its open requests to finish; for systemd to
-# start the unit; for the readiness path to answer 200; for a test visitor to complete the journey;
-# for a session written by the previous release to be readable. The last two are retried until then,
-# and twice at least, while the server answers 5xx or not at all: a new JVM is slow at first.
+# Timeouts for updating one server, in seconds. In order: for open requests to finish; for systemd
+# to start the unit; for the readiness path to return 200; for a test visitor to complete the
+# journey; for reading a session of the previous release. A new JVM is slow, so after a 5xx or no
+# response, the last two checks are retried until their timeout, and at least twice.
 drain_timeout = 30
 start_timeout = 30
 readiness_timeout = 120

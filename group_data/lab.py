@@ -1,12 +1,12 @@
-"""Settings of the lab, whose hosts share one machine's processors."""
+"""Settings of the lab, the local test cluster whose hosts share one machine's processors."""
 
-# Compiling only once halves the CPU time that a JVM needs to start. On a VM with its own
+# Using only the C1 compiler halves the CPU time that a JVM needs to start. On a VM with its own
 # processors, a JVM without this option is faster after the first minutes.
 app_java_opts = "-XX:TieredStopAtLevel=1"
 
-# Tests connect to these hosts' ports from this machine, which is not a load balancer. The firewall
-# tests switch it on.
+# A firewall would block the tests that connect directly to the hosts' ports, because this machine
+# is not a load balancer. The firewall tests override this setting.
 firewall = "off"
 
-# The tests of the watch switch it on.
+# Don't monitor errors after the cutover. The tests of that feature override this setting.
 watch_seconds = 0

@@ -1,13 +1,14 @@
 """Settings of the load balancers."""
 
-# A file on this machine with your own nginx server blocks, such as "nginx/shop.conf"; "" uses the
-# kit's. Locations reach the app with `proxy_pass http://<app_name>;`. The site's ports, its name
-# and its certificate are then taken from that file. See docs/own-nginx.md.
+# A file on this machine with your own nginx server blocks, such as "nginx/shop.conf"; "" generates
+# them. Locations reach the app with `proxy_pass http://<app_name>;`. The site's ports, name and
+# certificate are then taken from your file. See docs/own-nginx.md.
 nginx_site = ""
 
-# A folder on this machine with files that nginx serves itself, such as "frontend/dist". nginx_site
-# uses it as `root $<app_name>_static;`, with _ for -. It belongs to the release: it changes at the
-# cutover and with a rollback, and the previous release's hashed assets stay available.
+# A folder on this machine with files that nginx serves itself, such as "frontend/dist". In
+# nginx_site, write `root $<app_name>_static;`, replacing each - in the name with _. The files
+# change with the release, at a cutover or rollback. The previous release's hashed assets stay
+# available.
 static_folder = ""
 
 # The site's host names, such as ["shop.example", "www.shop.example"]. The verification uses the
@@ -15,10 +16,9 @@ static_folder = ""
 # apps can share the ports if they have different names. [] accepts every name.
 server_names: list[str] = []
 
-# An unused address in the load balancers' network, such as "192.0.2.10". One load balancer holds
-# it, and another takes over within seconds if that one fails (keepalived; docs/nginx.md).
-# Point DNS at it. "" is none: for clouds, where addresses can't move like this, and for sites with
-# another load balancer in front.
+# An unused address in the load balancers' network, such as "192.0.2.10", to point DNS at. One load
+# balancer has the address, and keepalived fails over to another within seconds (docs/nginx.md).
+# Leave it "" in clouds, where addresses can't move like this, and behind another load balancer.
 virtual_ip = ""
 
 # The ports for visitors. With TLS, http_port redirects to https_port; without, only http_port is
@@ -46,9 +46,9 @@ acme_email = ""
 hsts_seconds = 0
 
 # The networks of proxies, CDNs and load balancers in front of the site, such as ["203.0.113.0/24"].
-# Their X-Forwarded-For, -Proto, -Host and -Port headers are trusted; those of everyone else are
-# overwritten. proxy_protocol is for TCP proxies: every connection must then start with the PROXY
-# protocol header.
+# nginx trusts X-Forwarded-For, -Proto, -Host and -Port from these networks, and otherwise
+# overwrites the headers. proxy_protocol is for TCP proxies: every connection must then start with
+# the PROXY protocol header.
 trusted_proxies: list[str] = []
 proxy_protocol = False
 
@@ -59,12 +59,12 @@ sticky_by = "address"
 # How long the app may pause while it sends a response, in seconds.
 read_timeout = 60
 
-# Paths of static files that change with each release, such as ["/assets/"]. While two releases
-# run, a file that is missing in one slot is fetched from the others.
+# Paths of static files that change with each release, such as ["/assets/"]. While two releases run,
+# nginx fetches a file that one JVM lacks from the other JVMs.
 asset_paths: list[str] = []
 
-# Endpoints of Actuator that visitors may request, such as ["info"] for JHipster's front end. They
-# get 404 for all others, and for the paths below these.
+# Actuator endpoints that visitors may request, such as ["info"] for JHipster's front end. All other
+# endpoints, and subpaths of the listed endpoints, return 404.
 public_endpoints: list[str] = []
 
 # Your own error pages, {"503": "pages/503.html"}: files on this machine, for 413 (upload too

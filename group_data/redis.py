@@ -1,10 +1,10 @@
 """Settings of the Redis hosts."""
 
-# How much of its host's memory Redis may use, in percent. When it is full, it evicts the sessions
-# that would expire next (volatile-ttl). None is 60, or on an app server what app_heap_percent
-# leaves minus 10; a Redis that already has more keeps it.
+# How much of its host's memory Redis may use, in percent. A full Redis evicts the sessions that
+# would expire next (volatile-ttl). None means 60, or 90 minus app_heap_percent on an app server,
+# but doesn't lower the limit of an existing Redis.
 redis_memory_percent: int | None = None
 
-# Whether the kit may take over a Redis that is in use and that it has not set up. Its settings and
-# users are replaced by the kit's, which locks out its clients.
+# Whether the kit may take over a Redis that someone else has set up and that is in use. The kit
+# replaces the Redis configuration and users, which locks out the existing clients.
 adopt_redis = False

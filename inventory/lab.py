@@ -1,4 +1,4 @@
-"""The lab's hosts, as they run now (LAB_NAME chooses the lab)."""
+"""The current hosts of the lab, the local test cluster. LAB_NAME selects the lab."""
 
 from lab.inventory import lab_groups
 from lab.topology import read_topology

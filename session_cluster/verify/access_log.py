@@ -32,12 +32,12 @@ class LogEntry:
 
 
 def log_lines(content: bytes) -> list[str]:
-    """Return the lines of the log; requested paths may have any encoding."""
+    """Return the log's lines, replacing invalid UTF-8, which request paths may contain."""
     return content.decode(errors="replace").splitlines()
 
 
 def parse_log(lines: Iterable[str], cluster: Cluster) -> list[LogEntry]:
-    """Parse lines of the log; the cluster's app servers get their names from the inventory."""
+    """Parse log lines, replacing the app servers' addresses with their inventory names."""
     ports = (cluster.settings.app_port, cluster.settings.second_port)
     names = {f"{each.url_address}:{port}": each.name for each in cluster.app for port in ports}
     entries = []

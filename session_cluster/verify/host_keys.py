@@ -109,7 +109,7 @@ def add(found: Sequence[HostKey]) -> None:
         first.parent.mkdir(parents=True, exist_ok=True)
         known = first.read_bytes() if first.exists() else b""
         with first.open("a", encoding="utf-8") as file:
-            # Editors may leave the last line open.
+            # A hand-edited file may lack the final newline.
             file.write(host.line if known[-1:] in (b"", b"\n") else f"\n{host.line}")
 
 

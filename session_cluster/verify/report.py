@@ -21,7 +21,7 @@ class Check:
 
 @dataclass(frozen=True)
 class Verification:
-    """The checks that ran, and the findings in sentences."""
+    """The checks that ran, and in `seen` the findings that they reported as sentences."""
 
     checks: Sequence[Check]
     seen: Sequence[str]

@@ -56,7 +56,7 @@ class Target:
         return self.connections[member.name]
 
     def ask(self, member: Member, script: str, variables: Mapping[str, str]) -> list[str]:
-        """Run one of the kit's scripts as root; return its lines, or none if the host is gone."""
+        """Run a kit script as root and return its output lines; [] if the connection fails."""
         sudo = bool(self.hosts[member.name].data.get("_sudo"))
         shell = partial(self.logins[member.name].output, sudo=sudo)
         try:
@@ -69,14 +69,14 @@ class Target:
         return url_address(self.logins[member.name].route.address)
 
     def visitors_address(self, lb: Member) -> str:
-        """Return the address for visitors: the virtual one, or else the load balancer's."""
+        """Return the address that visitors use: the virtual IP, or else the address of `lb`."""
         virtual_ip = self.cluster.settings.virtual_ip
         return url_address(virtual_ip) if virtual_ip else self.visible_address(lb)
 
     def visitors_certificate(self, lb: Member) -> bytes | None:
         """Return the certificates that visitors may get.
 
-        With a virtual address, it may be that of any load balancer.
+        With a virtual IP, any load balancer may respond, so all their certificates are included.
         """
         if not (self.cluster.settings.virtual_ip and self.cluster.settings.uses_tls):
             return self.certificate(lb)
@@ -105,7 +105,10 @@ class Target:
         return self._certificates[lb.name]
 
     def _shown_certificate(self, lb: Member) -> str:
-        """If nginx_site inherits or includes its certificate, only nginx knows the path."""
+        """Return the certificate that nginx presents in a TLS handshake.
+
+        If nginx_site inherits or includes its certificate, the kit doesn't know the file's path.
+        """
         settings = self.cluster.settings
         handshake = shown_certificate.Handshake(
             str(settings.https_port), settings.site_host or "", settings.proxy_protocol

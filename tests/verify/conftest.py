@@ -22,7 +22,7 @@ from tests.verify.inventory_hosts import TARGET
 
 FOLDER = pytest.StashKey["TemporaryDirectory[str]"]()
 EVIDENCE = pytest.StashKey[Evidence]()
-# With nginx_site, the operator decides what these would check.
+# Checks of the generated nginx server block. They are skipped if nginx_site replaces that block.
 OF_THE_KITS_BLOCK = ("test_names", "test_tls_options", "test_tls_sessions")
 
 
@@ -101,7 +101,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_pyfunc_call() -> Generator[None, object, object]:
-    """Show a failed assertion's message without a traceback: the fault is the site's."""
+    """Show a failed assertion without a traceback, as the fault is in the site, not the test."""
     try:
         return (yield)
     except AssertionError as error:

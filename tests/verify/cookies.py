@@ -18,7 +18,7 @@ def check_session_cookie(visitor: SmokeVisitor, evidence: Evidence) -> None:
     if not session_cookies:
         evidence.saw(lb, f"no cookie checked: none is named {' or '.join(sorted(names))}")
     if expected.get("secure") == "false":
-        # Tomcat sets it all the same if it knows that the request came over HTTPS.
+        # Tomcat sets Secure regardless of the setting if it knows that the request used HTTPS.
         expected = {name: value for name, value in expected.items() if name != "secure"}
     for cookie in session_cookies:
         found = {name: value for name, value in _attributes(cookie).items() if name in expected}

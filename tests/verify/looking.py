@@ -1,19 +1,19 @@
-"""Repeats the journey's last step until all app servers have served it."""
+"""Repeats a test visitor's last scripted request to find out which app servers serve it."""
 
 from tests.verify.access_log import served_by
 from tests.verify.evidence import check
 from tests.verify.smoke import SmokeVisitor
 
-# Requests per server in one round. On a busy site, a server may get none of them by chance, but
-# hardly in several rounds.
+# Requests per server in one round. On a busy site, round robin may miss a server in one round by
+# chance, but is unlikely to miss it in every round.
 REQUESTS_PER_SERVER = 6
 ROUNDS = 5
 
 
 def servers_seen(visitor: SmokeVisitor, rounds: int = ROUNDS) -> set[str]:
-    """Repeat the last step for some rounds, or until every app server has served it.
+    """Repeat the visitor's last request, and return the names of the servers that served it.
 
-    Return the names of the servers that did.
+    Stops after `rounds` rounds, or when every app server has served the request.
     """
     servers = {server.name for server in visitor.target.cluster.app}
     served: set[str] = set()

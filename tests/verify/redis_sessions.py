@@ -14,7 +14,7 @@ from session_cluster.shared.visits.sessions import INDEX_SECONDS
 from session_cluster.verify.target import Target
 from tests.verify.evidence import fail_check, mismatch
 
-# Spring's indexed repository keeps a session's hash longer, for listeners to its expiry.
+# Spring's indexed repository keeps an expired session's hash this long, for expiry listeners.
 INDEXED_EXTRA_SECONDS = 300
 
 
@@ -61,7 +61,7 @@ class RedisSessions:
         return redis_access(self.target.cluster.redis_group).command(*arguments)
 
     def shown(self, *arguments: str) -> str:
-        """Return the same call for an operator with sudo."""
+        """Return the redis-cli command with sudo, for an operator to copy from a message."""
         return f"sudo sh -c {shlex.quote(self.cli(*arguments))}"
 
     def ask(self, *arguments: str) -> str:
@@ -73,7 +73,7 @@ class RedisSessions:
         return int(self._run(f"{self._scan()} | wc -l").stdout)
 
     def shown_sessions(self) -> str:
-        """Return the command that lists them, for an operator with sudo."""
+        """Return a sudo command with which an operator can list the keys in the namespace."""
         return f"sudo sh -c {shlex.quote(self._scan())}"
 
     def _scan(self) -> str:

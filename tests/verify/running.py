@@ -26,8 +26,9 @@ done
 class RunningRelease:
     """The installed and the running release, and the checksums of their files by path.
 
-    `listed` has those of the installed release, `opened` those of the JARs that the JVM has open.
-    `running` is the release of the app's own JAR or WAR; "" if the JVM has none open.
+    `listed` has the checksums from the installed SHA256SUMS, and `opened` the checksums of the JARs
+    that the JVM has open. `running` is the release of the app's open JAR or WAR, or "" if neither
+    is open.
     """
 
     installed: str
@@ -61,7 +62,7 @@ def parse_running(text: str, releases: str) -> RunningRelease:
         elif kind == "listed":
             listed[path.removeprefix("./")] = checksum
         else:
-            # Files that were replaced since are compared too.
+            # Also compare files that were deleted or replaced after the JVM opened them.
             path = path.removesuffix(" (deleted)").removeprefix(f"{releases}/")
             release, _, name = path.partition("/")
             if name in (JAR, WAR):

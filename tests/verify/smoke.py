@@ -1,4 +1,4 @@
-"""The test visitor, which takes the journey through a load balancer."""
+"""The test visitor, which sends scripted requests (the journey) through a load balancer."""
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -29,7 +29,7 @@ class SmokeVisitor:
     visitor: Visitor
 
     def arrive(self) -> None:
-        """Take the journey."""
+        """Send all requests of the journey."""
         self._go(self.visitor.arrive)
 
     def look(self) -> None:
@@ -37,11 +37,11 @@ class SmokeVisitor:
         self._go(self.visitor.look)
 
     def rule_out_error_page(self) -> None:
-        """Compare the journey's pages with a missing one."""
+        """Detect error pages by comparing the journey's pages with a nonexistent page."""
         self._go(self.visitor.rule_out_error_page)
 
     def log_out(self) -> None:
-        """End the session, because the app may allow its user only one."""
+        """End the session, because the app may allow only one session per user."""
         log_out(self.visitor)
         self.visitor.client.cookies.clear()
 

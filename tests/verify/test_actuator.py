@@ -20,7 +20,7 @@ def test_visitors_do_not_reach_actuator(
     # Tomcat ignores the part after the semicolon, which could bypass a rule in nginx.
     paths, own = [actuator.base, f"{actuator.base};/health"], cluster.settings.own_site
     if own:
-        # Other locations may answer any path, as those of a single-page app do.
+        # Check only paths proxied to the app. A single-page app's location may serve any path.
         paths = [public for path in paths if (public := visitors_path(own, path))]
     address, certificate = target.visible_address(lb), target.certificate(lb)
     with lb_client(cluster.settings, address, None, SECONDS, certificate) as client:

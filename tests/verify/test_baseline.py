@@ -1,4 +1,4 @@
-"""The baseline's settings for sshd and the kernel are active."""
+"""The sshd and kernel hardening of the `baseline` setting is active."""
 
 import re
 

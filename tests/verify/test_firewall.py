@@ -48,7 +48,8 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
     records = host.run(f"cat {target.paths.slots}/*/checked/record").stdout
     second_port = str(cluster.settings.second_port)
     if f"slot_port={second_port}\n" in records and any(second_port in rule for rule in rules):
-        # Also with restarts in place, a slot that drains after a swap needs a second port.
+        # After a change of the session profile, the old JVM drains next to the new JVM. That needs
+        # the second port even with restarts = "in_place".
         two_ports = cluster.settings.model_copy(update={"restarts": "auto"})
         cluster = replace(cluster, settings=two_ports)
     expected = render_rules(cluster.settings, services(cluster, member), ports, asks)

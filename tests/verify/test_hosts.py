@@ -25,7 +25,8 @@ MAX_CLOCK_DIFFERENCE = 5
 
 
 def test_packages_are_installed(target: Target, cluster: Cluster, member: Member) -> None:
-    # The deploy may have chosen a newer Java; the app's unit shows that it has one.
+    # Don't require the default Java package, because the deploy may have installed a newer one. The
+    # check that the app's unit is running covers Java.
     needed = packages(cluster, member, {*TIME_PACKAGES, DEFAULT_PACKAGE})
     query = (
         f"dpkg-query -W -f '${{Package}} ${{Status}}\\n' {shlex.join([*needed, *TIME_PACKAGES])}"
@@ -91,7 +92,7 @@ def test_ports_are_bound_only_where_they_should_be(
 
 
 def _port_in_use(cluster: Cluster, port: int, bound: set[int]) -> int:
-    """Return the second port if a release that started next to another one uses it."""
+    """Return `port`, or its blue-green alternative if `port` is an app port and isn't bound."""
     settings = cluster.settings
     is_apps = port in (settings.app_port, settings.actuator.port)
     return second_port_of(port) if is_apps and port not in bound else port

@@ -1,4 +1,4 @@
-"""A site with configured names responds only to these."""
+"""A site with server_names rejects requests for other host names."""
 
 import httpx
 import pytest

@@ -70,9 +70,9 @@ def test_other_releases_run_only_for_their_visitors(
     host, paths = target.host(server), target.paths
     units = " ".join(paths.app_units)
     supervised = host.check_output(f"systemctl show -p MainPID --value {units}").split()
-    # Format 2 has a second JVM in the app's own unit.
+    # Hosts in format 2, the layout of a previous kit version, run a second JVM in the app's unit.
     supervised += host.run(f"sed -n s/^old_process=//p {paths.state}/old-instance").stdout.split()
-    # Not by its user, who may run several apps.
+    # Find the JVMs by command line, because the app's user may run other apps too.
     running = host.run(f"pgrep -f -- '[-]Dsession-cluster.port=.* @{paths.home}/'").stdout.split()
     unfinished = host.run(f"ls -d {paths.slots}/*/candidate").stdout.split()
     check(

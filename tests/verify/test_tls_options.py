@@ -1,4 +1,4 @@
-"""The kit's server block has its TLS versions, HTTP/2, redirects and HSTS."""
+"""The generated nginx server block has the expected TLS versions, HTTP/2, redirects and HSTS."""
 
 import ssl
 from warnings import catch_warnings

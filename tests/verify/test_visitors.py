@@ -1,4 +1,4 @@
-"""Each host is healthy and has no drift, by the same rules as in the status and the metrics."""
+"""Each host is healthy and has no configuration drift, by the rules of `status` and the metrics."""
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
