@@ -28,7 +28,7 @@ from roles.engine.steps.failures import (
 )
 from roles.engine.steps.interruption import handle_interruptions
 from session_cluster.commands.retire.steps import retirement_of
-from session_cluster.shared.output.quiet_run import is_for_people, replace_output
+from session_cluster.shared.output.quiet_run import is_shown_to_user, replace_output
 from session_cluster.shared.output.shell_run import report_failures
 from session_cluster.shared.startup.inputs import replace_pyinfra_readers, validate_cluster
 from session_cluster.shared.startup.invocation import (
@@ -67,7 +67,7 @@ else:
 before_connecting(state, partial(select_hosts, state, limit(), needs_all_hosts()))
 handle_interruptions(state, RUN_AGAIN if runs_kit_script() else "")
 if is_quiet() and only_reads():
-    logger.addFilter(is_for_people)
+    logger.addFilter(is_shown_to_user)
 elif is_quiet():
     replace_output(state, kit_command())
 # Inventories and group_data may import the operator's modules.

@@ -36,7 +36,7 @@ rollout.print_new_plan(run, member)
 hosts.check(run, member)
 system.exclude_from_needrestart(run, member, unit_patterns(cluster, member))
 hosts.install_packages(run, member)
-firewall.let_in(run, member)
+firewall.allow_new_hosts(run, member)
 network.check_connections(run, member)
 
 # nginx gets its certificate and the static files (roles/lb/). The nginx configuration lists the
@@ -77,7 +77,7 @@ if "redis" in roles:
 if "lb" in roles:
     virtual_ip.apply(run, member, cluster.every_lb, partial(unanswered, run))
     certificates.request_from_ca(run, member)
-firewall.shut_out(run, member)
+firewall.block_other_hosts(run, member)
 baseline.apply(run, member)
 monitoring.apply(run, member, hosts.metrics_script(run, member))
 

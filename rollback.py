@@ -23,7 +23,7 @@ else:
     rollout.print_new_plan(run, member)
     hosts.check(run, member)
     hosts.install_packages(run, member)
-    firewall.let_in(run, member)
+    firewall.allow_new_hosts(run, member)
 
     if member in run.cluster.lb:
         nginx.prepare(run, member)

@@ -27,7 +27,7 @@ hooks.run_command_before_roll(run, member)
 rollout.apply(run, member)
 
 if member in run.cluster.redis:
-    password_rotation.forget_passwords(run.redis, member)
+    password_rotation.disable_old_passwords(run.redis, member)
 
 session_check.finish(run, member)
 locking.release(run, member)

@@ -13,7 +13,7 @@ from bench.measure import measure_together
 from bench.site import Site
 from roles.engine.member import Member
 from roles.lb.backends import Backend
-from roles.lb.nginx_features import FIRST_TO_SAY_HTTP2, HostNginx
+from roles.lb.nginx_features import HTTP2_DIRECTIVE_SINCE, HostNginx
 from roles.lb.site import SiteState, render_own_site, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
 from roles.profile import Profile
@@ -52,7 +52,7 @@ def additional_sites(site: Site) -> Iterator[Edge]:
     release = tuple(map(int, version.split(".")))
     nginx = HostNginx(
         ipv6=False,
-        says_http2=release >= FIRST_TO_SAY_HTTP2,
+        has_http2_directive=release >= HTTP2_DIRECTIVE_SINCE,
         connections=0,
         open_files=0,
     )

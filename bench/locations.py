@@ -17,7 +17,7 @@ from session_cluster.shared.cluster.validation import build_settings
 
 ROUNDS = 5
 FEW, MANY = 300, 3000
-NGINX = HostNginx(ipv6=False, says_http2=True, connections=0, open_files=0)
+NGINX = HostNginx(ipv6=False, has_http2_directive=True, connections=0, open_files=0)
 
 
 def location_figures(phases: Phases) -> list[Figure]:

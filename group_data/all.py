@@ -6,7 +6,7 @@ Override one with `--data key=value`, or in a group_data file named after your i
 A time may be written with units (30min, 1h30m, PT30M), and a path with ~: see docs/settings.md.
 """
 
-from roles.engine.ssh.transport import prompt_transport
+from roles.engine.ssh.transport import nodelay_transport
 
 # Where sessions are stored. "clustered": round robin, sessions in Redis. "sticky": nginx ip_hash,
 # sessions in each server's memory. "local": round robin with sessions in memory, which loses them;
@@ -186,4 +186,4 @@ ssh_known_hosts_file = "inventory/known_hosts"
 sudo_password_from = ""
 
 # Disables Nagle's algorithm for SSH, because the algorithm makes small commands ten times slower.
-ssh_paramiko_connect_kwargs = {"transport_factory": prompt_transport}
+ssh_paramiko_connect_kwargs = {"transport_factory": nodelay_transport}

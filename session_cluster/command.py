@@ -42,7 +42,7 @@ class OrderedGroup(click.Group):
         return list(self.commands)
 
 
-class PassedOn(click.Command):
+class PassThroughCommand(click.Command):
     """A click command that passes its arguments to `run` unparsed, and handles only --help."""
 
     def __init__(self, name: str, usage: str, text: str, run: Run, has_help: bool = True) -> None:
@@ -97,7 +97,7 @@ def _script_command(command: Command) -> click.Command:
     options = CHANGES if command.changes_hosts else ""
     if command is STATUS:
         run, options = show_status, CHECK
-    passed_on = PassedOn(
+    passed_on = PassThroughCommand(
         name,
         "HOST [OPTIONS]" if command.hosts == "retired" else "INVENTORY [OPTIONS]",
         f"{explanation}\n\n\b\n{example}\n\n\b{options}{OPTIONS}",
@@ -132,7 +132,7 @@ def schedule(inventory: str, time: str) -> None:
 
 cli.add_command(prometheus)
 cli.add_command(
-    PassedOn(
+    PassThroughCommand(
         "exec",
         "INVENTORY [OPTIONS] -- COMMAND",
         "Run a shell command on the hosts. --limit app chooses a group or a host.",
@@ -140,7 +140,7 @@ cli.add_command(
     )
 )
 cli.add_command(
-    PassedOn(
+    PassThroughCommand(
         "pyinfra",
         "INVENTORY [OPTIONS] OPERATIONS",
         "Run pyinfra itself, with the kit's defaults and safety checks.",

@@ -3,7 +3,7 @@
 import re
 import shlex
 
-from session_cluster.shared.startup.inputs import typed_data
+from session_cluster.shared.startup.inputs import parse_data_options
 
 ASSIGNMENT = re.compile(r'\b([a-z_]+)(?:=| = )("[^"]*"|\[[^]]*]|[\w.:-]*\w|)')
 
@@ -24,6 +24,6 @@ def settings_in(refusal: str, after: str = "") -> dict[str, object]:
     assert after in refusal, refusal
     rest = refusal[refusal.index(after) + len(after) :]
     clause = re.split(r"[.,;:] |`", rest)[0]
-    found = typed_data(f"{key}={value}" for key, value in ASSIGNMENT.findall(clause))
+    found = parse_data_options(f"{key}={value}" for key, value in ASSIGNMENT.findall(clause))
     assert found, refusal
     return found

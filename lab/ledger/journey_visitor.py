@@ -13,7 +13,7 @@ from lab.ledger.kinds import Kind
 from lab.ledger.reply import Reply
 from lab.ledger.stay import Stay
 from lab.ledger.writing import EntryBuilder
-from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.visits.visitor import cookie_jar
 from session_cluster.shared.visits.walk import StepFailedError, Steps, Unique, Walk, new_picture
 
@@ -31,7 +31,7 @@ class JourneyVisitor:
     number: int
     kind: Kind
     exchange: Exchange
-    journey: Sequence[Step]
+    journey: Sequence[JourneyStep]
     secrets: Mapping[str, str]
     stay: Stay
     write: Callable[[Entry], None]
@@ -80,7 +80,7 @@ class JourneyVisitor:
     def _verdict(
         self, failure: StepFailedError, response: httpx.Response | None, unique: Unique
     ) -> Verdict:
-        if failure.is_passing or response is None:
+        if failure.is_retryable or response is None:
             return Verdict.FAILED
         others = self.texts - {unique.text}
         if any(text in response.text for text in others):

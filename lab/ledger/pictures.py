@@ -6,7 +6,7 @@ from io import BytesIO
 
 from PIL import Image, UnidentifiedImageError
 
-from session_cluster.shared.visits.walk import SIDE
+from session_cluster.shared.visits.walk import PICTURE_SIDE_PIXELS
 
 
 @dataclass(frozen=True)
@@ -50,12 +50,21 @@ def _grey(pixels: Pixels) -> Pixels:
 
 
 def _cut(pixels: Pixels) -> Pixels:
-    half = _image(pixels).crop((0, 0, SIDE, SIDE // 2))
+    half = _image(pixels).crop((0, 0, PICTURE_SIDE_PIXELS, PICTURE_SIDE_PIXELS // 2))
     return Pixels(half.width, half.height, half.tobytes())
 
 
 # In this order, each edit changes the picture, and repeating an edit changes nothing.
 EDITS = (
     Edit("/edit/grayscale", _grey),
-    Edit("/edit/crop", _cut, {"x": "0", "y": "0", "width": str(SIDE), "height": str(SIDE // 2)}),
+    Edit(
+        "/edit/crop",
+        _cut,
+        {
+            "x": "0",
+            "y": "0",
+            "width": str(PICTURE_SIDE_PIXELS),
+            "height": str(PICTURE_SIDE_PIXELS // 2),
+        },
+    ),
 )

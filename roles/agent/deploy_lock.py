@@ -26,7 +26,7 @@ def is_alive(machine: Machine, lock_file: str, run: str) -> bool:
 
 
 @contextmanager
-def between_steps(machine: Machine, state: str) -> Iterator[bool]:
+def try_step_lock(machine: Machine, state: str) -> Iterator[bool]:
     """Try to take the step lock, which blocks all steps; yield False if a step is running."""
     with machine.files.lock(f"{state}/step") as try_to_lock:
         yield try_to_lock()

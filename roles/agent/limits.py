@@ -43,7 +43,7 @@ INSPECTION_SECONDS = 5
 OLD_STOP_SECONDS = 90
 
 # How often the hold service checks the backends: with waiting requests, and without any.
-HOLD_LOOK_SECONDS, HOLD_REST_SECONDS = 0.05, 0.5
+HOLD_POLL_SECONDS, HOLD_IDLE_POLL_SECONDS = 0.05, 0.5
 # How many held requests are released per check. Tomcat's default accept queue has 100 places.
 RELEASED_AT_ONCE = 25
 # How long the hold service waits for a backend to accept released requests before releasing more.
@@ -58,7 +58,7 @@ MANY_CRASHES, CRASH_SECONDS = 2, 600
 # How long `status` keeps reporting that a hung JVM was restarted.
 HUNG_SECONDS = 24 * 3600
 # If less memory than this is available, a host stops its second JVM.
-LEAST_MB = 48
+MIN_AVAILABLE_MB = 48
 # The maximum number of stored revisions (a release plus its settings). `keep_releases` is not
 # enough, because each change of settings adds a revision of the same release.
 MOST_REVISIONS = 50

@@ -19,7 +19,7 @@ ADDRESS = "management.server.address"
 BASE_PATH = "management.endpoints.web.base-path"
 # The properties that change the URL of the health checks. The kit reads them from the operator's
 # settings, not from the JAR.
-PLACES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)
+HEALTH_URL_PROPERTIES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)
 LOOPBACK = "127.0.0.1"
 # Addresses that the health checks on the app's own host can reach.
 REACHABLE = (LOOPBACK, "0.0.0.0", "::")
@@ -37,16 +37,17 @@ PATH = re.compile(r"(/[A-Za-z0-9._~-]+)*")
 class Actuator:
     """Actuator's port and base path, and the path of the readiness check on that port.
 
-    `has_own_port` is true if Actuator listens on a different port from the site. `is_bound_here` is
-    true if the kit binds that port to the loopback address, because the operator has set no
-    address. `site` is the path prefix of the site's pages, without a trailing slash.
+    `has_own_port` is true if Actuator listens on a different port from the site.
+    `binds_to_loopback` is true if the kit binds that port to the loopback address, because the
+    operator has set no address. `site` is the path prefix of the site's pages, without a trailing
+    slash.
     """
 
     port: int
     base: str
     readiness: str
     has_own_port: bool = False
-    is_bound_here: bool = False
+    binds_to_loopback: bool = False
     site: str = ""
 
     @property
@@ -95,7 +96,7 @@ def find_actuator(
         base=prefix + base_path,
         readiness=readiness_path or f"{prefix}{base_path}/health/readiness",
         has_own_port=has_own_port,
-        is_bound_here=has_own_port and not _has_address(properties),
+        binds_to_loopback=has_own_port and not _has_address(properties),
         site=site if has_own_port else prefix,
     )
 

@@ -19,14 +19,14 @@ UNREADABLE = (
     *(struct.error, zlib.error, LimitError),
 )
 # The signature that starts each entry of the central directory (the archive's list of files).
-LISTED = b"PK\x01\x02"
+DIRECTORY_ENTRY_SIGNATURE = b"PK\x01\x02"
 ENCRYPTED = 1
 # The fixed size of a local file header, and the offset of its two fields that hold the lengths of
 # the file name and the extra data.
 HEADER_SIZE, LENGTHS_AT = 30, 26
 
 
-class _Guarded:
+class _DirectoryLimitingStream:
     """A stream wrapper that rejects an oversized central directory before zipfile parses it.
 
     The wrapper counts the entries itself, because the count that the archive declares may be wrong.
@@ -41,14 +41,17 @@ class _Guarded:
     def read(self, size: int = -1) -> bytes:
         if not self.is_listing:
             return self._stream.read(size)
-        if size > LIST_SIZE or (content := self._stream.read(size)).count(LISTED) > MOST_FILES:
+        if (
+            size > LIST_SIZE
+            or (content := self._stream.read(size)).count(DIRECTORY_ENTRY_SIGNATURE) > MOST_FILES
+        ):
             raise LimitError(f"at most {MOST_FILES:,} files, in a list of {LIST_SIZE // MB} MB")
         return content
 
 
 def read_archive(stream: Any) -> ZipFile:
     """Return the archive in a seekable stream; raises one of UNREADABLE."""
-    guarded = _Guarded(stream)
+    guarded = _DirectoryLimitingStream(stream)
     archive = ZipFile(guarded)
     guarded.is_listing = False
     for entry in archive.infolist():

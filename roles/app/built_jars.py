@@ -25,8 +25,8 @@ QUALIFIER = re.compile(
     r"snapshot|release|final|ga|alpha|beta|rc|pre|preview|dev|dirty|hotfix|[a-f]{7,}", re.IGNORECASE
 )
 # The output folders of Maven and Gradle, relative to a module.
-BUILT = ("target", "build/libs")
-NO_MODULES = ("node_modules", "target", "build")
+BUILD_OUTPUT_FOLDERS = ("target", "build/libs")
+NON_MODULE_FOLDERS = ("node_modules", "target", "build")
 SOURCES = (("src", "main"), ("src", "test"))
 DEEPEST_MODULE = 6
 
@@ -44,7 +44,7 @@ def only_match(path: Path) -> Path:
 
 
 def jars_of_project(folder: Path) -> list[Path]:
-    places = [module / built for module in _modules(folder) for built in BUILT]
+    places = [module / built for module in _modules(folder) for built in BUILD_OUTPUT_FOLDERS]
     patterns = (place / f"*.{kind}" for place in (*places, folder) for kind in ("jar", "war"))
     return [each for pattern in patterns for each in matching_jars(pattern)]
 
@@ -58,7 +58,7 @@ def _modules(folder: Path, depth: int = 0) -> Iterator[Path]:
     # glob leaves out hidden folders, such as .git, and doesn't fail for unreadable ones.
     for name in sorted(glob("*/", root_dir=folder)):
         child = folder / name
-        if child.name not in NO_MODULES and child.parts[-2:] not in SOURCES:
+        if child.name not in NON_MODULE_FOLDERS and child.parts[-2:] not in SOURCES:
             yield from _modules(child, depth + 1)
 
 

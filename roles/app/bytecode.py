@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from io import BytesIO
 
-from roles.app.limits import CLASS_SIZE, Allowance, LimitError
+from roles.app.limits import CLASS_SIZE, LimitError, SizeBudget
 
 TEXT, INTEGER, LONG, DOUBLE = 1, 3, 5, 6
 # The size in bytes of a constant pool entry, by tag. Other fixed-size entries have four bytes.
@@ -39,7 +39,7 @@ class _ClassFile:
     def __init__(self, code: bytes) -> None:
         self._stream = BytesIO(code[8:])
         # Limit the total text, because a class could refer to one long string millions of times.
-        self._allowance = Allowance(CLASS_SIZE)
+        self._allowance = SizeBudget(CLASS_SIZE)
         self._constants: dict[int, str] = {}
         indexes = iter(range(1, self._number()))
         for index in indexes:

@@ -65,7 +65,7 @@ class RedisCode:
 
 
 @dataclass(frozen=True)
-class OwnCode:
+class ClassScan:
     """The results of scanning the app's own classes.
 
     `java` is the Java version that the classes need, or None if unknown. `sets_up_redis` is true if
@@ -87,7 +87,7 @@ def own_classes(archive: ZipFile) -> Iterator[tuple[str, bytes]]:
             yield name, read_entry(archive, file, CLASS_SIZE)
 
 
-def read_code(archive: ZipFile, main_class: str) -> OwnCode:
+def read_code(archive: ZipFile, main_class: str) -> ClassScan:
     """Scan the app's own classes, but not its libraries.
 
     The manifest's `main_class` also counts towards the required Java version.
@@ -102,7 +102,7 @@ def read_code(archive: ZipFile, main_class: str) -> OwnCode:
         words.update(word for word in WORDS if word in code)
         beans.add(name, code)
     annotations = (OLD_INDEXED,) if any(OLD_SESSION in name for name in names) else INDEXED
-    return OwnCode(
+    return ClassScan(
         max((each for each in versions if each is not None), default=None),
         not words.isdisjoint(annotations) and OWN_SETUP not in words,
         beans.code(is_caching=CACHING in words),

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from roles.app.artifact import Artifact
 from roles.app.jar_properties import active_profiles, active_properties
-from roles.app.limits import MOST_REPLACED
+from roles.app.limits import MAX_PLACEHOLDER_CHARACTERS
 from roles.app.settings import AppSettings
 from roles.app.spring import application_json, canonical, flattened
 
@@ -18,7 +18,7 @@ MOST_REPLACEMENTS = 50
 
 
 @dataclass(frozen=True)
-class Entry:
+class PropertyEntry:
     """A property with unresolved placeholders; `source` is the file or setting that defines it."""
 
     name: str
@@ -47,10 +47,12 @@ class Configuration:
         self.active_profiles = active_profiles(
             documents, settings.active_profiles, *sources.values()
         )
-        entries = [Entry(each.name, str(each.value), each.document.file) for each in packaged]
+        entries = [
+            PropertyEntry(each.name, str(each.value), each.document.file) for each in packaged
+        ]
         for source, properties in sources.items():
             entries += [
-                Entry(name, "" if value is None else str(value), source)
+                PropertyEntry(name, "" if value is None else str(value), source)
                 for name, value in flattened(properties)
             ]
         self.entries = {canonical(entry.name): entry for entry in entries}
@@ -62,7 +64,7 @@ class Configuration:
 
     def resolved(self, text: str) -> str:
         """Return a text with its placeholders replaced, as far as the limits allow."""
-        longest = len(text) + MOST_REPLACED
+        longest = len(text) + MAX_PLACEHOLDER_CHARACTERS
         for _ in range(MOST_REPLACEMENTS):
             if not (found := PLACEHOLDER.search(text)):
                 break

@@ -14,7 +14,7 @@ from pyinfra.api.state import StateStage
 
 from roles.agent.steps import receive
 from roles.app.facts import Revision
-from roles.app.revisions import has_kept
+from roles.app.revisions import has_stored_revision
 from roles.app.steps import AppRun, incoming_file
 from roles.engine.agent import call_of
 from roles.engine.member import Member
@@ -27,10 +27,12 @@ def bring_revision(
     run: AppRun, member: Member, servers: Sequence[Member], desired: Callable[[], Revision]
 ) -> Commands:
     revision = desired()
-    if has_kept(run.facts(member), revision.name):
+    if has_stored_revision(run.facts(member), revision.name):
         return
     # Some server has the revision, or the rollback would already have been refused.
-    source = next(server for server in servers if has_kept(run.facts(server), revision.name))
+    source = next(
+        server for server in servers if has_stored_revision(run.facts(server), revision.name)
+    )
     names = {"release": revision.release, "revision": revision.name}
     # A private folder, because a revision contains the app's secrets.
     with TemporaryDirectory() as folder:

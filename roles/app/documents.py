@@ -14,8 +14,8 @@ from roles.app.classes import CLASSES
 from roles.app.limits import (
     CONFIGURATION_SIZE,
     MOST_CONFIGURATION_FILES,
-    Allowance,
     LimitError,
+    SizeBudget,
     check_size,
 )
 from roles.app.profile_expression import accepts
@@ -34,7 +34,7 @@ ON_PLATFORM = canonical("spring.config.activate.on-cloud-platform")
 IMPORT = canonical("spring.config.import")
 # The prefixes of properties that hold lists or profile expressions. Each element or operator in
 # them counts towards the limit on the number of values.
-STEERING = (canonical("spring.profiles"), canonical("spring.config"))
+EXPRESSION_PREFIXES = (canonical("spring.profiles"), canonical("spring.config"))
 INDEX = re.compile(r"\[\d+\]$")
 LONE_SURROGATE = re.compile(r"[\ud800-\udfff]")
 Properties = tuple[tuple[str, Any], ...]
@@ -97,7 +97,7 @@ def read_documents(archive: ZipFile, shown_as: str = "") -> tuple[Document, ...]
     error itself. If the files don't come from app_jar, `shown_as` names their setting, for use in
     messages. Raises LimitError.
     """
-    reader, found = _Reader(archive), []
+    reader, found = _DocumentReader(archive), []
     for name in reader.names:
         if match := FILE.fullmatch(name.split("/", 2)[2]):
             rank = (bool(match["profile"]), bool(match["config"]), match["kind"] == "properties")
@@ -115,11 +115,11 @@ def read_documents(archive: ZipFile, shown_as: str = "") -> tuple[Document, ...]
         ) from None
 
 
-class _Reader:
+class _DocumentReader:
     """Reads configuration files. The limits apply to their total, because all stay in memory."""
 
     def __init__(self, archive: ZipFile) -> None:
-        self._archive, self._allowance = archive, Allowance(CONFIGURATION_SIZE)
+        self._archive, self._allowance = archive, SizeBudget(CONFIGURATION_SIZE)
         self._files, self._size, self.current = 0, 0, ""
         own = (name for name in archive.namelist() if name.startswith(CLASSES))
         self.names = sorted((name for name in own if name.endswith(KINDS)), key=len)
@@ -163,7 +163,7 @@ class _Reader:
     def _properties(self, part: dict[str, Any]) -> Properties:
         properties = tuple((_encodable(key), _encodable(value)) for key, value in flattened(part))
         for key, value in properties:
-            if canonical(key).startswith(STEERING):
+            if canonical(key).startswith(EXPRESSION_PREFIXES):
                 self._allowance.spend(sum(map(str(value).count, ",&|!(")))
         return properties
 
@@ -174,7 +174,7 @@ def _encodable(value: Any) -> Any:
     return LONE_SURROGATE.sub("?", value) if isinstance(value, str) else value
 
 
-def read_properties(text: str, allowance: Allowance) -> tuple[list[Any], int | None]:
+def read_properties(text: str, allowance: SizeBudget) -> tuple[list[Any], int | None]:
     """Parse a .properties file, and return its documents and None.
 
     If a line is malformed, return one empty document and the number of that line instead.

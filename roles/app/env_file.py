@@ -47,10 +47,10 @@ class EnvFile:
 
 def parse_env_file(path: str, content: bytes) -> EnvFile:
     """Parse a .env file; raises RefusedError for the first invalid line."""
-    return _Reader(path, with_undecoded_bytes(content)).read()
+    return _EnvFileParser(path, with_undecoded_bytes(content)).read()
 
 
-class _Reader:
+class _EnvFileParser:
     def __init__(self, path: str, text: str) -> None:
         self._path, self._text = path, text
         self._position, self._line, self._first_line = 0, 1, 1

@@ -182,7 +182,7 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
     actuator, management = settings.actuator, dict[str, str]()
     if actuator.has_own_port:
         management["MANAGEMENT_SERVER_PORT"] = str(actuator.port)
-    if actuator.is_bound_here:
+    if actuator.binds_to_loopback:
         management["MANAGEMENT_SERVER_ADDRESS"] = LOOPBACK
     return {
         **management,

@@ -92,11 +92,11 @@ def render_environment(
 SETTINGS_LENGTH = 8
 
 
-class Quoting(yaml.SafeDumper):
+class QuotingDumper(yaml.SafeDumper):
     """Writes YAML with all strings in quotes."""
 
 
-Quoting.add_representer(
+QuotingDumper.add_representer(
     str, lambda dumper, text: dumper.represent_scalar("tag:yaml.org,2002:str", text, style='"')
 )
 
@@ -104,7 +104,7 @@ Quoting.add_representer(
 def render_properties(settings: AppSettings) -> str:
     # Quote all strings, because Spring would read some that PyYAML leaves unquoted as numbers.
     properties = yaml.dump(
-        settings.spring_properties, Dumper=Quoting, sort_keys=True, width=float("inf")
+        settings.spring_properties, Dumper=QuotingDumper, sort_keys=True, width=float("inf")
     )
     return f"# Made by the deploy.\n{properties}"
 

@@ -16,7 +16,7 @@ SYSTEM = re.compile(
     r"|/var/(backups|lock|mail|run|spool|(cache|lib|log)/session-cluster[^/]*)(/.*)?"
     r"|/(opt|var|var/cache|var/lib|var/log)"
 )
-OF_A_PROGRAM = re.compile(r"/var/(?:cache|lib|log)/([^/]+)")
+PROGRAM_DATA_FOLDER = re.compile(r"/var/(?:cache|lib|log)/([^/]+)")
 
 
 def checked_folder(given: str, paths: AppPaths) -> str:
@@ -25,7 +25,7 @@ def checked_folder(given: str, paths: AppPaths) -> str:
     Raises ValueError with a text that describes the accepted values.
     """
     folder = given.removesuffix("/")
-    program = OF_A_PROGRAM.match(folder)
+    program = PROGRAM_DATA_FOLDER.match(folder)
     if (
         given == "/"
         or SYSTEM.fullmatch(folder)

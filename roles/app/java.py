@@ -18,7 +18,7 @@ VERSIONS = {
 }
 OPENJDK = "openjdk-{}-jre-headless"
 # The fallback path, if the Java package is not installed yet or has its files in an unusual place.
-ANY_JAVA = "/usr/bin/java"
+FALLBACK_JAVA = "/usr/bin/java"
 NUMBERED = re.compile(r"[a-z]+-([0-9]+)-(?:jre|jdk)\b")
 
 
@@ -48,7 +48,7 @@ def choose_java(settings: AppSettings, facts: AppFacts, artifact: Artifact | Non
 
 
 def java_path(settings: AppSettings, facts: AppFacts, artifact: Artifact | None) -> str:
-    return settings.java_command or choose_java(settings, facts, artifact).path or ANY_JAVA
+    return settings.java_command or choose_java(settings, facts, artifact).path or FALLBACK_JAVA
 
 
 def java_error(settings: AppSettings, facts: AppFacts, artifact: Artifact) -> str | None:

@@ -18,7 +18,7 @@ JOURNEY_SIZE, MOST_STEPS = 1 * MB, 1000
 # The maximum number of values in the configuration, in a Liquibase changelog, or in the journey.
 MOST_VALUES = 100_000
 # The maximum number of characters that resolving placeholders may add to a property.
-MOST_REPLACED = 10_000
+MAX_PLACEHOLDER_CHARACTERS = 10_000
 
 
 class LimitError(Exception):
@@ -35,7 +35,7 @@ def check_depth(depth: int) -> None:
         raise LimitError(f"at most {MOST_LEVELS} levels of nesting")
 
 
-class Allowance:
+class SizeBudget:
     """Counts values and their characters, and raises LimitError as soon as there are too many."""
 
     def __init__(self, size: int) -> None:

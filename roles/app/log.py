@@ -24,7 +24,7 @@ MISSING_PAGE = "session-cluster-no-such-page"
 # Matches an error about a path that the app can't write to. That includes missing paths, because
 # File.mkdirs() fails silently, and the error only appears when the app creates a file in the
 # folder.
-CLOSED_PATH = re.compile(
+UNWRITABLE_PATH = re.compile(
     r"file\.(?:AccessDenied|NoSuchFile)Exception: (/[^\s:]*)"
     r"|(/[^\s:(),]*):? \(?(?:Read-only file system|Permission denied|No such file or directory)"
 )
@@ -101,7 +101,7 @@ def log_summary(lines: Iterable[str], secrets: Iterable[str]) -> list[str]:
 
 def _advice(cause: str, log: str) -> str:
     """Return what to do about the root cause in a log; "" if the kit doesn't know."""
-    if closed := CLOSED_PATH.search(log if LOGGING.search(cause) else cause):
+    if closed := UNWRITABLE_PATH.search(log if LOGGING.search(cause) else cause):
         path = closed[1] or closed[2]
         folder = dirname(path) if splitext(path)[1] else path
         return f'if the app writes there, set app_folders = ["{folder}"]: docs/apps.md'

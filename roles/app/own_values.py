@@ -18,7 +18,7 @@ from roles.app.documents import INDEX
 from roles.app.environment import EXCLUDE
 from roles.app.jar_properties import active_properties, effective, list_elements
 from roles.app.settings import AppSettings
-from roles.app.spring import SPRING_TIME, canonical, configured_names, reason_to_own
+from roles.app.spring import SPRING_TIME, canonical, configured_names, reserved_property_reason
 from roles.engine.durations import seconds_of
 from roles.engine.installed_files import checksum
 from roles.engine.short_messages import shortened
@@ -95,7 +95,7 @@ class Override:
     @property
     def _remedy(self) -> str:
         settings = settings_for({self.name: self.own})
-        reason = reason_to_own(self.name.replace("spring.redis.", "spring.data.redis."))
+        reason = reserved_property_reason(self.name.replace("spring.redis.", "spring.data.redis."))
         if reason and not settings:
             return f"The kit must set it: {reason}"
         lines = [f"{name} = {json.dumps(value)}" for name, value in settings.items()]
@@ -136,7 +136,7 @@ def overrides(
             continue
         written = ",".join(list_elements(entries))
         own, used = running.resolved(written), ",".join(running.values(name))
-        if own and _meaning(name, own) != _meaning(name, used):
+        if own and _normalised_value(name, own) != _normalised_value(name, used):
             # If a placeholder may have resolved to a secret, show the unresolved text instead.
             is_public = own == without_secrets.resolved(written)
             file = shortened(entries[-1].document.file.rpartition("/")[2])
@@ -145,7 +145,7 @@ def overrides(
             )
 
 
-def _meaning(name: str, value: str) -> object:
+def _normalised_value(name: str, value: str) -> object:
     """Normalise a value, so that spellings such as 30m and 1800 compare as equal."""
     if name.endswith("size") and (size := _bytes(value)) is not None:
         return size

@@ -107,7 +107,7 @@ def foreign_to_app(paths: AppPaths, facts: AppFacts) -> Iterator[str]:
         entry = entries[path]
         # A data folder must be empty, because systemd makes the app's user the owner of everything
         # in that folder.
-        is_free = entry.is_unused_folder if path in _data_folders(paths) else entry.is_open_folder
+        is_free = entry.is_unused_folder if path in _data_folders(paths) else entry.is_usable_folder
         if not is_free and not (is_own and entry.owner in ("root", name)):
             yield path
     if not is_own and (facts.app_user or facts.has_app_group):

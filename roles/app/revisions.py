@@ -10,7 +10,7 @@ from roles.profile import Profile
 ORIGINAL = "original"
 
 
-def revision_to_go_back_to(all_facts: Mapping[str, AppFacts], named: str) -> Revision:
+def rollback_target_revision(all_facts: Mapping[str, AppFacts], named: str) -> Revision:
     """Return the target revision of a rollback; raises RefusedError if there is none.
 
     The target is the `named` release or revision, or by default the predecessor of the newest
@@ -21,7 +21,7 @@ def revision_to_go_back_to(all_facts: Mapping[str, AppFacts], named: str) -> Rev
     kept = {revision.name: revision for facts in all_facts.values() for revision in facts.revisions}
     order = [name for name in _history(all_facts.values()) if name in kept]
     found = _named(kept, order, named) if named else _before(kept, order, all_facts.values())
-    if not any(has_kept(facts, found.name) for facts in all_facts.values()):
+    if not any(has_stored_revision(facts, found.name) for facts in all_facts.values()):
         raise RefusedError(
             f"The rollback would restore {found.name}, which is no longer complete on any app "
             "server. Deploy its JAR instead (--data app_jar=…)."
@@ -29,7 +29,7 @@ def revision_to_go_back_to(all_facts: Mapping[str, AppFacts], named: str) -> Rev
     return found
 
 
-def revision_to_stay_with(all_facts: Mapping[str, AppFacts], profile: Profile) -> Revision:
+def require_running_revision(all_facts: Mapping[str, AppFacts], profile: Profile) -> Revision:
     """Return the first app server's revision, for a command that changes no server's revision.
 
     Raises RefusedError if a server has no healthy revision, or if its session profile is not
@@ -59,7 +59,7 @@ def _history(all_facts: Collection[AppFacts]) -> Sequence[str]:
     )
 
 
-def has_kept(facts: AppFacts, name: str) -> bool:
+def has_stored_revision(facts: AppFacts, name: str) -> bool:
     kept = {revision.name: revision.release for revision in facts.revisions}
     return kept.get(name) in facts.installed
 

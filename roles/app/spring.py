@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Set
 from math import ceil
 from typing import Any
 
-from roles.app.limits import CONFIGURATION_SIZE, Allowance, LimitError
+from roles.app.limits import CONFIGURATION_SIZE, LimitError, SizeBudget
 from roles.engine.durations import seconds_of
 from roles.engine.short_messages import shortened, shown
 
@@ -106,21 +106,21 @@ def application_json(environment: Mapping[str, Any]) -> dict[str, Any]:
     """Return the properties in SPRING_APPLICATION_JSON; none if it is unset or invalid."""
     try:
         found = json.loads(str(environment.get("SPRING_APPLICATION_JSON") or "{}"))
-        Allowance(CONFIGURATION_SIZE).measure(found)
+        SizeBudget(CONFIGURATION_SIZE).measure(found)
     except (ValueError, RecursionError, LimitError):
         return {}
     return found if isinstance(found, dict) else {}
 
 
-def reason_to_own(name: str) -> str | None:
+def reserved_property_reason(name: str) -> str | None:
     """Return why only the kit may set a property; None if the operator may too."""
     return _REASONS.get(canonical(name)) or (_REDIS if overrides_redis_host(name) else None)
 
 
-def owned_property(properties: Mapping[str, Any], setting: str) -> str | None:
+def reserved_property_error(properties: Mapping[str, Any], setting: str) -> str | None:
     """Return an error message for the first property that only the kit may set, or None."""
     for name, _ in flattened(properties):
-        if reason := reason_to_own(name):
+        if reason := reserved_property_reason(name):
             return f"{setting} has {shortened(name)}, which the kit sets itself: {reason}."
     return None
 
@@ -139,7 +139,7 @@ def configured_names(settings: Iterable[Mapping[str, Any]]) -> frozenset[str]:
 def properties_error(properties: object) -> str | None:
     """Report the first key or value that YAML can't represent; None if there is none."""
     try:
-        Allowance(CONFIGURATION_SIZE).measure(properties)
+        SizeBudget(CONFIGURATION_SIZE).measure(properties)
     except LimitError as error:
         return f"spring_properties is too large: expected {error}."
     return _type_error(properties, "spring_properties")

@@ -9,7 +9,7 @@ from typing import Any
 
 import yaml
 
-from roles.app.limits import Allowance, check_depth
+from roles.app.limits import SizeBudget, check_depth
 from roles.engine.value_limits import MOST_LEVELS
 
 # Try libyaml first, which is ten times as fast. The Python parser is the fallback, because libyaml
@@ -19,7 +19,7 @@ NULLS = ("", "~", "null", "Null", "NULL")
 MERGE = "<<"
 
 
-def read_yaml(content: bytes | str, allowance: Allowance) -> list[Any] | None:
+def read_yaml(content: bytes | str, allowance: SizeBudget) -> list[Any] | None:
     """Return a file's documents, or None if it is invalid; raises LimitError."""
     for parser in PARSERS:
         try:
@@ -33,7 +33,7 @@ def read_yaml(content: bytes | str, allowance: Allowance) -> list[Any] | None:
 
 
 class _Builder:
-    def __init__(self, events: Iterator[yaml.Event], allowance: Allowance) -> None:
+    def __init__(self, events: Iterator[yaml.Event], allowance: SizeBudget) -> None:
         self._events, self._allowance = events, allowance
         self._anchors: dict[str | None, Any] = {}
 

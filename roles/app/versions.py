@@ -10,7 +10,7 @@ from roles.app.limits import CLASS_SIZE
 # A version with any other character is ignored, because versions end up in scripts and terminals.
 VERSION = rb"([0-9A-Za-z][0-9A-Za-z._+-]{0,59})[ \t]*\r?$"
 BUILD_INFO = re.compile(r"((BOOT|WEB)-INF/classes/)?META-INF/build-info\.properties")
-OF_MAVEN = re.compile(r"META-INF/maven/[^/]+/[^/]+/pom\.properties")
+POM_PROPERTIES = re.compile(r"META-INF/maven/[^/]+/[^/]+/pom\.properties")
 
 
 def read_version(archive: ZipFile, manifest: bytes) -> str:
@@ -25,7 +25,7 @@ def read_version(archive: ZipFile, manifest: bytes) -> str:
 
 def _sources(archive: ZipFile, manifest: bytes) -> Iterator[tuple[bytes, bytes]]:
     yield b"Implementation-Version:", manifest
-    for pattern, name in ((BUILD_INFO, rb"build\.version="), (OF_MAVEN, b"version=")):
+    for pattern, name in ((BUILD_INFO, rb"build\.version="), (POM_PROPERTIES, b"version=")):
         found = [each for each in archive.infolist() if pattern.fullmatch(each.filename)]
         # Several matches are ambiguous, because a shaded JAR also has these files for its
         # libraries.

@@ -14,7 +14,7 @@ from roles.engine.steps.changes import (
     on_trial,
     script_step,
     step,
-    trial_place,
+    trial_folder,
 )
 from roles.engine.steps.run import RoleRun
 
@@ -27,7 +27,7 @@ def _variables(action: str) -> dict[str, str]:
         "action": action,
         "sshd_text": texts[BaselinePaths.sshd_baseline],
         "kernel_text": texts[BaselinePaths.kernel_baseline],
-        "trial": trial_place("baseline"),
+        "trial": trial_folder("baseline"),
     }
 
 

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 from roles.certificates.pem import certified_key, has_issued
 
 # The kit rejects certificates that expire within this time.
-ABOUT_TO_END = timedelta(days=3)
+MIN_REMAINING_VALIDITY = timedelta(days=3)
 RENEW = "renew it, then run this again."
 
 
@@ -112,7 +112,7 @@ def certificate_error(
         return f"{what} is not valid before {_utc(certificate.begins)}: wait until then, or {RENEW}"
     if certificate.ends <= now:
         return f"{what} expired on {_utc(certificate.ends)}: {RENEW}"
-    if certificate.ends_soon(now, ABOUT_TO_END):
+    if certificate.ends_soon(now, MIN_REMAINING_VALIDITY):
         return f"{what} expires on {_utc(certificate.ends)}, in less than 3 days: {RENEW}"
     return None
 

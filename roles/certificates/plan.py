@@ -11,7 +11,7 @@ from roles.certificates.settings import KNOWN_TO_NGINX, CertificateSettings, Tls
 # `status` warns if a certificate expires within this time, because its renewal is then overdue.
 ENDS_SOON = timedelta(days=14)
 # The kit replaces a self-signed certificate that expires within this time.
-MADE_ANEW_BEFORE = timedelta(days=30)
+SELF_SIGNED_RENEWAL_MARGIN = timedelta(days=30)
 # Certificates from a CA are renewed in the last third of their lifetime, as certbot does.
 RENEWED_IN_THE_LAST = 3
 
@@ -21,17 +21,19 @@ def found_certificate(facts: CertificateFacts) -> Certificate | None:
     return read_certificate(facts.certificate) if facts.certificate else None
 
 
-def shows_another(facts: CertificateFacts) -> bool:
+def serves_other_certificate(facts: CertificateFacts) -> bool:
     """Return whether the certificate that nginx serves differs from the certificate on disk."""
     return is_other_certificate(facts.shown_certificate, facts.certificate)
 
 
 def is_shown(facts: CertificateFacts) -> bool:
     """Return whether nginx is known to serve the certificate that is on disk."""
-    return bool(facts.shown_certificate and facts.certificate) and not shows_another(facts)
+    return bool(facts.shown_certificate and facts.certificate) and not serves_other_certificate(
+        facts
+    )
 
 
-def shown_or_found(facts: CertificateFacts) -> Certificate | None:
+def served_or_installed_certificate(facts: CertificateFacts) -> Certificate | None:
     """Return the certificate that nginx serves, or else the certificate on disk."""
     return read_certificate(facts.shown_certificate or b"") or found_certificate(facts)
 
@@ -52,7 +54,7 @@ def certificate_on_host_error(
 
 def certificate_warnings(facts: CertificateFacts, tls: Tls, now: datetime) -> list[str]:
     """Return warnings if the certificate expires soon, or if ACME hasn't issued one yet."""
-    certificate = shown_or_found(facts)
+    certificate = served_or_installed_certificate(facts)
     if certificate is None or tls == "off":
         return []
     warnings = []
@@ -78,7 +80,7 @@ def needs_self_signed(
     if settings.tls != "self_signed":
         return False
     fits = all(covers(found.names, name) for name in settings.server_names)
-    return not fits or not found.is_self_signed or found.ends - now < MADE_ANEW_BEFORE
+    return not fits or not found.is_self_signed or found.ends - now < SELF_SIGNED_RENEWAL_MARGIN
 
 
 def needs_acme_certificate(

@@ -24,7 +24,7 @@ from roles.engine.templates import render
 # How long certbot's renewal hook waits for a deploy that is changing nginx's files, in seconds.
 HOOK_BUSY_TIMEOUT = 300
 # The timeouts for requesting the certificate, and for checking one host name, in seconds.
-ASK_TIMEOUT = 300
+ACME_REQUEST_TIMEOUT = 300
 NAME_TIMEOUT = 60
 # The longest lifetime under the CA/Browser Forum's rule until March 2026. Some browsers apply that
 # limit to self-signed certificates too.
@@ -98,7 +98,7 @@ def request_from_ca(run: CertificateRun, member: Member) -> Commands:
         "renewal_retry_text": in_base64(render_renewal_retry(paths)),
         "leads_here": in_base64(script_file("leads_here.py").read_text(encoding="utf-8")),
     }
-    timeout = 2 * BUSY_TIMEOUT + ASK_TIMEOUT + NAME_TIMEOUT * len(settings.server_names)
+    timeout = 2 * BUSY_TIMEOUT + ACME_REQUEST_TIMEOUT + NAME_TIMEOUT * len(settings.server_names)
     yield script_step(run, "acme", variables, timeout)
 
 

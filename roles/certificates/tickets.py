@@ -12,7 +12,7 @@ from roles.engine.member import Member
 # key.
 KEY_BYTES = 80
 # The first deploy after a week replaces the key.
-OLDEST_SECONDS = 7 * 24 * 3600
+MAX_KEY_AGE_SECONDS = 7 * 24 * 3600
 
 
 @cache
@@ -40,4 +40,4 @@ def new_ticket_key(run: CertificateRun, lbs: Sequence[Member]) -> bytes | None:
     all_facts = [run.facts(lb) for lb in lbs]
     found = {facts.tickets for facts in all_facts}
     age = max(facts.tickets_age or 0 for facts in all_facts)
-    return _new_key(run) if None in found or len(found) > 1 or age > OLDEST_SECONDS else None
+    return _new_key(run) if None in found or len(found) > 1 or age > MAX_KEY_AGE_SECONDS else None

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import PlainValidator
 
-from roles.engine.spelling import NUMBER, spelled
+from roles.engine.spelling import NUMBER, normalized_text
 
 # The length of each unit in seconds, ordered from the largest unit to the smallest.
 UNITS: dict[str, Fraction] = {
@@ -41,7 +41,7 @@ EXAMPLES = "such as 45s, 30min, 1h30m, 7d or PT30M"
 
 def _parts(value: object, plain_unit: str | None) -> list[tuple[Fraction, str]]:
     """Parse a duration into (number, unit) pairs, or raise ValueError with the valid formats."""
-    text = spelled(value)
+    text = normalized_text(value)
     if re.fullmatch(f"-?{NUMBER}", text) and (plain_unit or not Fraction(text)):
         return [(Fraction(text), plain_unit or "s")]
     if ISO.fullmatch(text):

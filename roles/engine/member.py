@@ -7,7 +7,9 @@ from typing import Any
 
 from roles.engine.errors import RefusedError
 
-CURE = "set `address` in the inventory to the IP address at which the other hosts reach it."
+ADDRESS_ADVICE = (
+    "set `address` in the inventory to the IP address at which the other hosts reach it."
+)
 
 
 def url_address(address: str) -> str:
@@ -44,7 +46,7 @@ def host_address(name: str, data: Mapping[str, Any]) -> str:
     try:
         return address_of(str(data.get("address") or data.get("ssh_hostname") or name))
     except ValueError as error:
-        raise RefusedError(f"The address of {name} is {error}: {CURE}") from None
+        raise RefusedError(f"The address of {name} is {error}: {ADDRESS_ADVICE}") from None
 
 
 def address_of(supplied: str) -> str:

@@ -33,7 +33,7 @@ CONNECTION_KEYS = SHELL_KEYS | {
 }
 # The keys that the kit refuses. pyinfra would apply them to every operation, and so might skip a
 # step, run it on one host only, or ignore its errors.
-STEERING_KEYS = frozenset(
+EXECUTION_CONTROL_KEYS = frozenset(
     {
         *("_chdir", "_continue_on_error", "_get_pty", "_if", "_ignore_errors", "_parallel"),
         *("_retries", "_retry_delay", "_retry_until", "_run_once", "_serial", "_stdin"),
@@ -43,7 +43,7 @@ STEERING_KEYS = frozenset(
 PLAIN_DATA = (int, float, list, tuple, dict, type(None))
 
 
-def steering_sentence(key: str) -> str:
+def execution_control_error(key: str) -> str:
     return (
         f"{key} is not allowed: it changes how the deploy runs its steps, which could lose "
         "sessions. Remove it from the inventory, group_data/ and --data."

@@ -93,7 +93,7 @@ def keep_failed_hosts(state: State) -> None:
     replaced.fail_hosts = keep
 
 
-def replace_failing(state: State, fail: Callable[[Callable[[], None]], None]) -> None:
+def wrap_fail_hosts(state: State, fail: Callable[[Callable[[], None]], None]) -> None:
     """Wrap `state.fail_hosts` in `fail`, which receives the original call as a function.
 
     `fail_hosts` may end the run with a PyinfraError that names neither the hosts nor the cause.
@@ -211,7 +211,7 @@ class _KeyInAgent(PKey):
 
 
 @contextmanager
-def keys_of_agent(path: str) -> Iterator[list[PKey]]:
+def ssh_agent_keys(path: str) -> Iterator[list[PKey]]:
     """Yield the keys of the SSH agent at the socket `path`, or no keys if it is unreachable.
 
     paramiko's own Agent class only connects to SSH_AUTH_SOCK.

@@ -20,17 +20,17 @@ from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, ConnectorArguments, p
 
 from roles.engine.agent import PYTHON, module_file, program
 from roles.engine.folders import PACKAGES
-from roles.engine.without_python import answered
+from roles.engine.without_python import with_query_results
 
 # The maximum number of concurrent scripts per SSH connection. sshd allows ten sessions by default,
 # and fewer if hardened. Without a limit, the queries to a Redis host for a whole batch of app
 # servers could exceed that number.
-SESSIONS = 5
+MAX_SSH_SESSIONS = 5
 # Matches a line `. path/file.sh`, which is replaced with that file's text before a script is sent.
 PART = re.compile(r"^\. ([\w/]+\.sh)$", re.MULTILINE)
 AGENT_CALL = re.compile(r"\b(?:call|ask)_agent ((?:steps|queries)\.\w+)")
 # The shell wrapper that calls an entry point of the agent, for each folder of entry points.
-AROUND_ENTRY = {
+ENTRY_WRAPPERS = {
     "steps": """. engine/scripts/parts/common.sh
 . engine/scripts/parts/agent.sh
 wait_for_other_runs "$state" "$busy_timeout"
@@ -41,7 +41,7 @@ call_agent steps.{}""",
 SHELL = StringCommand("sh", "-s")
 
 
-class SudoAsksError(EOFError):
+class SudoPasswordRequiredError(EOFError):
     """sudo on a host asks for a password, and none is configured."""
 
 
@@ -87,7 +87,7 @@ def _words(body: str) -> frozenset[str]:
 
 
 def _body(script: str) -> str:
-    for folder, around in AROUND_ENTRY.items():
+    for folder, around in ENTRY_WRAPPERS.items():
         if module_file(f"roles.agent.{folder}.{script}").exists():
             return _with_parts(around.format(script))
     return _read(script_file(f"{script}.sh"))
@@ -124,7 +124,7 @@ def _connector_arguments(host: Host) -> Mapping[str, object]:
 
 @cache
 def _sessions(host: Host) -> BoundedSemaphore:
-    return BoundedSemaphore(SESSIONS)
+    return BoundedSemaphore(MAX_SSH_SESSIONS)
 
 
 def run_script(
@@ -137,7 +137,9 @@ def run_script(
     """
     result = _run_text(host, script_text(script, variables), timeout)
     try:
-        lines = answered(result.lines, variables, lambda text: _run_text(host, text, timeout).lines)
+        lines = with_query_results(
+            result.lines, variables, lambda text: _run_text(host, text, timeout).lines
+        )
         return ScriptResult(result.succeeded, list(lines))
     except ConnectionError as error:
         return ScriptResult(False, [f"the connection to {host.name} was lost: {error}"])
@@ -155,7 +157,7 @@ def _run_text(host: Host, text: str, timeout: int | None) -> ScriptResult:
                 print_input=False,
                 **cast(ConnectorArguments, connector_arguments),
             )
-    except SudoAsksError:
+    except SudoPasswordRequiredError:
         return ScriptResult(False, [f"sudo on {host.name} asks for a password"])
     except EOFError:
         return ScriptResult(False, [f"{host.name} closed the connection"])

@@ -7,7 +7,7 @@ from typing import Annotated
 
 from pydantic import PlainValidator
 
-from roles.engine.spelling import NUMBER, spelled
+from roles.engine.spelling import NUMBER, normalized_text
 
 SHARE = re.compile(rf"(-?{NUMBER}) ?(%?)")
 
@@ -17,7 +17,7 @@ def _read(value: object) -> tuple[Fraction, str] | None:
 
     The percentage is "" if the value has no percent sign.
     """
-    found = SHARE.fullmatch(spelled(value))
+    found = SHARE.fullmatch(normalized_text(value))
     return found and (Fraction(found[1]), found[2] and f"{Decimal(found[1]):f}%")
 
 

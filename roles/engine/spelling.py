@@ -8,7 +8,7 @@ MOST_CHARACTERS = 80
 ASCII = "".join(map(chr, range(128)))
 
 
-def spelled(value: object) -> str:
+def normalized_text(value: object) -> str:
     """Return a number or a short text in lower case, with single spaces; "" for anything else."""
     is_number = isinstance(value, int | float) and abs(value) < 10**MOST_CHARACTERS
     text = " ".join(str(value).lower().split()) if is_number or isinstance(value, str) else ""

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from roles.agent.entry import call
 from roles.agent.machine.clock import Clock
-from roles.agent.machine.commands import Commands, Ended
+from roles.agent.machine.commands import Commands, ProgramResult
 from roles.agent.machine.files import Files, Status, as_text
 from roles.agent.machine.machine import machine_of
 
@@ -20,7 +20,9 @@ UNANSWERED = "without_python "
 Shell = Callable[[str], Sequence[str]]
 
 
-def answered(lines: Sequence[str], variables: Mapping[str, str], shell: Shell) -> Iterator[str]:
+def with_query_results(
+    lines: Sequence[str], variables: Mapping[str, str], shell: Shell
+) -> Iterator[str]:
     """Yield a script's output, replacing each `UNANSWERED` line with the output of that query.
 
     Raises ConnectionError if a query fails.
@@ -40,7 +42,7 @@ class _Commands(Commands):
     def __init__(self, shell: Shell) -> None:
         self._shell = shell
 
-    def run(self, *command: str, timeout: float | None = None) -> Ended:
+    def run(self, *command: str, timeout: float | None = None) -> ProgramResult:
         limited = ("timeout", str(timeout), *command) if timeout else command
         script = (
             f"{{ {shlex.join(limited)} </dev/null 2>/dev/null; printf ' %s' $?; }} | base64 -w 0"
@@ -50,7 +52,7 @@ class _Commands(Commands):
         if encoded is None:
             raise ConnectionError(f"no answer to `{command[0]}`")
         output, _, code = b64decode(encoded).rpartition(b" ")
-        return Ended(int(code), output)
+        return ProgramResult(int(code), output)
 
 
 class _Clock(Clock):

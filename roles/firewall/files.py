@@ -10,7 +10,7 @@ from roles.firewall.settings import FirewallSettings
 
 # An app's rules file starts with this text if the app enables the firewall. The shell scripts
 # search for it. Once one app has enabled the firewall, the rules files of all apps are loaded.
-ASKS = "# Asked for by "
+ENABLED_BY_MARKER = "# Asked for by "
 # The firewall's loader raises nf_conntrack_max to at least this value (up to 80 MB of memory).
 CONNECTIONS = 262_144
 
@@ -45,7 +45,11 @@ def render_rules(
             for port, networks in settings.firewall_open.items()
         ),
     ]
-    head = f"{ASKS}{settings.app_name}" if asks else "# In case another app asks for a firewall"
+    head = (
+        f"{ENABLED_BY_MARKER}{settings.app_name}"
+        if asks
+        else "# In case another app asks for a firewall"
+    )
     return [head] + [
         f"add rule inet session_cluster input {source}{protocol} accept "
         f'comment "{settings.app_name}: {setting}"'

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from ipaddress import ip_address, ip_network
 
 from roles.firewall.facts import FirewallFacts
-from roles.firewall.settings import FirewallSettings, as_written
+from roles.firewall.settings import FirewallSettings, format_port
 from roles.firewall.sockets import app_of, is_service
 
 
@@ -23,7 +23,7 @@ class Service:
     runs: bool = True
 
 
-def asks_for_firewall(
+def enables_firewall(
     settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
 ) -> bool:
     """Return whether this app enables the firewall on a host.
@@ -41,7 +41,7 @@ def has_firewall(
     settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
 ) -> bool:
     """Return whether a host will have the kit's firewall, enabled by this app or another one."""
-    return facts.firewall.is_used_by_others or asks_for_firewall(settings, services, facts)
+    return facts.firewall.is_used_by_others or enables_firewall(settings, services, facts)
 
 
 def blocked_services(
@@ -55,7 +55,7 @@ def blocked_services(
     apps |= {app_of(each) for each in found.sockets if each.port in adopted}
     listening = {each.port: each.process for each in found.sockets if is_service(each, apps)}
     return [
-        f"{process} at {as_written(port)}"
+        f"{process} at {format_port(port)}"
         for port, process in {**listening, **found.tunnels}.items()
         if port not in allowed and port not in found.published
     ]
@@ -64,7 +64,7 @@ def blocked_services(
 def bypassing_ports(settings: FirewallSettings, facts: FirewallFacts) -> list[str]:
     """Return the ports of containers that the settings don't open to everyone."""
     public = {port for port, sources in settings.firewall_open.items() if not sources}
-    return [as_written(port) for port in facts.firewall.published if port not in public]
+    return [format_port(port) for port in facts.firewall.published if port not in public]
 
 
 def no_firewall_reason(
@@ -101,7 +101,7 @@ def lockout_error(
 ) -> str | None:
     """Return an error if `ssh_allow` excludes this machine; None if not, or if that is unknown."""
     allowed, origin = settings.ssh_allow, facts.firewall.ssh_from
-    if not (allowed and origin and asks_for_firewall(settings, services, facts)):
+    if not (allowed and origin and enables_firewall(settings, services, facts)):
         return None
     address = ip_address(origin.partition("%")[0])
     if any(address in ip_network(network) for network in allowed):

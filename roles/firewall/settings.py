@@ -40,7 +40,7 @@ def _open_port(value: str) -> str:
     return f"{found[1]}/{found[2] or 'tcp'}"
 
 
-def as_written(port: str) -> str:
+def format_port(port: str) -> str:
     """Return a port or protocol in its usual notation: 9100, 51820/udp, vrrp."""
     names = {f"ip/{number}": name for name, number in PROTOCOLS.items()}
     return names.get(port, port.removesuffix("/tcp"))

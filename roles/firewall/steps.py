@@ -18,7 +18,7 @@ from roles.engine.steps.changes import (
     on_trial,
     script_step,
     step,
-    trial_place,
+    trial_folder,
 )
 from roles.engine.steps.run import RoleRun
 from roles.firewall.facts import FirewallFacts, FoundFirewall
@@ -26,9 +26,9 @@ from roles.firewall.files import render_rules, shared_firewall_files
 from roles.firewall.paths import FirewallPaths
 from roles.firewall.plan import (
     Service,
-    asks_for_firewall,
     blocked_services,
     bypassing_ports,
+    enables_firewall,
     has_firewall,
     no_firewall_reason,
 )
@@ -46,7 +46,7 @@ def announced_firewall(run: FirewallRun, hosts: Mapping[Member, Sequence[Service
     open_hosts = defaultdict[str, list[str]](list)
     for member, services in hosts.items():
         facts = run.facts(member)
-        if not asks_for_firewall(settings, services, facts):
+        if not enables_firewall(settings, services, facts):
             open_hosts[no_firewall_reason(settings, services, facts) or ""].append(member.name)
         elif facts.firewall.files is None:
             new.append(member.name)
@@ -95,11 +95,11 @@ def _rules(run: FirewallRun, member: Member, services: Sequence[Service]) -> lis
     others_need_them = run.settings.firewall != "off" and facts.firewall.other_apps
     if not (has_firewall(run.settings, services, facts) or others_need_them):
         return []
-    asks = asks_for_firewall(run.settings, services, facts)
+    asks = enables_firewall(run.settings, services, facts)
     return render_rules(run.settings, services, facts.firewall.ssh_ports, asks)
 
 
-def rules_during(found: FoundFirewall, wanted: Sequence[str]) -> list[str]:
+def rules_during_rollout(found: FoundFirewall, wanted: Sequence[str]) -> list[str]:
     """Return the rules that apply during the rollout: the installed rules plus the wanted ones.
 
     A host without a firewall keeps its rules file unchanged, because it allows every connection.
@@ -115,7 +115,7 @@ def _variables(action: FirewallAction, rules: Sequence[str]) -> dict[str, str]:
     return {
         "action": action,
         "rules": "".join(f"{rule}\n" for rule in rules),
-        "trial": trial_place("firewall"),
+        "trial": trial_folder("firewall"),
         "table_text": texts[FirewallPaths.firewall_table],
         "loader_text": texts[FirewallPaths.firewall_loader],
         "unit_text": texts[FirewallPaths.firewall_unit_file],
@@ -129,8 +129,8 @@ def _open(run: FirewallRun, rules: Sequence[str]) -> PyinfraCommand:
 
 
 @step("Open the firewall to new hosts")
-def let_in(run: FirewallRun, member: Member, services: Sequence[Service]) -> Commands:
-    """Add the new rules before the rollout; `shut_out` removes the obsolete rules after it.
+def allow_new_hosts(run: FirewallRun, member: Member, services: Sequence[Service]) -> Commands:
+    """Add the new rules before the rollout; `block_other_hosts` removes obsolete rules later.
 
     This step also removes a firewall that no app enables any more.
     """
@@ -138,12 +138,12 @@ def let_in(run: FirewallRun, member: Member, services: Sequence[Service]) -> Com
     found, wanted = facts.firewall, _rules(run, member, services)
     if found.files is not None and not has_firewall(run.settings, services, facts):
         yield _open(run, wanted)
-    elif (during := rules_during(found, wanted)) != list(found.rules):
+    elif (during := rules_during_rollout(found, wanted)) != list(found.rules):
         yield _open(run, during)
 
 
 @step("Close the firewall to all other hosts")
-def shut_out(
+def block_other_hosts(
     run: FirewallRun, member: Member, services: Sequence[Service], is_postponed: Callable[[], bool]
 ) -> Commands:
     """Install the final rules. The host reverts them if the kit can no longer connect by SSH."""
@@ -151,7 +151,7 @@ def shut_out(
         return
     facts = run.facts(member)
     found, wanted = facts.firewall, _rules(run, member, services)
-    is_current = rules_during(found, wanted) == wanted
+    is_current = rules_during_rollout(found, wanted) == wanted
     if has_firewall(run.settings, services, facts):
         has_files = found.files == checksum(*shared_firewall_files().values())
         if not (is_current and found.is_loaded and has_files):

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from time import time
 
-from roles.agent.access_log.pages import Requests
+from roles.agent.access_log.pages import RequestGroup
 from roles.agent.facts import facts_in
 from roles.agent.queries import open_requests, read_log
 from roles.engine.agent import call_of
@@ -14,7 +14,7 @@ from roles.engine.member import Member
 from roles.engine.steps.run import Hosts
 from roles.lb.paths import LbPaths
 
-READ_SECONDS = 15
+READ_LOG_TIMEOUT = 15
 # How much of the log is read to learn how pages responded before a deploy: about 5,000 requests.
 BASELINE_BYTES = 2 * 2**20
 # If no server responded, previous kit versions logged this page instead of the requested page.
@@ -33,7 +33,7 @@ class OpenRequests:
     nginx_seconds: int | None = number()
 
 
-def parse_log(lines: list[str], now: float) -> tuple[list[Requests], str]:
+def parse_log(lines: list[str], now: float) -> tuple[list[RequestGroup], str]:
     """Return the requests and the next log position from the output of the query `read_log`.
 
     Each `requests` line sums up similar requests. Its time is converted to this machine's clock.
@@ -43,11 +43,11 @@ def parse_log(lines: list[str], now: float) -> tuple[list[Requests], str]:
     # ignored.
     skew = now - int(found["now"][0])
 
-    def read(value: str) -> Requests:
+    def read(value: str) -> RequestGroup:
         when, upstream, status, client, method, path, example, count, *seconds = value.split()
         longest, wait = map(float, seconds)
         moment = datetime.fromisoformat(when).timestamp() + (skew if abs(skew) > 3 else 0)
-        return Requests(
+        return RequestGroup(
             moment, upstream, int(status), client, method, path, example, int(count), longest, wait
         )
 
@@ -60,14 +60,14 @@ class AccessLog:
     def __init__(self, hosts: Hosts, lb: Member, position: str) -> None:
         self.hosts, self.lb, self.position = hosts, lb, position
 
-    def read(self, back: int = 0, since: int = 0, until: int = 0) -> list[Requests] | None:
+    def read(self, back: int = 0, since: int = 0, until: int = 0) -> list[RequestGroup] | None:
         """Return the requests after `position`, and advance it; None if the host is down.
 
         With `back`, read that many bytes before `position` (or before `until`, if given), and don't
         advance. `since` and `until` limit the result, as Unix times on the host's clock.
         """
         part = read_log.Part(self.paths.access_log, self.position, back, since, until)
-        result = self.hosts.ask(self.lb, *call_of(read_log.main, part), READ_SECONDS)
+        result = self.hosts.ask(self.lb, *call_of(read_log.main, part), READ_LOG_TIMEOUT)
         if not result.succeeded or not result.lines:
             return None
         requests, position = parse_log(result.lines, time())
@@ -82,5 +82,5 @@ class AccessLog:
         """Give the open requests `patience` seconds to finish, and return the unfinished ones."""
         asked = open_requests.AppPorts(" ".join(map(str, ports)), patience, self.paths.hold_socket)
         call = call_of(open_requests.main, asked)
-        result = self.hosts.ask(self.lb, *call, READ_SECONDS + 2 * patience)
+        result = self.hosts.ask(self.lb, *call, READ_LOG_TIMEOUT + 2 * patience)
         return read_facts(OpenRequests, facts_in(result.lines))

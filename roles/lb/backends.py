@@ -16,7 +16,7 @@ ADOPTED = "adopted"
 # Separates `prefixes` from the IDs in a backend's line. The hold service splits at "+", so it
 # parses the prefixes as one more entry of `families`. The "@" keeps that entry from matching a
 # slot's ID.
-BEFORE_PREFIXES = "+@"
+PREFIXES_SEPARATOR = "+@"
 
 
 @dataclass(frozen=True)
@@ -48,7 +48,7 @@ class Backend:
     @classmethod
     def parse(cls, line: str) -> "Backend":
         ids, address, profile, state, until, *held_by = line.split()
-        ids, _, prefixes = ids.partition(BEFORE_PREFIXES)
+        ids, _, prefixes = ids.partition(PREFIXES_SEPARATOR)
         identity, *families = ids.split("+")
         holder = "".join(held_by)
         return cls(
@@ -67,7 +67,7 @@ class Backend:
         # line.
         ids = "+".join([self.id, *self.families])
         if self.prefixes:
-            ids += BEFORE_PREFIXES + self.prefixes
+            ids += PREFIXES_SEPARATOR + self.prefixes
         fields = (
             ids,
             self.address,

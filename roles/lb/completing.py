@@ -16,7 +16,7 @@ from roles.lb.inherited import BEFORE_ALL_MAPS
 from roles.lb.own_headers import forwarded_headers, origin, stated_headers
 from roles.lb.own_routes import moved_prefix
 from roles.lb.own_settings import needs_certificate, offers_tls
-from roles.lb.own_site import TIMEOUTS, OwnSite, Pass, other_backends_in, streams_bodies
+from roles.lb.own_site import TIMEOUTS, AppProxyPass, OwnSite, other_backends_in, streams_bodies
 from roles.lb.settings import LbSettings
 from roles.lb.syntax import Directive, parse, word
 from roles.lb.upstream import INNER, variable_name
@@ -33,7 +33,7 @@ REPLACED = {
     "proxy_http_version": "1.0",
 }
 # The statuses that nginx generates if the app doesn't respond.
-UNANSWERED = ("502", "504")
+GATEWAY_ERROR_STATUSES = ("502", "504")
 # If the operator sets any of these sizes, the kit sets none: nginx rejects inconsistent sizes.
 BUFFERS = (
     "proxy_buffer_size",
@@ -44,7 +44,7 @@ BUFFERS = (
 
 
 @dataclass(frozen=True)
-class Completed:
+class CompletedSite:
     """The completed file. For each line of `text`, `origins` has the line number in nginx_site."""
 
     text: str
@@ -59,7 +59,7 @@ class Completed:
         return re.sub(rf"{re.escape(installed)}:(\d+)", place, message)
 
 
-class OwnPages:
+class OperatorErrorPages:
     """Makes nginx serve the operator's `error_page` if the app doesn't respond.
 
     The operator's server block would pass on the kit's error page like any proxied response. So the
@@ -69,7 +69,7 @@ class OwnPages:
 
     def __init__(self, own: OwnSite, settings: LbSettings) -> None:
         self.variable = variable_name(settings)
-        self.statuses = () if "502" in settings.error_pages else UNANSWERED
+        self.statuses = () if "502" in settings.error_pages else GATEWAY_ERROR_STATUSES
         # For each server block, a number for each distinct set of `error_page` directives.
         self.numbers: dict[Directive, dict[tuple[Directive, ...], int]] = {}
         for each in own.passes:
@@ -80,7 +80,7 @@ class OwnPages:
         handled = {status for page in pages for status in page.values[:-1]}
         return {s: f"@{self.variable}_{s}_{number}" for s in self.statuses if s in handled}
 
-    def of_location(self, each: Pass) -> dict[str, str]:
+    def of_location(self, each: AppProxyPass) -> dict[str, str]:
         """Return the named location for each status that has a page."""
         pages = tuple(each.location.inherited("error_page"))
         return self._names(pages, self.numbers[each.server][pages])
@@ -94,7 +94,7 @@ class OwnPages:
         ]
 
 
-def complete(own: OwnSite, settings: LbSettings, values: Mapping[str, object]) -> Completed:
+def complete(own: OwnSite, settings: LbSettings, values: Mapping[str, object]) -> CompletedSite:
     """Return the completed file; `values` are the variables for the site's templates."""
 
     def rendered(name: str, **more: object) -> str:
@@ -107,12 +107,12 @@ def complete(own: OwnSite, settings: LbSettings, values: Mapping[str, object]) -
     edits = [Edit(0, 0, rendered("start")), Edit(len(own.text), len(own.text), rendered("end"))]
     edits += [replacing(each) for each in own.tree.named(*BEFORE_ALL_MAPS) if not each.file]
     passes = {each.location: each for each in own.passes}
-    pages = OwnPages(own, settings)
+    pages = OperatorErrorPages(own, settings)
     for server in own.servers:
         text = rendered(
             "server", **_server_values(server, settings), own_pages=pages.of_server(server)
         )
-        edits.append(added(server, _without(text, server)))
+        edits.append(added(server, _without_duplicate_tls_options(text, server)))
     for location, each in passes.items():
         location_values = _location_values(each, settings)
         text = rendered("location", **location_values, own_pages=pages.of_location(each))
@@ -120,7 +120,7 @@ def complete(own: OwnSite, settings: LbSettings, values: Mapping[str, object]) -
         for nested in other_backends_in(location, passes):
             edits.append(added(nested, "\n".join(_as_inherited(nested))))
     edits += [_to_socket(own, each, settings) for each in own.passes]
-    return Completed(*edited(own.text, edits))
+    return CompletedSite(*edited(own.text, edits))
 
 
 def _server_values(server: Directive, settings: LbSettings) -> dict[str, object]:
@@ -128,16 +128,16 @@ def _server_values(server: Directive, settings: LbSettings) -> dict[str, object]
         is_known = settings.tls_certificate != KNOWN_TO_NGINX
         gets_certificate = is_known and needs_certificate(server)
     else:
-        gets_certificate = offers_tls(server) and not _states(server, "ssl_certificate")
+        gets_certificate = offers_tls(server) and not _operator_sets(server, "ssl_certificate")
     return {
         "needs_certificate": gets_certificate,
         "has_include": bool(server.named("include")),
-        "has_real_ip": _states(server, "set_real_ip_from", "real_ip_header"),
+        "has_real_ip": _operator_sets(server, "set_real_ip_from", "real_ip_header"),
         "has_challenges": any("acme-challenge" in "".join(e.values) for e in server.children),
     }
 
 
-def _states(server: Directive, *names: str) -> bool:
+def _operator_sets(server: Directive, *names: str) -> bool:
     """Return whether nginx_site sets one of these directives for a server block.
 
     Directives inherited from other files are ignored, so that the kit's settings override them.
@@ -145,13 +145,13 @@ def _states(server: Directive, *names: str) -> bool:
     return any(each.parent is server or not each.file for each in server.inherited(*names))
 
 
-def _without(text: str, server: Directive) -> str:
+def _without_duplicate_tls_options(text: str, server: Directive) -> str:
     """Remove from `text` the TLS options that the operator has set; nginx rejects duplicates."""
     kits = [each for each in parse(text).children if each.name.startswith("ssl_")]
-    return edited(text, [replacing(each) for each in kits if _states(server, each.name)])[0]
+    return edited(text, [replacing(each) for each in kits if _operator_sets(server, each.name)])[0]
 
 
-def _to_socket(own: OwnSite, each: Pass, settings: LbSettings) -> Edit:
+def _to_socket(own: OwnSite, each: AppProxyPass, settings: LbSettings) -> Edit:
     """Return the edit that points a `proxy_pass` at the kit's server block.
 
     Normally a variable selects the upstream, so that requests that are safe to retry use keepalive.
@@ -192,7 +192,7 @@ def _as_inherited(nested: Directive) -> Iterator[str]:
             yield from [each.written for each in nested.inherited(name)] or [f"{name} {default};"]
 
 
-def _location_values(each: Pass, settings: LbSettings) -> dict[str, object]:
+def _location_values(each: AppProxyPass, settings: LbSettings) -> dict[str, object]:
     location, variable = each.location, f"${variable_name(settings)}"
     stated = stated_headers(location)
     headers = {
@@ -217,7 +217,7 @@ def _location_values(each: Pass, settings: LbSettings) -> dict[str, object]:
     }
 
 
-def _redirected_prefix(each: Pass) -> tuple[str, str] | None:
+def _redirected_prefix(each: AppProxyPass) -> tuple[str, str] | None:
     """Return the public path prefix and the app's prefix for `proxy_redirect`, or None.
 
     If only one prefix ends with a slash, the result is None, because replacing the prefix could

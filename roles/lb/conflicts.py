@@ -4,9 +4,14 @@ from collections.abc import Iterator
 
 from roles.lb.existing_sites import NginxSite
 from roles.lb.facts import LbFacts
-from roles.lb.old_files import adopted_files, remaining_files, removed_files, unread_files
+from roles.lb.old_files import (
+    adopted_files,
+    missing_include_patterns,
+    remaining_files,
+    removed_files,
+)
 from roles.lb.own_settings import certificate_error
-from roles.lb.own_site import among_files
+from roles.lb.own_site import with_host_files
 from roles.lb.ownership import own_files
 from roles.lb.paths import LbPaths, nginx_default_file
 from roles.lb.settings import LbSettings
@@ -18,11 +23,11 @@ def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
     if settings.own_site:
         for ours in settings.own_site.sites:
             yield from _clashes_of_own(settings, facts, ours)
-        own_site = among_files(settings.own_site, remaining_files(settings, facts))
+        own_site = with_host_files(settings.own_site, remaining_files(settings, facts))
         yield from filter(None, [certificate_error(settings, own_site)])
     else:
         for port, tls in settings.listen_ports.items():
-            for site in _others(settings, facts, port):
+            for site in _other_sites_on_port(settings, facts, port):
                 yield from _clashes_at(settings, site, port, tls)
     own = {*own_files(settings.paths, facts.entries), *removed_files(settings, facts)}
     for upstream in facts.nginx_upstreams:
@@ -31,7 +36,9 @@ def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
                 f"{upstream.file} has an nginx upstream {upstream.name}, which the app's files "
                 "define too: choose another app_name."
             )
-    if not adopted_files(settings, facts) and (missing := unread_files(settings, facts)):
+    if not adopted_files(settings, facts) and (
+        missing := missing_include_patterns(settings, facts)
+    ):
         lines = " ".join(f"include {pattern};" for pattern in missing)
         yield (
             f"nginx would not read the site's files: add `{lines}` at the end of the http block in "
@@ -64,7 +71,7 @@ def displaced_defaults(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
     if settings.nginx_site:
         return
     for port in settings.listen_ports:
-        others = _others(settings, facts, port)
+        others = _other_sites_on_port(settings, facts, port)
         if others and not any(port in site.default_at for site in facts.nginx_sites):
             yield (
                 f"nginx's site {others[0].file} will get only the requests for its own names at "
@@ -76,7 +83,11 @@ def displaced_defaults(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
 def ports_without_default(settings: LbSettings, facts: LbFacts) -> list[int]:
     if not settings.server_names:
         return []
-    others = [site for port in settings.listen_ports for site in _others(settings, facts, port)]
+    others = [
+        site
+        for port in settings.listen_ports
+        for site in _other_sites_on_port(settings, facts, port)
+    ]
     taken = {port for site in others for port in site.default_at}
     return [port for port in settings.listen_ports if port not in taken]
 
@@ -85,10 +96,12 @@ def unused_defaults(settings: LbSettings, facts: LbFacts) -> list[str]:
     """Return the files of the kit's default servers for ports that no site uses any more."""
     ports = {settings.http_port, settings.https_port}
     ports -= set() if settings.nginx_site else settings.listen_ports.keys()
-    return [nginx_default_file(p) for p in sorted(ports) if not _others(settings, facts, p)]
+    return [
+        nginx_default_file(p) for p in sorted(ports) if not _other_sites_on_port(settings, facts, p)
+    ]
 
 
-def _others(settings: LbSettings, facts: LbFacts, port: int) -> list[NginxSite]:
+def _other_sites_on_port(settings: LbSettings, facts: LbFacts, port: int) -> list[NginxSite]:
     """Return the sites on a port that are neither the app's nor the kit's default server."""
     own = {*own_files(settings.paths, facts.entries), nginx_default_file(port)}
     own.update(adopted_files(settings, facts))
@@ -103,7 +116,7 @@ def _clashes_of_own(settings: LbSettings, facts: LbFacts, ours: NginxSite) -> It
     nginx would load such a configuration, but send one site's visitors to the other site.
     """
     for port in sorted(ours.ports):
-        for site in _others(settings, facts, port):
+        for site in _other_sites_on_port(settings, facts, port):
             for name in sorted({*(site.names or ["_"])} & {*(ours.names or ["_"])}):
                 is_default = name == "_" and port in site.default_at | ours.default_at
                 if not is_default:

@@ -10,7 +10,7 @@ from roles.lb.settings import LbSettings
 from roles.lb.upstream import variable_name
 
 
-def edge_contradiction(settings: LbSettings) -> str | None:
+def lb_settings_contradiction(settings: LbSettings) -> str | None:
     """Return an error message for the first contradiction; None if there is none."""
     return next(_contradictions(settings), None)
 
@@ -24,7 +24,7 @@ def _contradictions(settings: LbSettings) -> Iterator[str]:
         )
     if settings.tls == "acme":
         yield from _not_for_acme(settings)
-    yield from _files(settings)
+    yield from _certificate_file_errors(settings)
     yield from _static_files(settings)
     if settings.adopt_nginx and not settings.nginx_site:
         yield (
@@ -83,7 +83,7 @@ def _not_for_acme(settings: LbSettings) -> Iterator[str]:
             )
 
 
-def _files(settings: LbSettings) -> Iterator[str]:
+def _certificate_file_errors(settings: LbSettings) -> Iterator[str]:
     files = {"tls_certificate": settings.tls_certificate, "tls_key": settings.tls_key}
     supplied = [name for name, file in files.items() if file]
     if settings.tls != "files":

@@ -7,8 +7,10 @@ from dataclasses import dataclass
 from roles.lb.syntax import Directive, files_in, parse
 
 # A `listen` value: an address, a port, or both.
-PLACE = re.compile(r"(?P<port>\d{1,5})|(?P<address>\[.*\]|[^:]+)(?::(?P<at>\d{1,5}))?")
-EVERYWHERE = ("", "*", "0.0.0.0", "[::]")
+LISTEN_ADDRESS_PATTERN = re.compile(
+    r"(?P<port>\d{1,5})|(?P<address>\[.*\]|[^:]+)(?::(?P<at>\d{1,5}))?"
+)
+WILDCARD_ADDRESSES = ("", "*", "0.0.0.0", "[::]")
 LOOPBACK = re.compile(r"127\.[\d.]+|localhost|\[::1\]")
 # The port that nginx uses if a server block specifies none.
 PORT = 80
@@ -76,7 +78,7 @@ def listens_of(server: Directive) -> list[Listen]:
     # Before nginx 1.25.1, `ssl on` switches all ports of the block to TLS.
     implied = ["ssl" for each in server.inherited("ssl") if each.value == "on"]
     for place, *options in filter(None, [d.values for d in server.named("listen")] or [["*"]]):
-        if parts := PLACE.fullmatch(place):
+        if parts := LISTEN_ADDRESS_PATTERN.fullmatch(place):
             port = int(parts["port"] or parts["at"] or PORT)
             found.append(Listen(parts["address"] or "", port, frozenset(options + implied)))
     return found
@@ -87,7 +89,7 @@ def names_of(server: Directive) -> tuple[str, ...]:
 
 
 def site_of(file: str, server: Directive) -> NginxSite:
-    listens = [each for each in listens_of(server) if each.address in EVERYWHERE]
+    listens = [each for each in listens_of(server) if each.address in WILDCARD_ADDRESSES]
 
     def with_any(*words: str) -> frozenset[int]:
         return frozenset(each.port for each in listens if each.options.intersection(words))

@@ -53,7 +53,7 @@ class InstalledSite:
 
     @cached_property
     def other_servers(self) -> list[Directive]:
-        of_app = [each for each in self.servers if self._is_apps(each)]
+        of_app = [each for each in self.servers if self._belongs_to_app(each)]
         return other_sites(self.servers, of_app, self.files)
 
     @property
@@ -65,7 +65,7 @@ class InstalledSite:
         own = (self.paths.own_site_link, self.paths.site_link, self.paths.upstream_file)
         return [text for path, text in self.files if path not in own]
 
-    def _is_apps(self, block: Directive) -> bool:
+    def _belongs_to_app(self, block: Directive) -> bool:
         """Return whether a block uses the app's upstream, static files or `check_name`."""
         name = self.paths.app_name.replace("-", "[-_]")
         is_used = re.search(rf"(//|\$\{{?){name}[-_](inner|static)\b", block.written)
@@ -116,7 +116,7 @@ class InstalledSite:
             yield f"What other sites need of nginx_site ({sites}) stays, in {self.kept_file}."
         for server in self.app_servers:
             locations = (each for each in server.named("location") if each.named(*CONTENT))
-            others = [each.values[-1] for each in locations if not self._is_apps(each)]
+            others = [each.values[-1] for each in locations if not self._belongs_to_app(each)]
             if others := [path for path in others if "acme" not in path]:
                 yield f"{described([server])} also stops serving {', '.join(others)}."
 
@@ -128,19 +128,21 @@ class InstalledSite:
         `texts` has each file's original text and current text ("" if the file was removed).
         """
         originals = {path: servers_in(original) for path, (original, _) in texts.items()}
-        returning = self._returning([each for servers in originals.values() for each in servers])
+        returning = self._blocks_to_restore(
+            [each for servers in originals.values() for each in servers]
+        )
         if not returning:
             return {}
         other_blocks, revised = self._other_servers_by_file(originals), {}
         for path, (original, current) in texts.items():
             own_blocks = [each for each in originals[path] if each in returning]
             text = self._with_blocks(self._base(original, current), own_blocks + other_blocks[path])
-            has_same_directives = _meaning(parse(text)) == _meaning(parse(original))
+            has_same_directives = _comparable_form(parse(text)) == _comparable_form(parse(original))
             if not has_same_directives or _marks(text) != _marks(original):
                 revised[path] = text
         return revised
 
-    def _returning(self, originals: Sequence[Directive]) -> list[Directive]:
+    def _blocks_to_restore(self, originals: Sequence[Directive]) -> list[Directive]:
         """Return the original server blocks to restore; [] if none of them belongs to the app.
 
         The blocks of other sites are left out, because nginx may have newer versions of them.
@@ -207,11 +209,11 @@ def _marks(text: str) -> set[str]:
     return {line for line in text.splitlines() if line.startswith(REWRITTEN)}
 
 
-def _meaning(block: Directive) -> str:
+def _comparable_form(block: Directive) -> str:
     """Return a form for comparing blocks that ignores `default_server` and the servers' order."""
     listens = [[w for w in each.values if w != "default_server"] for each in block.named("listen")]
     # `listen 80` alone means the same as no `listen`.
     ignored = block.named("listen") if listens == [[IMPLICIT_PORT]] else []
-    inside = [_meaning(each) for each in block.children if each not in ignored]
+    inside = [_comparable_form(each) for each in block.children if each not in ignored]
     words = [word for word in block.words if word != "default_server"]
     return f"{words}{{{''.join(sorted(inside) if block.name in ('', 'http') else inside)}}}"

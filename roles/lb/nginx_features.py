@@ -6,13 +6,13 @@ from roles.lb.facts import LbFacts
 from roles.lb.includes import NginxFiles
 
 # The first nginx version with the `http2` directive. It deprecates the `http2` option of `listen`.
-FIRST_TO_SAY_HTTP2 = (1, 25, 1)
+HTTP2_DIRECTIVE_SINCE = (1, 25, 1)
 # Connections per megabyte of the host's memory. nginx allocates half a kilobyte for each possible
 # connection, so all workers together use less than one percent of the memory for this.
-CONNECTIONS_A_MEGABYTE = 16
+CONNECTIONS_PER_MEGABYTE = 16
 FEWEST_CONNECTIONS, MOST_CONNECTIONS = 2048, 65536
 # File descriptors per connection: one for the visitor, and one for the app or a static file.
-FILES_A_CONNECTION = 2
+FILES_PER_CONNECTION = 2
 # A worker's other open files: logs, listening sockets, its connection to the master process.
 FURTHER_FILES = 512
 
@@ -21,13 +21,13 @@ FURTHER_FILES = 512
 class HostNginx:
     """nginx's properties that differ between hosts.
 
-    `says_http2` tells whether nginx has the `http2` directive. `connections` and `open_files` are
-    the limits of each worker. `files` are the host's other nginx files, which the operator's file
-    (nginx_site) may include or inherit from.
+    `has_http2_directive` tells whether nginx has the `http2` directive. `connections` and
+    `open_files` are the limits of each worker. `files` are the host's other nginx files, which the
+    operator's file (nginx_site) may include or inherit from.
     """
 
     ipv6: bool
-    says_http2: bool
+    has_http2_directive: bool
     connections: int
     open_files: int
     files: NginxFiles = field(default=(), repr=False)
@@ -36,10 +36,10 @@ class HostNginx:
 def host_nginx(facts: LbFacts) -> HostNginx:
     """Return nginx's properties for a host, never lowering the host's existing worker limits."""
     connections = max(_fitting_connections(facts), facts.worker_connections or 0)
-    needed = FILES_A_CONNECTION * connections + FURTHER_FILES
+    needed = FILES_PER_CONNECTION * connections + FURTHER_FILES
     return HostNginx(
         ipv6=facts.ipv6,
-        says_http2=_is_at_least(FIRST_TO_SAY_HTTP2, facts.nginx_version),
+        has_http2_directive=_is_at_least(HTTP2_DIRECTIVE_SINCE, facts.nginx_version),
         connections=connections,
         open_files=max(needed, facts.worker_rlimit_nofile or 0),
     )
@@ -52,8 +52,8 @@ def _is_at_least(first: tuple[int, ...], version: str | None) -> bool:
 
 def _fitting_connections(facts: LbFacts) -> int:
     """Return the `worker_connections` that suit the host, with one worker per processor."""
-    by_memory = facts.memory_mb * CONNECTIONS_A_MEGABYTE // facts.processors
-    by_files = (facts.open_files_limit - FURTHER_FILES) // FILES_A_CONNECTION
+    by_memory = facts.memory_mb * CONNECTIONS_PER_MEGABYTE // facts.processors
+    by_files = (facts.open_files_limit - FURTHER_FILES) // FILES_PER_CONNECTION
     within = max(FEWEST_CONNECTIONS, min(by_memory, by_files, MOST_CONNECTIONS))
     # Round down to a power of two, so that small changes of the available memory have no effect.
     return int(2 ** (within.bit_length() - 1))

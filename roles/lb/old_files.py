@@ -10,8 +10,8 @@ from roles.agent.adoption.nginx_files import REWRITTEN, rewritten_mark
 from roles.lb.editing import INDENT, Edit, edited, replacing
 from roles.lb.facts import LbFacts
 from roles.lb.includes import NginxFiles, http_block, matches, pattern_of
-from roles.lb.other_sites import other_sites, overlapping, servers_in, stating_defaults
-from roles.lb.own_site import among_files
+from roles.lb.other_sites import explicit_default_edits, other_sites, overlapping, servers_in
+from roles.lb.own_site import with_host_files
 from roles.lb.paths import LbPaths
 from roles.lb.settings import LbSettings
 from roles.lb.syntax import Directive, files_in, parse
@@ -47,7 +47,7 @@ def staying_servers(settings: LbSettings, facts: LbFacts) -> list[Directive]:
     if not adopted or not settings.own_site:
         return []
     servers = [each for each in http_block(files).named("server") if each.file in adopted]
-    of_app = overlapping(servers, among_files(settings.own_site, files).servers)
+    of_app = overlapping(servers, with_host_files(settings.own_site, files).servers)
     return other_sites(servers, of_app, files) if of_app else []
 
 
@@ -75,7 +75,7 @@ def remaining_files(settings: LbSettings, facts: LbFacts) -> NginxFiles:
     return tuple((path, text) for path, text in _files(facts) if path not in gone)
 
 
-def unread_files(settings: LbSettings, facts: LbFacts) -> list[str]:
+def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
     """Return the `include` patterns that the http block lacks for reading the kit's files.
 
     The patterns match no other file, such as a site that was never enabled. They are globs rather
@@ -127,8 +127,8 @@ def _edits(
         others, blocks = staying_servers(settings, facts), servers_in(text)
         staying = [block for block, same in zip(blocks, known, strict=False) if same in others]
         edits += (replacing(each) for each in blocks if each not in staying)
-        edits += stating_defaults(staying, _files(facts))
-    if path == LbPaths.nginx_conf and (patterns := unread_files(settings, facts)):
+        edits += explicit_default_edits(staying, _files(facts))
+    if path == LbPaths.nginx_conf and (patterns := missing_include_patterns(settings, facts)):
         includes = "".join(f"{INDENT}include {pattern};\n" for pattern in patterns)
         # Add the includes at the end of the http block, so that the implicit default servers don't
         # change, and the included files can use every `log_format`.

@@ -8,7 +8,7 @@ import re
 from collections.abc import Collection, Iterable, Sequence
 
 from roles.lb.editing import Edit
-from roles.lb.existing_sites import EVERYWHERE, http_blocks, listens_of, names_of
+from roles.lb.existing_sites import WILDCARD_ADDRESSES, http_blocks, listens_of, names_of
 from roles.lb.includes import NginxFiles, http_block
 from roles.lb.syntax import Directive, parse
 
@@ -35,7 +35,7 @@ def described(servers: Iterable[Directive]) -> str:
 def claims(servers: Iterable[Directive]) -> set[tuple[str, str, int]]:
     """Return the host names, addresses and ports by which nginx chooses these blocks."""
     return {
-        (name, "" if listen.address in EVERYWHERE else listen.address, listen.port)
+        (name, "" if listen.address in WILDCARD_ADDRESSES else listen.address, listen.port)
         for server in servers
         for name in host_names([server]) or {""}
         for listen in listens_of(server)
@@ -88,7 +88,7 @@ def default_sockets(servers: Sequence[Directive]) -> set[str]:
     return {socket_of(each) for each in listens if DEFAULT_OPTIONS.intersection(each.values)}
 
 
-def stating_defaults(servers: Sequence[Directive], files: NginxFiles) -> list[Edit]:
+def explicit_default_edits(servers: Sequence[Directive], files: NginxFiles) -> list[Edit]:
     """Return edits that add `default_server` where one of `servers` is the implicit default.
 
     Without `default_server`, the first block on a socket gets the requests for unknown host names.

@@ -10,8 +10,8 @@ from collections.abc import Mapping
 from roles.lb.syntax import Directive
 
 # Matches the variables for incoming forwarded headers, which a visitor can forge.
-CLAIMED = re.compile(r"(?i)\$\{?(http_(x_forwarded_\w+|x_real_ip|forwarded))\}?")
-ADDS_TO_CLAIM = re.compile(r"\$\{?proxy_add_x_forwarded_for\b")
+INCOMING_FORWARDED_HEADER = re.compile(r"(?i)\$\{?(http_(x_forwarded_\w+|x_real_ip|forwarded))\}?")
+APPENDS_FORWARDED_FOR = re.compile(r"\$\{?proxy_add_x_forwarded_for\b")
 # Matches values that only repeat the request as nginx received it. The kit's variables are more
 # accurate, because they take trusted_proxies into account.
 USUAL = re.compile(r"(?i)\$(host(:\$server_port)?|scheme|server_port|proxy_host)|.*\$\{?http_.*")
@@ -23,7 +23,7 @@ def stated_headers(location: Directive) -> dict[str, str]:
     return {header.value.lower(): "".join(header.values[1:2]) for header in headers}
 
 
-def _unusual(stated: Mapping[str, str], *names: str) -> str:
+def _custom_value(stated: Mapping[str, str], *names: str) -> str:
     """Return the first value of these headers that doesn't match USUAL; "" if there is none."""
     values = (stated.get(name, "") for name in names)
     return next((value for value in values if value and not USUAL.fullmatch(value)), "")
@@ -34,14 +34,15 @@ def origin(stated: Mapping[str, str], variable: str) -> dict[str, str]:
 
     If the port is "", the kit's server block derives it from the host and the scheme.
     """
-    scheme = _unusual(stated, "x-forwarded-proto")
-    host = _unusual(stated, "x-forwarded-host", "host")
+    scheme = _custom_value(stated, "x-forwarded-proto")
+    host = _custom_value(stated, "x-forwarded-host", "host")
     has_port = "x-forwarded-port" in stated or not (scheme or host)
     return {
         "Scheme": scheme or f"{variable}_scheme",
         "Host": host or f"{variable}_host",
-        "Port": _unusual(stated, "x-forwarded-port") or (f"{variable}_port" if has_port else ""),
-        "Prefix": _unusual(stated, "x-forwarded-prefix"),
+        "Port": _custom_value(stated, "x-forwarded-port")
+        or (f"{variable}_port" if has_port else ""),
+        "Prefix": _custom_value(stated, "x-forwarded-prefix"),
     }
 
 
@@ -72,8 +73,8 @@ def forwarded_headers(
 def _value(stated: str | None, kits: str, has_proxies: bool) -> str:
     if stated is None or "$proxy_host" in stated or (has_proxies and USUAL.fullmatch(stated)):
         return kits
-    if CLAIMED.fullmatch(stated):
+    if INCOMING_FORWARDED_HEADER.fullmatch(stated):
         return ""
-    if CLAIMED.search(stated) or ADDS_TO_CLAIM.search(stated):
+    if INCOMING_FORWARDED_HEADER.search(stated) or APPENDS_FORWARDED_FOR.search(stated):
         return kits
     return stated

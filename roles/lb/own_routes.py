@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from functools import cache, partial
 
-from roles.lb.own_site import OwnSite, Pass
+from roles.lb.own_site import AppProxyPass, OwnSite
 from roles.lb.syntax import Directive
 
 # The usual ways to strip a prefix with `rewrite`, such as ^/api/(.*)$ /$1 and ^/api(/.*) $1.
@@ -25,14 +25,14 @@ def visitors_path(own: OwnSite, path: str) -> str | None:
     return None
 
 
-def moved_prefix(each: Pass) -> tuple[str, str] | None:
+def moved_prefix(each: AppProxyPass) -> tuple[str, str] | None:
     """Return a location's prefix and the prefix that `proxy_pass` replaces it with, or None."""
     outer = "".join(each.location.values[-1:])
     is_moved = outer.startswith("/") and each.path.startswith("/") and "$" not in each.path
     return (outer, each.path) if is_moved and outer != each.path else None
 
 
-def _prefixes(each: Pass) -> Iterator[tuple[str, str]]:
+def _prefixes(each: AppProxyPass) -> Iterator[tuple[str, str]]:
     """Yield a location's public path prefix, paired with the prefix that the app receives."""
     for pattern, replacement, *_ in (
         r.values for r in each.location.named("rewrite") if r.words[2:]

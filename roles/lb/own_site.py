@@ -20,7 +20,7 @@ TIMEOUTS = ("proxy_read_timeout", "proxy_send_timeout")
 
 
 @dataclass(frozen=True)
-class Pass:
+class AppProxyPass:
     """A `proxy_pass` to the app. `path` is the part of the URL after the upstream's name."""
 
     directive: Directive
@@ -51,10 +51,10 @@ class OwnSite:
         return [each for each in http_blocks(self.tree, "server") if not each.file]
 
     @cached_property
-    def passes(self) -> list[Pass]:
+    def passes(self) -> list[AppProxyPass]:
         to_app = re.compile(rf"http://{re.escape(self.app_name)}([/$].*|)", re.DOTALL)
         return [
-            Pass(directive, location, server, found[1])
+            AppProxyPass(directive, location, server, found[1])
             for server in self.servers
             for directive in server.below("proxy_pass")
             if not directive.file
@@ -122,7 +122,7 @@ def has_tls(server: Directive) -> bool:
 
 
 @cache
-def among_files(own: OwnSite, files: NginxFiles) -> OwnSite:
+def with_host_files(own: OwnSite, files: NginxFiles) -> OwnSite:
     """Return a copy of `own` that includes and inherits from a load balancer's other `files`."""
     return replace(own, files=files)
 

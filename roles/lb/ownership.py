@@ -33,7 +33,7 @@ def foreign_to_lb(paths: LbPaths, entries: Entries) -> Iterator[str]:
     if is_load_balancer(paths, entries) or has_run(paths, entries):
         return
     outer, pages = (entries.get(path) for path in named_folders(paths))
-    if outer and not outer.is_open_folder:
+    if outer and not outer.is_usable_folder:
         yield dirname(paths.error_pages)
     elif pages and not pages.is_unused_folder:
         yield paths.error_pages

@@ -7,7 +7,7 @@ import re
 from base64 import b64encode
 from collections.abc import Iterator, Sequence
 
-from roles.agent.hold.routes import BY_ADDRESS, IN_REDIS, Route
+from roles.agent.hold.routes import BY_ADDRESS, IN_REDIS, CookieRoute
 from roles.lb.backends import Backend
 from roles.lb.cookies import COOKIE_START, ENCODED_UUID, PLAIN_UUID, SessionCookies
 
@@ -20,7 +20,7 @@ def routes_to_slots(
     in_redis: Sequence[Backend],
     cookies: SessionCookies,
     affinity_cookie: str,
-) -> Iterator[Route]:
+) -> Iterator[CookieRoute]:
     """Yield the routes for cookies that lead to a specific slot. The first match wins.
 
     Tomcat appends the slot's ID to the session ID. With other web servers, nginx's affinity cookie
@@ -34,29 +34,29 @@ def routes_to_slots(
         # too. So the routes to slots that use Redis must come first.
         for slot in in_redis:
             if slot.families:
-                yield Route(slot.id, rf"\.{_id_in_families(slot)}")
+                yield CookieRoute(slot.id, rf"\.{_id_in_families(slot)}")
             # If the slot has prefixes, sessions that it served may have moved into memory, so its
             # affinity cookie doesn't imply a session in Redis.
             if slot.state == "active" and not slot.prefixes:
-                yield Route(IN_REDIS, f"{affinity}{slot.id}(;|$)")
+                yield CookieRoute(IN_REDIS, f"{affinity}{slot.id}(;|$)")
         yield from _routes_by_prefix(owners + [s for s in in_redis if s.prefixes], cookies)
     yield from _routes_by_slot_id(in_memory, affinity)
 
 
-def _routes_by_slot_id(slots: Sequence[Backend], before_id: str) -> Iterator[Route]:
+def _routes_by_slot_id(slots: Sequence[Backend], before_id: str) -> Iterator[CookieRoute]:
     """Yield routes for each slot's ID, then for the slots whose sessions it has taken over."""
     for slot in slots:
-        yield Route(slot.id, f"{before_id}{slot.id}(;|$)")
+        yield CookieRoute(slot.id, f"{before_id}{slot.id}(;|$)")
     for slot in slots:
         if slot.families:
-            yield Route(slot.id, before_id + _id_in_families(slot))
+            yield CookieRoute(slot.id, before_id + _id_in_families(slot))
 
 
 def _id_in_families(slot: Backend) -> str:
     return f"({'|'.join(slot.families)})[0-9a-f]*(;|$)"
 
 
-def _routes_by_prefix(slots: Sequence[Backend], cookies: SessionCookies) -> Iterator[Route]:
+def _routes_by_prefix(slots: Sequence[Backend], cookies: SessionCookies) -> Iterator[CookieRoute]:
     """Yield the routes that select a slot by the first character of the session ID.
 
     Spring Session's cookie takes precedence over Tomcat's cookie, as in the kit's OldCookies.java.
@@ -64,12 +64,12 @@ def _routes_by_prefix(slots: Sequence[Backend], cookies: SessionCookies) -> Iter
     named = f"{COOKIE_START}{re.escape(cookies.in_redis)}="
     for slot in slots:
         plain = f"(?=[{slot.prefixes}]){PLAIN_UUID}"
-        yield Route(slot.id, f"{named}({plain}|{_encoded_uuid(slot.prefixes)})")
+        yield CookieRoute(slot.id, f"{named}({plain}|{_encoded_uuid(slot.prefixes)})")
     for slot in slots:
-        yield Route(slot.id, f"=(?=[{slot.prefixes.upper()}]){TOMCAT_VALUE}")
+        yield CookieRoute(slot.id, f"=(?=[{slot.prefixes.upper()}]){TOMCAT_VALUE}")
     if not cookies.is_redis_name_reported:
         for slot in slots:
-            yield Route(slot.id, f"={_encoded_uuid(slot.prefixes)}")
+            yield CookieRoute(slot.id, f"={_encoded_uuid(slot.prefixes)}")
 
 
 def _encoded_uuid(prefixes: str) -> str:
@@ -80,13 +80,13 @@ def _encoded_uuid(prefixes: str) -> str:
     return f"(?={b'|'.join(starts).decode()}){ENCODED_UUID}"
 
 
-def routes_to_redis(cookies: SessionCookies) -> list[Route]:
+def routes_to_redis(cookies: SessionCookies) -> list[CookieRoute]:
     # A session that has moved into Redis keeps its Tomcat cookie, with the ID of a stopped slot.
     moved = f"={TOMCAT_VALUE}"
-    return [Route(IN_REDIS, pattern) for pattern in (*cookies.redis_patterns, moved)]
+    return [CookieRoute(IN_REDIS, pattern) for pattern in (*cookies.redis_patterns, moved)]
 
 
-def route_by_address(cookies: SessionCookies) -> Route:
+def route_by_address(cookies: SessionCookies) -> CookieRoute:
     """Return the route for a session in memory whose ID names no slot."""
     name = re.escape(cookies.in_memory)
-    return Route(BY_ADDRESS, rf"{COOKIE_START}{name}=(?![^;]*\.[0-9a-f]{{10}}(;|$))")
+    return CookieRoute(BY_ADDRESS, rf"{COOKIE_START}{name}=(?![^;]*\.[0-9a-f]{{10}}(;|$))")

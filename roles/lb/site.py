@@ -11,12 +11,12 @@ from roles.certificates.supplied import TLS_CIPHERS
 from roles.engine.member import Member
 from roles.engine.templates import TEMPLATES, render
 from roles.engine.text_files import decoded
-from roles.lb.completing import Completed, complete
+from roles.lb.completing import CompletedSite, complete
 from roles.lb.inherited import resets
 from roles.lb.nginx_features import HostNginx
-from roles.lb.own_site import OwnSite, among_files, streams_bodies
+from roles.lb.own_site import OwnSite, streams_bodies, with_host_files
 from roles.lb.settings import LbSettings, PageStatus
-from roles.lb.upstream import INNER, KEPT, variable_name
+from roles.lb.upstream import INNER, KEEPALIVE_SUFFIX, variable_name
 from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 
 # The Retry-After header of error pages.
@@ -37,7 +37,7 @@ def listens(
     """Return the values of `listen` for a port, one for each IP version of the host."""
     options = {
         "ssl": tls,
-        "http2": tls and not nginx.says_http2,
+        "http2": tls and not nginx.has_http2_directive,
         "proxy_protocol": settings.proxy_protocol,
         "default_server": is_default,
     }
@@ -57,7 +57,7 @@ def render_default(settings: LbSettings, nginx: HostNginx, port: int) -> str:
         port=port,
         tls=tls,
         listens=listens(settings, nginx, port, is_default=True, tls=tls),
-        http2_directive=nginx.says_http2,
+        http2_directive=nginx.has_http2_directive,
         tls_ciphers=TLS_CIPHERS,
         ticket_key=CertificatePaths.ticket_key,
         header_buffers=HEADER_BUFFERS,
@@ -105,14 +105,14 @@ def render_site(
 
 def render_own_site(
     settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
-) -> Completed | None:
+) -> CompletedSite | None:
     """Return the operator's nginx_site with the kit's additions; None if nginx_site isn't set."""
     own = _own_site(settings, nginx)
     return complete(own, settings, _values(settings, peers, nginx, state)) if own else None
 
 
 def _own_site(settings: LbSettings, nginx: HostNginx) -> OwnSite | None:
-    return settings.own_site and among_files(settings.own_site, nginx.files)
+    return settings.own_site and with_host_files(settings.own_site, nginx.files)
 
 
 def _inner_values(own: OwnSite) -> dict[str, object]:
@@ -127,7 +127,7 @@ def _inner_values(own: OwnSite) -> dict[str, object]:
     }
 
 
-def _asked(settings: LbSettings) -> dict[str, str]:
+def _request_variables(settings: LbSettings) -> dict[str, str]:
     """Return the nginx variables that hold the original request's peer, scheme, host and port."""
     variable = f"${variable_name(settings)}"
     if settings.nginx_site:
@@ -152,8 +152,8 @@ def _values(
         **paths.variables,
         is_inner=bool(own),
         inner=INNER,
-        kept=KEPT,
-        asked=_asked(settings),
+        kept=KEEPALIVE_SUFFIX,
+        asked=_request_variables(settings),
         read_timeout=max(settings.read_timeout, own_timeout),
         stream_timeout=f"{own_timeout}s" if own_timeout > STREAM_SECONDS else "1h",
         settings=settings,
@@ -179,7 +179,7 @@ def _values(
         streams_bodies=False,
         body_limit_mb=settings.upload_limit_mb + 2 * FORM_ALLOWANCE_MB,
         retry_after=RETRY_AFTER_SECONDS,
-        actuators=_spellings(state.actuators, settings.public_endpoints),
+        actuators=_actuator_pattern(state.actuators, settings.public_endpoints),
     )
     return values | _inner_values(own) if own else values
 
@@ -190,7 +190,7 @@ def _host_pattern(names: Collection[str]) -> str:
     return rf"({name or ANY_HOST})(:\d+)?"
 
 
-def _spellings(actuators: Collection[str], public: Collection[str]) -> str:
+def _actuator_pattern(actuators: Collection[str], public: Collection[str]) -> str:
     """Return a regular expression for Actuator's paths and everything below them.
 
     It matches all spellings that the app server accepts, such as double slashes and path

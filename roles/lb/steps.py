@@ -9,7 +9,7 @@ from posixpath import dirname
 from roles.agent.adoption.nginx_files import rewritten_mark
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.certificates.paths import CertificatePaths
-from roles.certificates.plan import shows_another
+from roles.certificates.plan import serves_other_certificate
 from roles.certificates.supplied import supplied_certificate
 from roles.certificates.tickets import new_ticket_key, ticket_sum
 from roles.engine.installed_files import InstalledFile, checksum, plain
@@ -145,7 +145,9 @@ def fingerprint(run: LbRun, member: Member, routing: Routing) -> str:
 def loaded_fingerprint(facts: LbFacts) -> str | None:
     """Return the checksum of the files that nginx has loaded; None if that is uncertain."""
     running = facts.nginx_active and facts.site_enabled and not facts.lacks_hold
-    is_known = running and not shows_another(facts) and facts.lb_installed == facts.lb_loaded
+    is_known = (
+        running and not serves_other_certificate(facts) and facts.lb_installed == facts.lb_loaded
+    )
     return facts.lb_loaded if is_known else None
 
 
@@ -181,7 +183,9 @@ def _old_site(run: LbRun, member: Member) -> dict[str, str]:
     }
 
 
-def _located(run: LbRun, member: Member, routing: Routing, result: ScriptResult) -> ScriptResult:
+def _with_operator_line_numbers(
+    run: LbRun, member: Member, routing: Routing, result: ScriptResult
+) -> ScriptResult:
     """Return a result in which nginx's messages name the operator's own file and line."""
     settings, nginx = run.settings, _nginx(run, member)
     state = _site_state(run, member, routing)
@@ -205,7 +209,7 @@ def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     lines = "".join(line for line in _file_lines(run, member, routing) if inside in line)
     variables = {"file_lines": lines, **_old_site(run, member)}
     result = run.ask(member, "try_nginx", variables, LOAD_TIMEOUT)
-    return _located(run, member, routing, result)
+    return _with_operator_line_numbers(run, member, routing, result)
 
 
 def announce(run: LbRun, member: Member, routing: Routing | None) -> ScriptResult:
@@ -232,4 +236,6 @@ def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     }
     # The script may wait for two locks: this app's lock, and the nginx lock that all apps share.
     timeout = 2 * BUSY_TIMEOUT + LOAD_TIMEOUT + drain_timeout
-    return _located(run, member, routing, change(run, run.host(member), "lb", variables, timeout))
+    return _with_operator_line_numbers(
+        run, member, routing, change(run, run.host(member), "lb", variables, timeout)
+    )

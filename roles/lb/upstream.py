@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from functools import partial
 
 from roles.agent.hold.backends import STANDBY
-from roles.agent.hold.routes import BALANCED, IN_REDIS, Route
+from roles.agent.hold.routes import BALANCED, IN_REDIS, CookieRoute
 from roles.engine.installed_files import checksum
 from roles.engine.templates import render
 from roles.lb.backends import ADOPTED, ID_LENGTH, Backend, balancing_of
@@ -25,11 +25,11 @@ TEMPLATES = (
     "nginx/conf.d/upstream/cookies.conf.j2",
 )
 # The suffix of upstreams without keepalive connections.
-ONCE = "-once"
+NO_KEEPALIVE_SUFFIX = "-once"
 # The suffix of the upstream from the operator's server blocks (nginx_site) to the kit's block.
 INNER = "-inner"
 # Appended to INNER for the variant of that upstream with keepalive connections.
-KEPT = "-kept"
+KEEPALIVE_SUFFIX = "-kept"
 
 
 @dataclass(frozen=True)
@@ -49,7 +49,8 @@ class ProxiedApp:
 
 def is_upstream(app_name: str, name: str) -> bool:
     of_slot = "-(at|without|besides)-[0-9a-f]+"
-    own = rf"{re.escape(app_name)}({of_slot}|-by-address|-servers|{INNER}({KEPT})?)?({ONCE})?"
+    kinds = rf"{of_slot}|-by-address|-servers|{INNER}({KEEPALIVE_SUFFIX})?"
+    own = rf"{re.escape(app_name)}({kinds})?({NO_KEEPALIVE_SUFFIX})?"
     return bool(re.fullmatch(rf"{own}|{re.escape(app_name)}-acme", name))
 
 
@@ -77,7 +78,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         routes_to_slots(in_memory, in_redis, cookies, f"{variable_name(settings)}_server")
     )
     if in_redis:
-        routes += routes_to_redis(cookies) if in_memory else [Route(IN_REDIS, ".")]
+        routes += routes_to_redis(cookies) if in_memory else [CookieRoute(IN_REDIS, ".")]
     if in_memory and (adopted or not first.held_by):
         routes.append(route_by_address(cookies))
     render_part = partial(
@@ -88,7 +89,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         pool=f"{settings.app_name}-servers" if settings.nginx_site else settings.app_name,
         variable=variable_name(settings),
         v=f"${variable_name(settings)}",
-        once=ONCE,
+        once=NO_KEEPALIVE_SUFFIX,
         map_sizes=map_sizes(settings.own_site),
         escape=re.escape,
         balancing=balancing_of(backends, settings.sticky_by),

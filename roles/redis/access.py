@@ -55,7 +55,7 @@ def redis_access(group: RedisGroup) -> RedisAccess:
     return RedisAccess(member, (*client, *port), password, primary)
 
 
-def redis_listing(group: RedisGroup) -> RedisAccess:
+def redis_listing_access(group: RedisGroup) -> RedisAccess:
     """Return access to Redis for listing keys; in the kit's own Redis, as the administrator.
 
     With several Redis hosts, the client connects to the first host. That host may be a replica,
@@ -98,7 +98,7 @@ def _external_access(group: RedisGroup) -> RedisAccess:
     client += ["-h", settings.redis_address, "-p", str(settings.redis_port)]
     if settings.redis_tls:
         client += _external_tls(settings.redis_address)
-    password = login_in(paths.environment_file, "PASSWORD")
+    password = credential_command(paths.environment_file, "PASSWORD")
     return RedisAccess(group.clients[0], tuple(client), password)
 
 
@@ -113,12 +113,12 @@ def external_login(store: SessionStore, environment_file: str) -> dict[str, str]
     tls = _external_tls(host) if store.uses_tls else ()
     return {
         "client": " ".join([RedisPaths.redis_cli, "-h", host, "-p", port, *tls]),
-        "print_user": login_in(environment_file, "USERNAME"),
-        "print_password": login_in(environment_file, "PASSWORD"),
+        "print_user": credential_command(environment_file, "USERNAME"),
+        "print_password": credential_command(environment_file, "PASSWORD"),
     }
 
 
-def login_in(environment_file: str, part: str) -> str:
+def credential_command(environment_file: str, part: str) -> str:
     """Return a shell command that prints the app's USERNAME or PASSWORD for Redis."""
     line = rf's/^SPRING_DATA_REDIS_{part}="\(.*\)"$/\1/p'
     return f"sed -n {shlex.quote(line)} {shlex.quote(environment_file)}"

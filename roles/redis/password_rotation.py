@@ -21,7 +21,7 @@ from roles.redis.sentinel_steps import shared_secrets
 STEP_TIMEOUT = 60
 
 
-class RenewalStep(StrEnum):
+class RotationStep(StrEnum):
     """The actions of rotate_passwords.sh, in their order."""
 
     ACCEPT = "accept"
@@ -37,7 +37,7 @@ def _is_under_way(redis: RedisRun) -> bool:
     )
 
 
-def announced_renewal(redis: RedisRun) -> list[str]:
+def rotation_messages(redis: RedisRun) -> list[str]:
     """Return the messages that announce a password rotation; nothing if there is no rotation."""
     if redis.run.command.goes_back or not _is_under_way(redis):
         return []
@@ -49,12 +49,12 @@ def announced_renewal(redis: RedisRun) -> list[str]:
     return [f"{interrupted}: this run sets the new ones everywhere, then disables the old ones."]
 
 
-def _on_each_host(redis: RedisRun, step: RenewalStep, members: Iterable[Member]) -> bool:
+def _on_each_host(redis: RedisRun, step: RotationStep, members: Iterable[Member]) -> bool:
     """Run a step on one host after the other, until one fails."""
     for member in members:
         host = redis.run.host(member)
         try:
-            secrets = shared_secrets(redis, member) if step == RenewalStep.ACCEPT else {}
+            secrets = shared_secrets(redis, member) if step == RotationStep.ACCEPT else {}
         except RefusedError as error:
             return refuse(host.state, host, str(error))
         variables = {
@@ -76,14 +76,14 @@ def _renew(state: State, host: Host, redis: RedisRun) -> bool:
     primary = redis.primary()
     found = [each for each in redis.group.members if redis.facts(each).redis_secrets]
     members = sorted(found, key=lambda member: member != primary)
-    steps = (RenewalStep.ACCEPT, RenewalStep.USE)
+    steps = (RotationStep.ACCEPT, RotationStep.USE)
     done = all(_on_each_host(redis, each, members) for each in steps)
     redis.forget_password()
     return done
 
 
 def _forget(state: State, host: Host, redis: RedisRun) -> bool:
-    return _on_each_host(redis, RenewalStep.FORGET, redis.group.members)
+    return _on_each_host(redis, RotationStep.FORGET, redis.group.members)
 
 
 @step("Add new Redis passwords")
@@ -96,7 +96,7 @@ def renew_passwords(redis: RedisRun, member: Member) -> Commands:
 
 
 @step("Disable the old Redis passwords")
-def forget_passwords(redis: RedisRun, member: Member) -> Commands:
+def disable_old_passwords(redis: RedisRun, member: Member) -> Commands:
     """Disable the old passwords on every Redis host, unless skipped hosts may still need them."""
     if member == redis.group.members[0] and _is_under_way(redis) and not redis.group.without:
         yield FunctionCommand(_forget, (redis,), {})

@@ -11,14 +11,20 @@ from roles.redis.settings import overlap
 from roles.redis.tls_plan import redis_tls_error
 
 # The maximum number of client addresses in an error message about an existing Redis.
-NAMED = 5
+MAX_LISTED_CLIENTS = 5
 ADMINISTRATOR = "default"
 AS_EXTERNAL = "keep its sessions: leave the group redis empty, and set redis_address to use it"
 
 
 def redis_errors(group: RedisGroup, member: Member, facts: RedisFacts) -> list[str]:
     """Return the errors that prevent deploying Redis to a host, each with advice."""
-    checks = (existing_redis_error, redis_tls_error, shared_redis_error, moved_ports, memory_error)
+    checks = (
+        existing_redis_error,
+        redis_tls_error,
+        shared_redis_error,
+        port_change_error,
+        memory_error,
+    )
     return [error for check in checks if (error := check(group, member, facts))]
 
 
@@ -64,7 +70,7 @@ def existing_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -
     is_used = found and not found.is_unused
     if group.settings.adopt_redis or not (is_used or files):
         return None
-    use = _use(found) if found and is_used else f"with its own {' and '.join(files)}"
+    use = _describe_usage(found) if found and is_used else f"with its own {' and '.join(files)}"
     return (
         f"it has a Redis that the kit has not set up, {use}. {elsewhere} Only if no running app "
         "needs it, set adopt_redis=true: it gets the kit's settings, and locks out all clients "
@@ -72,14 +78,14 @@ def existing_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -
     )
 
 
-def _use(found: FoundRedis) -> str:
+def _describe_usage(found: FoundRedis) -> str:
     keys = "1 key" if found.keys == 1 else f"{found.keys} keys"
     if not (found.keys or found.clients):
         return "which clients have used" if found.has_traffic else "which a Java app there may need"
     if not found.clients:
         return f"with {keys}"
-    named = ", ".join(found.clients[:NAMED])
-    more = len(found.clients) - NAMED
+    named = ", ".join(found.clients[:MAX_LISTED_CLIENTS])
+    more = len(found.clients) - MAX_LISTED_CLIENTS
     others = f" and {more} more" if more > 0 else ""
     return f"with {keys} and clients from {named}{others}"
 
@@ -166,7 +172,7 @@ def _shared_keys(group: RedisGroup, others: Sequence[RedisUser]) -> str | None:
     return None
 
 
-def moved_ports(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
+def port_change_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
     """Return an error if the port of Redis or Sentinel would change on replicating hosts.
 
     The hosts are reconfigured one at a time, so hosts with the new port could not form a quorum

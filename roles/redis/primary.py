@@ -75,7 +75,7 @@ def failover_priority(facts: RedisFacts, others: Mapping[str, RedisFacts]) -> in
     return PRIORITY_OF_NEWER if own and versions and own > min(versions) else PRIORITY
 
 
-def announced_mixture(all_facts: Mapping[str, RedisFacts]) -> list[str]:
+def mixed_version_messages(all_facts: Mapping[str, RedisFacts]) -> list[str]:
     """Return a message if the hosts' Redis versions differ, naming the hosts to replace last."""
     found = {name: version for name, each in all_facts.items() if (version := redis_version(each))}
     old = [name for name, version in found.items() if version == min(found.values())]

@@ -8,7 +8,7 @@ from roles.engine.facts import lines_after
 
 # Prefixes of the lines that redis.sh prints: a reason for the restart, the number of keys that
 # Redis must load after the restart, and the size of that data in bytes.
-RESTART, HOLDS, OCCUPIES = "restart ", "holds ", "occupies "
+RESTART, KEY_COUNT_PREFIX, DATA_SIZE_PREFIX = "restart ", "holds ", "occupies "
 # The directives that locate Redis's data files. If one of them changes, Redis starts empty.
 FOLDERS = {"dir", "appenddirname", "appendfilename"}
 MEGABYTE = 2**20
@@ -33,7 +33,7 @@ class RedisRestart:
         return {reason.split()[0] for reason in self.reasons}
 
     @property
-    def leaves_data(self) -> bool:
+    def starts_empty(self) -> bool:
         """Whether Redis starts empty, because its files get another location."""
         return bool(self.directives & FOLDERS)
 
@@ -51,7 +51,9 @@ def read_restart(lines: Sequence[str]) -> RedisRestart | None:
     reasons = lines_after(RESTART, lines)
     if not reasons:
         return None
-    return RedisRestart(tuple(reasons), _number(lines, HOLDS), _number(lines, OCCUPIES))
+    return RedisRestart(
+        tuple(reasons), _number(lines, KEY_COUNT_PREFIX), _number(lines, DATA_SIZE_PREFIX)
+    )
 
 
 def _number(lines: Sequence[str], word: str) -> int | None:
@@ -63,14 +65,14 @@ def restart_sentences(host: str, restart: RedisRestart) -> list[str]:
         f"Redis on {host} restarts ({', '.join(restart.reasons)}): requests that need a session "
         f"fail until {_end(restart)}."
     ]
-    if restart.leaves_data and restart.keys != 0:
+    if restart.starts_empty and restart.keys != 0:
         sentences.append(
             f"It leaves {_data(restart)} in the old location: sessions there are lost."
         )
     return sentences
 
 
-def several_restart(restarts: Mapping[str, RedisRestart]) -> str:
+def rolling_restart_message(restarts: Mapping[str, RedisRestart]) -> str:
     """Return the message that announces a rolling restart of several Redis hosts."""
     reasons = dict.fromkeys(reason for each in restarts.values() for reason in each.reasons)
     return (
@@ -82,7 +84,7 @@ def several_restart(restarts: Mapping[str, RedisRestart]) -> str:
 def _end(restart: RedisRestart) -> str:
     if "port" in restart.directives:
         return "every app server is updated"
-    if restart.leaves_data or restart.keys == 0:
+    if restart.starts_empty or restart.keys == 0:
         return "it responds again"
     limit = f", which takes up to {restart.seconds} s" if restart.seconds else ""
     return f"it has loaded {_data(restart)}{limit}"

@@ -25,7 +25,7 @@ def follow_redis(redis: RedisRun, member: Member) -> Commands:
 
 
 @step("Stop the unused Sentinel")
-def leave_sentinel(redis: RedisRun, member: Member) -> Commands:
+def remove_unused_sentinel(redis: RedisRun, member: Member) -> Commands:
     """Stop Sentinel if only one Redis host is left; no app server uses it any more."""
     if redis.group.replicates or redis.facts(member).sentinel_primary is None:
         return

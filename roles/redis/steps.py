@@ -17,11 +17,16 @@ from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import Commands, refuse, run_step, script_step, step, under_lock
 from roles.redis import tls_steps as redis_tls
 from roles.redis.files import eviction_files
-from roles.redis.password_rotation import forget_passwords, renew_passwords
-from roles.redis.primary import announced_mixture
-from roles.redis.restart import RedisRestart, read_restart, restart_sentences, several_restart
+from roles.redis.password_rotation import disable_old_passwords, renew_passwords
+from roles.redis.primary import mixed_version_messages
+from roles.redis.restart import (
+    RedisRestart,
+    read_restart,
+    restart_sentences,
+    rolling_restart_message,
+)
 from roles.redis.run import RedisRun
-from roles.redis.sentinel_steps import leave_sentinel, shared_secrets
+from roles.redis.sentinel_steps import remove_unused_sentinel, shared_secrets
 from roles.redis.variables import RedisAction, redis_variables
 
 # The value of vm.overcommit_memory. Redis forks to rewrite its append-only file, and without
@@ -85,7 +90,7 @@ def announced_restart(redis: RedisRun) -> list[str]:
         if (restart := read_restart(_check(redis, member).lines))
     }
     if restarts and redis.group.replicates and _has_replica(redis):
-        return [several_restart(restarts)]
+        return [rolling_restart_message(restarts)]
     return [
         sentence
         for name, restart in restarts.items()
@@ -95,7 +100,7 @@ def announced_restart(redis: RedisRun) -> list[str]:
 
 def announced_versions(redis: RedisRun) -> list[str]:
     several = redis.group.members if redis.group.replicates else ()
-    return announced_mixture({each.name: redis.facts(each) for each in several})
+    return mixed_version_messages({each.name: redis.facts(each) for each in several})
 
 
 def _has_replica(redis: RedisRun) -> bool:
@@ -123,7 +128,7 @@ def configure(redis: RedisRun, member: Member, position: int) -> Commands:
 
 
 @step("Install the service that evicts cache entries from Redis")
-def keep_room(redis: RedisRun, member: Member) -> Commands:
+def install_cache_eviction(redis: RedisRun, member: Member) -> Commands:
     texts = eviction_files(redis.paths)
     # Must match how redis/scripts/parts/facts.sh computes the checksum on the host.
     if redis.facts(member).redis_room != checksum(*texts.values()):
@@ -157,7 +162,7 @@ def apply(redis: RedisRun, member: Member) -> None:
         configure(name=name, redis=redis, member=member, position=position)
     if not redis.group.replicates:
         redis_tls.apply(redis, member)
-    keep_room(redis, member)
+    install_cache_eviction(redis, member)
 
 
 @step("Remove unused rights of the app's Redis user")
@@ -171,6 +176,6 @@ def remove_rights(redis: RedisRun, member: Member) -> Commands:
 def leave(redis: RedisRun, member: Member) -> None:
     """Remove what the Redis hosts no longer need after the rollout."""
     remove_rights(redis, member)
-    forget_passwords(redis, member)
-    leave_sentinel(redis, member)
+    disable_old_passwords(redis, member)
+    remove_unused_sentinel(redis, member)
     redis_tls.leave(redis, member)

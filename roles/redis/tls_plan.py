@@ -12,7 +12,7 @@ from roles.certificates.certificate import (
     read_certificate,
 )
 from roles.certificates.pem import public_key_of
-from roles.certificates.plan import ENDS_SOON, MADE_ANEW_BEFORE
+from roles.certificates.plan import ENDS_SOON, SELF_SIGNED_RENEWAL_MARGIN
 from roles.certificates.supplied import read_pair
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -23,7 +23,7 @@ from roles.redis.settings import RedisSettings
 
 BEGIN = b"-----BEGIN CERTIFICATE-----"
 END = b"-----END CERTIFICATE-----"
-ALL, BOTH = "tls", "both"
+PROTOCOL_TLS_ONLY, BOTH = "tls", "both"
 
 
 def supplied_redis_certificate(settings: RedisSettings) -> tuple[bytes, bytes]:
@@ -106,7 +106,7 @@ def tls_mismatch(group: RedisGroup, member: Member, facts: RedisFacts) -> str | 
         return None
     protocols = facts.redis_tls.protocols if facts.redis_tls else ""
     wants_tls = group.settings.redis_tls
-    accepts_only_tls = protocols == ALL
+    accepts_only_tls = protocols == PROTOCOL_TLS_ONLY
     if protocols == BOTH or wants_tls == accepts_only_tls:
         return None
     options = group.settings.options_without_tls if wants_tls else "--data redis_tls=true"
@@ -150,7 +150,7 @@ def protocols_during_rollout(wants_tls: bool, found: FoundRedisTls | None) -> st
     """Return the protocols that Redis must support during the rollout."""
     protocols = found.protocols if found else ""
     if wants_tls:
-        return ALL if protocols == ALL else BOTH
+        return PROTOCOL_TLS_ONLY if protocols == PROTOCOL_TLS_ONLY else BOTH
     return BOTH if protocols else ""
 
 
@@ -169,7 +169,7 @@ def is_tls_current(
     if supplied:
         lasts = leaf(found.chain) == leaf(supplied)
     else:
-        lasts = certificate.ends - now >= MADE_ANEW_BEFORE
+        lasts = certificate.ends - now >= SELF_SIGNED_RENEWAL_MARGIN
     return lasts and (found.protocols, found.files) == (protocols, files)
 
 

@@ -13,7 +13,7 @@ from roles.engine.steps.changes import Commands, refuse, run_step
 from roles.redis.files import render_redis_tls, render_renewal
 from roles.redis.run import RedisRun
 from roles.redis.tls_plan import (
-    ALL,
+    PROTOCOL_TLS_ONLY,
     is_tls_current,
     protocols_during_rollout,
     supplied_redis_certificate,
@@ -84,7 +84,7 @@ def set_protocols(
     protocols = protocols_during_rollout(wants_tls, found)
     # App servers that this deploy skips still need the old protocol.
     if is_last and group.clients == group.every_client:
-        protocols = ALL if wants_tls else ""
+        protocols = PROTOCOL_TLS_ONLY if wants_tls else ""
     if wants_tls:
         supplied, _ = supplied_redis_certificate(group.settings)
         # Must match how scripts/parts/redis_tls.sh computes the checksum on the host.

@@ -13,7 +13,7 @@ from roles.engine.paths import EnginePaths
 
 
 @dataclass(frozen=True)
-class Entry:
+class PathEntry:
     """A file, folder or link. `kind` is the letter of `find -type`; `target` is a link's target."""
 
     kind: str
@@ -34,12 +34,12 @@ class Entry:
         return self.kind == "d" and self.owner == "root" and self.is_empty
 
     @property
-    def is_open_folder(self) -> bool:
+    def is_usable_folder(self) -> bool:
         """Return whether the kit can add files to a folder without changing its owner or mode."""
         return (self.kind, self.owner, self.mode) == ("d", "root", "755") or self.is_unused_folder
 
 
-Entries = Mapping[str, Entry]
+Entries = Mapping[str, PathEntry]
 
 
 def read_entries(found: Found) -> Entries:
@@ -47,7 +47,7 @@ def read_entries(found: Found) -> Entries:
     marked, empty = set(found.get("marked", ())), set(found.get("empty", ()))
     rows = (line.split("\t") for line in found.get("entry", ()))
     return {
-        path: Entry(kind, owner, mode, "".join(target), path in marked, path in empty)
+        path: PathEntry(kind, owner, mode, "".join(target), path in marked, path in empty)
         for kind, owner, mode, path, *target in rows
     }
 

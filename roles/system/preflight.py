@@ -10,7 +10,7 @@ FREE_MB = 300
 FREE_INODES = 5000
 # The lowest usable MaxSessions of sshd. One SSH connection carries the process that holds the
 # deploy lock, an upload, and two scripts at the same time.
-LEAST_SESSIONS = 4
+MIN_SSH_SESSIONS = 4
 
 
 def untested(facts: SystemFacts) -> bool:
@@ -29,11 +29,11 @@ def wrong_system(facts: SystemFacts) -> str | None:
 
 
 def too_few_sessions(facts: SystemFacts) -> str | None:
-    if facts.max_sessions is None or facts.max_sessions >= LEAST_SESSIONS:
+    if facts.max_sessions is None or facts.max_sessions >= MIN_SSH_SESSIONS:
         return None
     return (
         f"its sshd allows {facts.max_sessions} sessions per connection, and the deploy needs "
-        f"{LEAST_SESSIONS}: set MaxSessions to 10, the default, and reload ssh."
+        f"{MIN_SSH_SESSIONS}: set MaxSessions to 10, the default, and reload ssh."
     )
 
 

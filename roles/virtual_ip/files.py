@@ -6,14 +6,14 @@ from ipaddress import ip_address
 from roles.engine.member import Member
 from roles.engine.templates import TEMPLATES, render
 from roles.virtual_ip.paths import VirtualIpPaths, keepalived_file
-from roles.virtual_ip.plan import Links, router_id
+from roles.virtual_ip.plan import VrrpInterfaces, router_id
 
 # The VRRP priority of the inventory's first load balancer. Each further host gets one less.
 FIRST_PRIORITY = 200
 
 
 def keepalived_files(
-    address: str, lbs: Sequence[Member], lb: Member, links: Links
+    address: str, lbs: Sequence[Member], lb: Member, links: VrrpInterfaces
 ) -> dict[str, str]:
     # A single load balancer gets the loopback address as its peer. Without peers, keepalived would
     # use multicast, which reaches other routers on the network.

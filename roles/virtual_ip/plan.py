@@ -13,7 +13,7 @@ ROUTERS = 255
 
 
 @dataclass(frozen=True)
-class Links:
+class VrrpInterfaces:
     """Two network interfaces: `own` carries VRRP, and `to_visitors` gets the virtual address."""
 
     own: str
@@ -25,7 +25,9 @@ def router_id(address: str) -> int:
     return int(ip_address(address)) % ROUTERS + 1
 
 
-def find_links(virtual_ip: str, member: Member, facts: VirtualIpFacts) -> Links | str:
+def find_vrrp_interfaces(
+    virtual_ip: str, member: Member, facts: VirtualIpFacts
+) -> VrrpInterfaces | str:
     """Return the interfaces for VRRP and for the virtual address, or an error message."""
     own = [each.interface for each in facts.addresses if str(each.network.ip) == member.address]
     if not own:
@@ -45,7 +47,7 @@ def find_links(virtual_ip: str, member: Member, facts: VirtualIpFacts) -> Links 
             f"virtual_ip {virtual_ip} is in none of its networks ({networks}): choose a free "
             "address in a network that all load balancers share."
         )
-    return Links(own[0], own[0] if own[0] in near else near[0])
+    return VrrpInterfaces(own[0], own[0] if own[0] in near else near[0])
 
 
 def has_virtual_ip(facts: VirtualIpFacts, virtual_ip: str) -> bool:
@@ -61,7 +63,7 @@ def virtual_address_error(address: str, member: Member, facts: VirtualIpFacts) -
     """Report why a load balancer can't have the virtual address, and what to do; None if it can."""
     if not address:
         return None
-    links = find_links(address, member, facts)
+    links = find_vrrp_interfaces(address, member, facts)
     if isinstance(links, str):
         return links
     if facts.keepalived.conf == "others":

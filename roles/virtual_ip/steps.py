@@ -16,7 +16,7 @@ from roles.engine.steps.run import RoleRun
 from roles.virtual_ip.facts import FoundKeepalived, VirtualIpFacts
 from roles.virtual_ip.files import keepalived_files
 from roles.virtual_ip.paths import VirtualIpPaths
-from roles.virtual_ip.plan import find_links
+from roles.virtual_ip.plan import find_vrrp_interfaces
 from roles.virtual_ip.settings import VirtualIpSettings
 
 VirtualIpRun = RoleRun[VirtualIpSettings, VirtualIpFacts]
@@ -27,7 +27,7 @@ Visit = Callable[[], str | None]
 def desired_files(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> dict[str, str]:
     """Return keepalived's files by path; raises RefusedError if the host's facts are missing."""
     address, facts = run.settings.virtual_ip, run.facts(member)
-    links = find_links(address, member, facts) if address else ""
+    links = find_vrrp_interfaces(address, member, facts) if address else ""
     if isinstance(links, str):
         return {}
     texts = keepalived_files(address, lbs, member, links)

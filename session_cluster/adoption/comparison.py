@@ -4,10 +4,10 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from roles.agent.entrance.requests import Patience, Request
-from roles.agent.machine.network import NO_RESPONSE, TIMED_OUT, Response
+from roles.agent.entrance.requests import ProbeRequest, ProbeTimeouts
+from roles.agent.machine.network import NO_RESPONSE, TIMED_OUT, ProbeResponse
 from roles.engine.member import Member
-from session_cluster.adoption.questions import MOST_REQUESTS, Questions
+from session_cluster.adoption.questions import MOST_REQUESTS, ComparisonRequests
 from session_cluster.rollout.proof.asking import Ask
 from session_cluster.rollout.proof.differences import (
     VARIES,
@@ -21,7 +21,7 @@ from session_cluster.rollout.proof.differences import (
 from session_cluster.shared.cluster.settings import Settings
 
 # The new JVM is still cold, so it gets more time.
-WITH_OLD, WITH_NEW = Patience(4, 30), Patience(15, 60)
+OLD_SITE_TIMEOUTS, NEW_SITE_TIMEOUTS = ProbeTimeouts(4, 30), ProbeTimeouts(15, 60)
 # The pause before each round of requests, in seconds. It lets timestamps in URLs change and
 # transient errors clear.
 PAUSES_OF_OLD, PAUSES_OF_NEW = (0, 1), (0, 1, 2)
@@ -31,25 +31,28 @@ MOST_NAMED = 5
 
 
 @dataclass
-class Comparison:
+class SiteComparison:
     """The comparison on one load balancer; raises RefusedError if requests can't be sent."""
 
     settings: Settings
     lb: Member
-    questions: Questions
+    questions: ComparisonRequests
     ask: Ask
     sleep: Callable[[float], object]
     # The old site's responses, for the requests that can be compared.
-    _before: dict[Request, Parts] = field(default_factory=dict)
+    _before: dict[ProbeRequest, Parts] = field(default_factory=dict)
     _asked_old: int = 0
     _compared: int = 0
 
     def ask_old_site(self) -> None:
         """Record the old site's responses, sending each request twice to find parts that vary."""
-        requests, seen = self.questions.requests, defaultdict[Request, list[Response]](list)
+        requests, seen = (
+            self.questions.requests,
+            defaultdict[ProbeRequest, list[ProbeResponse]](list),
+        )
         for pause in PAUSES_OF_OLD:
             self.sleep(pause)
-            found = self.ask(self.lb, requests, WITH_OLD)
+            found = self.ask(self.lb, requests, OLD_SITE_TIMEOUTS)
             for request, response in found.items():
                 seen[request].append(response)
             requests = list(found)
@@ -64,36 +67,36 @@ class Comparison:
 
     def differences(self) -> list[Difference]:
         """Send the requests to the new site; return unplanned differences that survive retries."""
-        requests, seen = list(self._before), defaultdict[Request, list[Response]](list)
+        requests, seen = list(self._before), defaultdict[ProbeRequest, list[ProbeResponse]](list)
         for pause in PAUSES_OF_NEW:
             if not requests:
                 break
             self.sleep(pause)
-            found = self.ask(self.lb, requests, WITH_NEW)
+            found = self.ask(self.lb, requests, NEW_SITE_TIMEOUTS)
             for request, response in found.items():
                 seen[request].append(response)
             requests = [each for each in requests if seen[each] and self._differs(each, seen[each])]
         self._compared = sum(not self._is_refused(r, seen[r][-1]) for r in seen if seen[r])
         return [difference(r, self._before[r], self._after(r, seen[r])) for r in requests]
 
-    def _after(self, request: Request, responses: Sequence[Response]) -> Parts:
+    def _after(self, request: ProbeRequest, responses: Sequence[ProbeResponse]) -> Parts:
         parts = common_parts([each for each in responses if each.status == responses[-1].status])
         if request in self.questions.to_old_app:
             parts["note"] = "but from the old app, which will stop: nginx_site still names its port"
         return parts
 
-    def _differs(self, request: Request, responses: Sequence[Response]) -> bool:
+    def _differs(self, request: ProbeRequest, responses: Sequence[ProbeResponse]) -> bool:
         last = responses[-1]
-        if self._is_refused(request, last) or self._is_named(request, last):
+        if self._is_refused(request, last) or self._is_planned_404(request, last):
             return False
         is_changed = bool(changed_parts(self._before[request], parts_of(last)))
         return is_changed or request in self.questions.to_old_app
 
-    def _is_refused(self, request: Request, response: Response) -> bool:
+    def _is_refused(self, request: ProbeRequest, response: ProbeResponse) -> bool:
         in_maintenance = self.settings.maintenance and response.status == 503
         return in_maintenance or response.status == self.questions.refusals.get(request)
 
-    def _is_named(self, request: Request, response: Response) -> bool:
+    def _is_planned_404(self, request: ProbeRequest, response: ProbeResponse) -> bool:
         """Return whether the response is a planned 404 for a non-public Actuator path."""
         settings, actuator = self.settings, self.settings.actuator
         if response.status != 404 or actuator.has_own_port:
@@ -122,8 +125,9 @@ class Comparison:
         unsent = len(questions.requests) - self._asked_old
         return {
             f"beyond the limit of {MOST_REQUESTS}": questions.beyond_limit,
-            f"beyond the limit of {WITH_OLD.round_seconds} s or for another host's address": unsent,
+            f"beyond the limit of {OLD_SITE_TIMEOUTS.round_seconds} s "
+            "or for another host's address": unsent,
             "because the old site had no steady response": self._asked_old - before,
             f"because of a rate limit, maintenance mode or the limit of "
-            f"{WITH_NEW.round_seconds} s": before - self._compared,
+            f"{NEW_SITE_TIMEOUTS.round_seconds} s": before - self._compared,
         }

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from urllib.parse import unquote
 
-from roles.agent.entrance.requests import Entrance, Request
+from roles.agent.entrance.requests import Entrance, ProbeRequest
 from roles.lb.existing_sites import http_blocks
 from roles.lb.facts import LbFacts
 from roles.lb.includes import http_block, in_configuration
@@ -22,14 +22,14 @@ LONGEST_INTERVAL, MARGIN = 1, 1.1
 
 
 @dataclass
-class Questions:
+class ComparisonRequests:
     """The requests for one load balancer, the most important first."""
 
-    requests: list[Request] = field(default_factory=list)
+    requests: list[ProbeRequest] = field(default_factory=list)
     # The rejection status of each request whose rate limit needs more than the longest pause.
-    refusals: dict[Request, int] = field(default_factory=dict)
+    refusals: dict[ProbeRequest, int] = field(default_factory=dict)
     # The requests that nginx_site still proxies to an old app (`adopt_apps`).
-    to_old_app: set[Request] = field(default_factory=set)
+    to_old_app: set[ProbeRequest] = field(default_factory=set)
     # The locations that get no request, as they are written.
     left_out: set[str] = field(default_factory=set)
     beyond_limit: int = 0
@@ -48,7 +48,9 @@ class Block:
         return location_for(self.server, unquote(path.partition("?")[0])) or self.server
 
 
-def questions_for(settings: Settings, facts: LbFacts, addresses: Sequence[str]) -> Questions:
+def comparison_requests_for(
+    settings: Settings, facts: LbFacts, addresses: Sequence[str]
+) -> ComparisonRequests:
     """Return the requests for a load balancer; `addresses` lists the site's hosts."""
     return _Chooser(settings, _blocks(settings, facts), addresses).choose()
 
@@ -72,7 +74,7 @@ class _Chooser:
     def __init__(
         self, settings: Settings, blocks: Sequence[Block], addresses: Sequence[str]
     ) -> None:
-        self.settings, self.blocks, self.found = settings, blocks, Questions()
+        self.settings, self.blocks, self.found = settings, blocks, ComparisonRequests()
         self.known = {settings.app_name, *addresses}
         self.known.update(each.rpartition(":")[0] for each in settings.adopt_apps)
         self.blocks_at: dict[Entrance, list[Block]] = {}
@@ -80,7 +82,7 @@ class _Chooser:
             for entrance in block.entrances:
                 self.blocks_at.setdefault(entrance, []).append(block)
 
-    def choose(self) -> Questions:
+    def choose(self) -> ComparisonRequests:
         wanted = list(dict.fromkeys([*self._start_pages(), *self._other_pages()]))
         for number, request in enumerate(wanted):
             if len(self.found.requests) == MOST_REQUESTS:
@@ -89,42 +91,44 @@ class _Chooser:
             self._add(request)
         return self.found
 
-    def _start_pages(self) -> Iterator[Request]:
+    def _start_pages(self) -> Iterator[ProbeRequest]:
         for entrance in self.blocks_at:
-            yield Request(entrance, "/")
+            yield ProbeRequest(entrance, "/")
         for entrance in _one_per_port(list(self.blocks_at)):
-            yield Request(entrance._replace(host=UNKNOWN_HOST), "/")
+            yield ProbeRequest(entrance._replace(host=UNKNOWN_HOST), "/")
 
-    def _other_pages(self) -> list[Request]:
+    def _other_pages(self) -> list[ProbeRequest]:
         """Return the requests for all locations, starting with each block's first host name."""
-        first, others = list[Request](), list[Request]()
+        first, others = list[ProbeRequest](), list[ProbeRequest]()
         for block in (each for each in self.blocks if each.entrances):
             pages = list(self._pages_of(block))
             for host in dict.fromkeys(each.host for each in block.entrances):
                 entrances = _one_per_port([each for each in block.entrances if each.host == host])
                 requests = first if host == block.entrances[0].host else others
-                requests += (Request(e, path, method) for method, path in pages for e in entrances)
+                requests += (
+                    ProbeRequest(e, path, method) for method, path in pages for e in entrances
+                )
         return [*first, *others]
 
     def _pages_of(self, block: Block) -> Iterator[tuple[str, str]]:
         locations = list(block.server.below("location"))
-        if block.is_new and any(self._is_apps(block, each) for each in locations):
+        if block.is_new and any(self._proxies_to_app(block, each) for each in locations):
             yield from (("GET", path) for path in _app_pages(self.settings))
         for location in (each for each in locations if not each.value.startswith("@")):
             if not (requests := harmless_requests(location)):
                 self.found.left_out.add(" ".join(location.values))
             yield from requests
 
-    def _is_apps(self, block: Block, handler: Directive) -> bool:
+    def _proxies_to_app(self, block: Block, handler: Directive) -> bool:
         return block.is_new and self.settings.app_name in block.configuration.backends(handler)
 
-    def _add(self, request: Request) -> None:
+    def _add(self, request: ProbeRequest) -> None:
         blocks = self.blocks_at.get(request.entrance, [])
         handlers = [(block, block.handler(request.path)) for block in blocks]
         leaving = [h for block, h in handlers if block.configuration.leaves_the_site(h, self.known)]
         # If the new site proxies the request to the app, send it even if the old backend looks
         # external: the old file may name the app in a way that only nginx can resolve.
-        is_apps = any(self._is_apps(block, handler) for block, handler in handlers)
+        is_apps = any(self._proxies_to_app(block, handler) for block, handler in handlers)
         is_start_page = (request.method, request.path) == ("GET", "/")
         if leaving and not is_apps and not is_start_page:
             self.found.left_out.add(" ".join(leaving[0].values))
@@ -135,10 +139,10 @@ class _Chooser:
         self.found.requests.append(request)
         for limit in (each for each in limits if each.interval > LONGEST_INTERVAL):
             self.found.refusals[request] = limit.status
-        if any(self._is_old_apps(block, handler) for block, handler in handlers):
+        if any(self._proxies_to_old_app(block, handler) for block, handler in handlers):
             self.found.to_old_app.add(request)
 
-    def _rate_limits(self, request: Request) -> list[RateLimit]:
+    def _rate_limits(self, request: ProbeRequest) -> list[RateLimit]:
         """Return the rate limits that may apply to a request.
 
         A request for an unknown host name may reach any server block on its port.
@@ -148,7 +152,7 @@ class _Chooser:
         blocks = self.blocks_at.get(request.entrance, at_port)
         return [each.configuration.rate_limit(each.handler(request.path)) for each in blocks]
 
-    def _is_old_apps(self, block: Block, handler: Directive) -> bool:
+    def _proxies_to_old_app(self, block: Block, handler: Directive) -> bool:
         backends = block.configuration.backends(handler) if block.is_new else []
         addresses = (each.replace("localhost", LOOPBACK) for each in backends)
         return any(each in self.settings.adopt_apps for each in addresses)

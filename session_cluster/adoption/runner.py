@@ -22,7 +22,7 @@ from roles.lb.backends import Backend
 from roles.lb.steps import Routing
 from session_cluster.adoption import state
 from session_cluster.adoption.actions import act
-from session_cluster.adoption.switch import UNSEEN, bring_back, lost_by_adoption, old_apps_of
+from session_cluster.adoption.switch import UNSEEN, lost_by_adoption, old_apps_of, restore_old_site
 from session_cluster.rollout.plan.model import Goal, Plan, Problem, Slot, Step, StepError
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.runner import Runner
@@ -31,7 +31,7 @@ from session_cluster.shared.run.run import Run
 from session_cluster.shared.startup.invocation import command_for
 
 if TYPE_CHECKING:
-    from session_cluster.adoption.comparison import Comparison
+    from session_cluster.adoption.comparison import SiteComparison
     from session_cluster.shared.visits.visitor import Visitor
 
 Result = TypeVar("Result")
@@ -121,22 +121,24 @@ class AdoptingRunner(Runner):
             self._compare()
         return problems or (self._unread_session(step) if step.action == "check" else [])
 
-    def _new_comparisons(self) -> list["Comparison"]:
+    def _new_comparisons(self) -> list["SiteComparison"]:
         # Imported lazily, because only the adopting deploy needs these modules.
-        from session_cluster.adoption.comparison import Comparison
-        from session_cluster.adoption.questions import questions_for
+        from session_cluster.adoption.comparison import SiteComparison
+        from session_cluster.adoption.questions import comparison_requests_for
 
         settings, facts, ask = self.run.settings, self.run.facts, partial(ask_site, self.run)
         addresses = [each.url_address for each in self._cluster.members]
         return [
-            Comparison(settings, lb, questions_for(settings, facts(lb), addresses), ask, sleep)
+            SiteComparison(
+                settings, lb, comparison_requests_for(settings, facts(lb), addresses), ask, sleep
+            )
             for lb in self._cluster.lb
         ]
 
-    def _on_each(self, work: Callable[["Comparison"], Result], title: str) -> list[Result]:
+    def _on_each(self, work: Callable[["SiteComparison"], Result], title: str) -> list[Result]:
         """Call `work` for all load balancers in parallel; raises RefusedError."""
 
-        def on(comparison: "Comparison") -> Result | RefusedError:
+        def on(comparison: "SiteComparison") -> Result | RefusedError:
             try:
                 return work(comparison)
             except RefusedError as error:
@@ -209,7 +211,7 @@ class AdoptingRunner(Runner):
         self.observer.read_again()
         crowded = [m for m in self.old_site.stopping if self.observer.facts(m).old_stopped]
         try:
-            bring_back(self.run, self._hosts, crowded)
+            restore_old_site(self.run, self._hosts, crowded)
         except RefusedError as again:
             yield f"The old site is not back yet ({again}). The hosts go on trying by themselves."
             return

@@ -7,7 +7,7 @@ from roles.engine.member import Member
 from roles.lb.backends import ADOPTED, Backend
 from roles.profile import Profile
 from session_cluster.shared.catalog import DRAIN
-from session_cluster.shared.cluster.old_apps import OldApp, old_apps
+from session_cluster.shared.cluster.old_apps import OldAppEndpoint, old_apps
 from session_cluster.shared.run.run import Run
 
 # The length of an old app's backend ID. The IDs of the kit's JVMs, which session IDs carry as a
@@ -28,11 +28,11 @@ def is_done(run: Run) -> bool:
     return not is_pending(run) and any(run.facts(lb).adoption == "done" for lb in run.cluster.lb)
 
 
-def running_apps(run: Run) -> list[OldApp]:
+def running_apps(run: Run) -> list[OldAppEndpoint]:
     return [each for each in old_apps(run.cluster) if each.port in run.facts(each.member).old_apps]
 
 
-def name_of(run: Run, app: OldApp) -> str:
+def name_of(run: Run, app: OldAppEndpoint) -> str:
     found = run.facts(app.member).old_apps.get(app.port)
     return f"{(found and found.unit) or f'the app at port {app.port}'} on {app.member.name}"
 

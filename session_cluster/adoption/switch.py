@@ -19,7 +19,7 @@ from session_cluster.rollout.observing import START_MB, needed_mb
 from session_cluster.rollout.plan.model import Step
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
-from session_cluster.shared.cluster.old_apps import OldApp
+from session_cluster.shared.cluster.old_apps import OldAppEndpoint
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
@@ -34,7 +34,7 @@ class OldApps:
     `backends` is empty unless the old apps keep serving their in-memory sessions.
     """
 
-    apps: Mapping[OldApp, str]
+    apps: Mapping[OldAppEndpoint, str]
     backends: Sequence[Backend]
     # The servers whose old app must stop before the new app starts, each with the reason.
     stopping: Mapping[Member, str]
@@ -118,7 +118,7 @@ def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
     yield "If anything fails, the old site comes back."
 
 
-def bring_back(run: Run, hosts: Sequence[Member], crowded: Sequence[Member]) -> None:
+def restore_old_site(run: Run, hosts: Sequence[Member], crowded: Sequence[Member]) -> None:
     """Start the old apps, restore nginx's files and stop the kit's JVMs; raises RefusedError.
 
     `crowded` hosts can't run both apps, so the kit's JVMs stop first and nginx delays requests.

@@ -13,7 +13,7 @@ from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.run import PLAN
 from session_cluster.adoption.actions import revised_files
-from session_cluster.adoption.switch import bring_back
+from session_cluster.adoption.switch import restore_old_site
 from session_cluster.rollout.observing import RESERVE_MB
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.comparison.guards import destruction_error
@@ -21,7 +21,7 @@ from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 
-def _crowded(run: Run) -> list[Member]:
+def _hosts_without_room(run: Run) -> list[Member]:
     def has_room(facts: HostFacts) -> bool:
         is_enough = facts.available_mb >= sum(facts.old_stopped.values()) + RESERVE_MB
         return not facts.old_stopped or (is_enough and run.settings.restarts != "in_place")
@@ -42,7 +42,7 @@ def _in_memory(run: Run) -> list[int | None]:
 def _sentences(run: Run) -> Iterator[str]:
     settings = run.settings
     yield f"Brings back the old app and its nginx files, and stops {settings.app_name}."
-    if crowded := _crowded(run):
+    if crowded := _hosts_without_room(run):
         names = " and ".join(member.name for member in crowded)
         yield f"Requests wait for its start, because only one app can run on {names}."
     counts = _in_memory(run)
@@ -59,9 +59,9 @@ def _go_back(state: State, host: Host, run: Run) -> bool:
     record.has_visitors = True
     record.changed.update((member.name, slot) for member in run.cluster.app for slot in SLOTS)
     in_memory = _in_memory(run)
-    hosts, crowded = _adopted_hosts(run), _crowded(run)
+    hosts, crowded = _adopted_hosts(run), _hosts_without_room(run)
     try:
-        bring_back(run, hosts, crowded)
+        restore_old_site(run, hosts, crowded)
     except RefusedError as error:
         # The slots may already have stopped, so the number of lost sessions is unknown.
         record.lost_sessions += [None for count in in_memory if count != 0]

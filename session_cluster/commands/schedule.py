@@ -29,7 +29,7 @@ def _path(inventory: str) -> str:
     return os.path.join(realpath(dirname(path)), basename(path))
 
 
-def _own(lines: Sequence[str], inventory: str) -> list[str]:
+def _lines_of_inventory(lines: Sequence[str], inventory: str) -> list[str]:
     # Previous kit versions wrote the target of a symlinked inventory into the crontab.
     paths = (_path(inventory), realpath(_path(inventory)))
     return [line for line in lines if inventory_in(line) in paths]
@@ -37,16 +37,16 @@ def _own(lines: Sequence[str], inventory: str) -> list[str]:
 
 def _replace(lines: Sequence[str], inventory: str, wanted: Sequence[str]) -> list[str]:
     """Replace an inventory's crontab lines with `wanted`, and return the resulting crontab."""
-    own = _own(lines, inventory)
+    own = _lines_of_inventory(lines, inventory)
     write_crontab([*(line for line in lines if line not in own), *wanted])
     found = read_crontab()
-    if _own(found, inventory) != wanted:
+    if _lines_of_inventory(found, inventory) != wanted:
         raise RefusedError("crontab reported no error, but didn't keep the change: see crontab -l.")
     return found
 
 
-def _others(lines: Sequence[str], inventory: str) -> Iterator[str]:
-    own = _own(lines, inventory)
+def _other_backups_notice(lines: Sequence[str], inventory: str) -> Iterator[str]:
+    own = _lines_of_inventory(lines, inventory)
     if others := [line for line in lines if ANY_BACKUP.match(line) and line not in own]:
         yield "\n".join(["These other backups stay in your crontab:", *others])
 
@@ -59,7 +59,7 @@ def start_backups(inventory: str, hour: int, minute: int) -> Iterator[str]:
         raise RefusedError(error)
     line = backup_line(hour, minute, os.getcwd(), _path(inventory), age)
     lines = _replace(read_crontab(), inventory, [line])
-    yield from _others(lines, inventory)
+    yield from _other_backups_notice(lines, inventory)
     yield from _warnings(inventory, job_environment(lines))
     yield f"Your crontab now has:\n{line}"
 
@@ -82,10 +82,10 @@ def _warnings(inventory: str, environment: Mapping[str, str]) -> Iterator[str]:
 def stop_backups(inventory: str) -> Iterator[str]:
     """End a site's scheduled backup, even if its inventory is gone; raises RefusedError."""
     lines = read_crontab()
-    if _own(lines, inventory):
+    if _lines_of_inventory(lines, inventory):
         lines = _replace(lines, inventory, [])
         yield f"Removed the backup of {inventory} from your crontab."
     else:
         find_inventory(inventory)
         yield f"`schedule` has no backup of {inventory} in your crontab."
-    yield from list(_others(lines, inventory)) or ["No backup is scheduled now."]
+    yield from list(_other_backups_notice(lines, inventory)) or ["No backup is scheduled now."]

@@ -87,7 +87,7 @@ class Announcer:
             (Topic.WATCH, _watch(settings, self.changes, plan)),
             (Topic.JOBS, self._jobs(plan)),
             (Topic.HOSTS, announced_departures(self.cluster, self.facts)),
-            (Topic.HOSTS, announced_left_behind(self.cluster)),
+            (Topic.HOSTS, announced_skipped_hosts(self.cluster)),
         ]
 
     def _release(self, site: Site, plan: Plan) -> Iterator[str]:
@@ -183,10 +183,13 @@ class Announcer:
             yield from announced_jobs(self.cluster.settings, artifact, self.decision.secrets, plan)
 
 
-def announced_left_behind(cluster: Cluster) -> list[str]:
+def announced_skipped_hosts(cluster: Cluster) -> list[str]:
     """Return sentences about the hosts that the setting `without` skips, and the consequences."""
-    servers, lbs = _left(cluster, cluster.every_app), _left(cluster, cluster.every_lb)
-    redis = _left(cluster, cluster.every_redis) if cluster.redis_group.replicates else []
+    servers, lbs = (
+        _skipped_names(cluster, cluster.every_app),
+        _skipped_names(cluster, cluster.every_lb),
+    )
+    redis = _skipped_names(cluster, cluster.every_redis) if cluster.redis_group.replicates else []
     said = []
     if servers:
         said.append(
@@ -209,13 +212,13 @@ def announced_left_behind(cluster: Cluster) -> list[str]:
 
 
 def lost_on_skipped(cluster: Cluster) -> list[str]:
-    servers = _left(cluster, cluster.every_app)
+    servers = _skipped_names(cluster, cluster.every_app)
     if servers and not cluster.settings.session_profile.in_redis:
         return [f"Sessions in the memory of {_names(servers)} are lost."]
     return []
 
 
-def _left(cluster: Cluster, members: tuple[Member, ...]) -> list[str]:
+def _skipped_names(cluster: Cluster, members: tuple[Member, ...]) -> list[str]:
     return [member.name for member in members if member.name in cluster.without]
 
 

@@ -17,14 +17,14 @@ from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_
 from session_cluster.rollout.plan.planner import unfit_for_redis
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.rehearsal.pages import AppAddress
-from session_cluster.rollout.rehearsal.plan import Verdict
+from session_cluster.rollout.rehearsal.plan import RehearsalVerdict
 from session_cluster.rollout.rehearsal.steps import rehearse
 from session_cluster.rollout.returning.visitors import returning_visitors_of
-from session_cluster.rollout.slots import Slots
+from session_cluster.rollout.slots import SlotController
 from session_cluster.rollout.watch.watching import Watch
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.old_apps import OldApp
+from session_cluster.shared.cluster.old_apps import OldAppEndpoint
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.health_checks import SESSIONS, Visits
 from session_cluster.shared.visits.in_redis import clear_caches
@@ -46,8 +46,8 @@ class Checks:
     def __init__(self, run: Run) -> None:
         self.run, self.cluster, self.progress = run, run.cluster, Progress(run)
         self.visitors, self.returning = Visitors(run), returning_visitors_of(run)
-        self.log = Slots(run).log
-        self._verdict: Verdict | None = None
+        self.log = SlotController(run).log
+        self._verdict: RehearsalVerdict | None = None
 
     def check(
         self, slots: Sequence[Slot], held: Collection[str], rehearses: bool, old: Slot | None
@@ -89,7 +89,7 @@ class Checks:
             return {new: f"rehearsal: {self._verdict.error} {self._verdict.advice}".rstrip()}
         if not self._verdict.tolerates:
             return failures
-        self.returning.excuse_loss_in_redis()
+        self.returning.tolerate_loss_in_redis()
         return {}
 
     def check_shared_session(self, slots: Sequence[Slot]) -> list[Problem]:
@@ -145,7 +145,7 @@ class Checks:
         return Problem(slot.server, reason, self.log(slot, _seconds_since(began))[-1:])
 
     def watch(
-        self, slots: Sequence[Slot], replaced: Sequence[Slot], old: Sequence[OldApp] = ()
+        self, slots: Sequence[Slot], replaced: Sequence[Slot], old: Sequence[OldAppEndpoint] = ()
     ) -> list[Problem]:
         """Monitor slots after the cutover; return a problem if their release is faulty."""
         began = monotonic()
@@ -244,9 +244,9 @@ class Visitors:
         This is needed only if the revision has no stored journey, or a weaker journey.
         """
         member, revision, journeys = self.cluster.member(slot.server), slot.revision, self.journeys
-        if journeys.is_settled(revision) or not journeys.is_in_doubt(member, revision):
+        if journeys.is_settled(revision) or not journeys.may_have_wrong_journey(member, revision):
             return
-        journeys.keep_todays(revision)
+        journeys.use_configured_journey(revision)
         # Retry once, so that a transient failure doesn't disable the check after the migration.
         error = self._visits(slot).failed_attempt() and self._visits(slot).failed_attempt()
         if not error:
@@ -255,7 +255,7 @@ class Visitors:
         # Fall back to the revision's stored journey or its start page, except for a breaking
         # migration: a working start page doesn't prove that the old release fits the new schema.
         if not is_breaking:
-            journeys.give_up_todays(member, revision)
+            journeys.use_stored_journey(member, revision)
         line = (
             f"{revision} fails today's journey before the migration ({error}), so that journey "
             "can't tell whether the migration harms it"
@@ -302,7 +302,7 @@ class Visitors:
         self.progress.say(slot.server, visits.said)
         return error
 
-    def session_of_old_app(self, app: OldApp) -> Visitor | None:
+    def session_of_old_app(self, app: OldAppEndpoint) -> Visitor | None:
         """Return a visitor with a session on a manually started app; None if that fails."""
         visitor, tried = watched_old_app(app).visits(self.run).new_session()
         if tried.failed:
@@ -325,5 +325,5 @@ def watched_slot(cluster: Cluster, slot: Slot) -> Watched:
     return Watched(cluster.member(slot.server), slot.name, slot.port, slot.revision)
 
 
-def watched_old_app(app: OldApp) -> Watched:
+def watched_old_app(app: OldAppEndpoint) -> Watched:
     return Watched(Member(app.member.name, app.address), ADOPTED, app.port)

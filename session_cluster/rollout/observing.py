@@ -25,7 +25,7 @@ from session_cluster.shared.run.run import Run
 START_MB = 400
 # Memory to leave free for the host's other processes.
 RESERVE_MB = 128
-INSIST = 'set restarts = "side_by_side"'
+SIDE_BY_SIDE_ADVICE = 'set restarts = "side_by_side"'
 
 
 class Observer:
@@ -171,7 +171,7 @@ def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[
         return "", ""
     if facts.state_file:
         shared = f"two instances would share the app's files, such as {facts.state_file}"
-        return f"{shared} (move them to one of app_folders, or {INSIST})", ""
+        return f"{shared} (move them to one of app_folders, or {SIDE_BY_SIDE_ADVICE})", ""
     available = facts.available_mb + draining.mb
     shortage = f"{{}} MB of memory are needed, and {available} MB are available"
     start = active.start_mb or min(active.mb, START_MB)
@@ -180,7 +180,7 @@ def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[
         return shortage.format(needed), ""
     if facts.log_file:
         shared = f"two instances would share the log file {facts.log_file}"
-        return "", f"{shared} (log to the console instead, or {INSIST})"
+        return "", f"{shared} (log to the console instead, or {SIDE_BY_SIDE_ADVICE})"
     # The new JVM will grow as large as the old JVM. Without a handover of the sessions, both JVMs
     # keep running and either may grow further, so also reserve one full heap.
     may_hand_over = settings.handover and settings.linger is None and profile.saves_sessions

@@ -16,12 +16,14 @@ from session_cluster.rollout.plan.id_prefixes import owner_of
 from session_cluster.rollout.plan.model import Problem, SessionList, Slot, Step, problems_of
 from session_cluster.rollout.plan.planner import unfit_for_memory
 from session_cluster.rollout.progress import Progress
-from session_cluster.rollout.slots import Slots
+from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster.redis_sessions import hosts_of_store, slot_with_redis_sessions
 from session_cluster.shared.run.run import Run
 
 MOST_ROUNDS = 10
-NO_WAY_BACK = "any server that has swapped already could lose its sessions in a Redis that fails"
+ROLLBACK_NEEDS_REDIS = (
+    "any server that has swapped already could lose its sessions in a Redis that fails"
+)
 KEEP_APPEARING = "new sessions keep appearing in Redis"
 
 # In seconds.
@@ -34,7 +36,7 @@ COMPLETE = "complete"
 class OutOfRedis:
     """Runs a rollout's steps that take sessions out of Redis."""
 
-    slots: Slots
+    slots: SlotController
     list_sessions: Callable[[], SessionList]
     progress: Progress
 
@@ -92,7 +94,7 @@ def id_lines(listed: SessionList, slot: Slot, owners: Sequence[Slot]) -> str:
 def _declined_restart(slot: Slot, reason: str) -> Problem:
     # If Redis itself has failed, the Java library and `list_sessions` both give a reason that
     # begins with "Redis ".
-    stays = NO_WAY_BACK if reason.startswith("Redis ") else None
+    stays = ROLLBACK_NEEDS_REDIS if reason.startswith("Redis ") else None
     return Problem(slot.server, unfit_for_memory(slot, reason), stays=stays)
 
 

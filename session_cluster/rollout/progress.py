@@ -11,7 +11,7 @@ from roles.app.facts import SlotFacts
 from roles.engine.steps.run import FAILED, PHASE
 from session_cluster.rollout.migrations.log import outcomes
 from session_cluster.rollout.plan.model import Plan, Slot, Step, listed
-from session_cluster.shared.reports.record import Check, Record, record_of
+from session_cluster.shared.reports.record import HealthCheckResult, RunRecord, record_of
 from session_cluster.shared.run.run import Run
 
 TITLES = {
@@ -56,7 +56,7 @@ def phase_title(step: Step, plan: Plan) -> str:
 
 
 def count_lost_sessions(
-    record: Record, action: str, slot: Slot, before: SlotFacts, output: Found
+    record: RunRecord, action: str, slot: Slot, before: SlotFacts, output: Found
 ) -> None:
     """Record how many sessions a successful action has ended."""
     lost = next((int(counts.split()[1]) for counts in output["sessions"]), None)
@@ -79,7 +79,7 @@ def count_lost_sessions(
         record.lost_sessions.append((lost or 0) if slot.takes_saved else at_start)
 
 
-def count_moved_sessions(record: Record, action: str, slot: Slot, output: Found) -> None:
+def count_moved_sessions(record: RunRecord, action: str, slot: Slot, output: Found) -> None:
     """Record how many sessions a successful action has moved to another JVM."""
     kept = next((int(counts.split()[0]) for counts in output["sessions"]), 0)
     # Store one count per place, so that sessions that move twice in a rollout count only once.
@@ -152,13 +152,15 @@ class Progress:
 
     def start_failed(self, slot: Slot, output: Found) -> None:
         check, seconds = output["failure"][0].partition(":")[0], float(output["failed_after"][0])
-        self.record.checks.append(Check(slot.server, check, seconds, False))
+        self.record.checks.append(HealthCheckResult(slot.server, check, seconds, False))
 
     def action_succeeded(self, action: str, slot: Slot, before: SlotFacts, output: Found) -> None:
         for times in output["times"]:
             began, started, ready = map(float, times.split())
             for check, seconds in (("start", started - began), ("readiness", ready - started)):
-                self.record.checks.append(Check(slot.server, check, round(seconds, 2), True))
+                self.record.checks.append(
+                    HealthCheckResult(slot.server, check, round(seconds, 2), True)
+                )
         for counts in output["sessions"]:
             kept, lost = counts.split()
             text = f"{slot.name}: sessions kept: {kept}, lost: {lost}"

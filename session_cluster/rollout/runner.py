@@ -45,7 +45,7 @@ from session_cluster.rollout.plan.planner import (
 )
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.proof.start_pages import start_pages_of
-from session_cluster.rollout.slots import SlotAction, Slots
+from session_cluster.rollout.slots import SlotAction, SlotController
 from session_cluster.rollout.start_page_check import StartPageCheck
 from session_cluster.shared.run.run import Run
 
@@ -85,7 +85,7 @@ class Runner:
         self.rehearses = rehearses(run.settings, run.command) and not is_recovery
         self.progress = Progress(run)
         self.observer = Observer(run, is_recovery)
-        self.slots = Slots(run, is_recovery)
+        self.slots = SlotController(run, is_recovery)
         self.router = Router(run, is_recovery)
         self.lbs = LoadBalancers(run.cluster, run, self.progress)
         self._out_of_redis = OutOfRedis(self.slots, partial(list_sessions, run), self.progress)
@@ -133,7 +133,7 @@ class Runner:
                     returning.note(self.plan.steps[done])
                     done += 1
             else:
-                self._plan_another_way(step, problems)
+                self._replan_after_failure(step, problems)
                 self.revert_unfinished()
                 done = 0
         self._watch_moved_sessions(began)
@@ -456,14 +456,14 @@ class Runner:
                 self._unannounced |= keys_of(held)
         self._continue_with(plan)
 
-    def _plan_another_way(self, step: Step, problems: list[Problem]) -> None:
+    def _replan_after_failure(self, step: Step, problems: list[Problem]) -> None:
         """Read the hosts again, and plan around a failed step; raises StepError if that fails."""
         self.progress.step_failed()
         self.checks.visitors.forget()
         first = problems[0]
         cannot_load = all(each.retry_with == "blue-green" for each in problems)
         if step.action == "recheck":
-            self._leave_previous(first)
+            self._treat_migration_as_breaking(first)
         elif cannot_load and step.is_optional:
             self._leave_draining(step, problems)
         elif cannot_load and self._unannounced & keys_of(step.slots):
@@ -475,7 +475,7 @@ class Runner:
         if self.plan.refusal:
             raise StepError(step, [Problem(first.host, self.plan.refusal)])
 
-    def _leave_previous(self, problem: Problem) -> None:
+    def _treat_migration_as_breaking(self, problem: Problem) -> None:
         logger.warning(
             f"    The previous release on {problem.host} fails after the migration: "
             f"{problem.reason}. All visitors move to the new one now."
@@ -539,14 +539,14 @@ def _as_unfit(step: Step, problems: list[Problem]) -> list[Problem]:
     """Turn refusals to move sessions into Redis into failures that advise how to proceed."""
     slots = {slot.server: slot for slot in step.slots}
     return [
-        Problem(each.host, unfit_for_redis(slots[each.host], _with_order_of_fix(each.reason)))
+        Problem(each.host, unfit_for_redis(slots[each.host], _with_fix_first_advice(each.reason)))
         if each.is_refusal
         else each
         for each in problems
     ]
 
 
-def _with_order_of_fix(reason: str) -> str:
+def _with_fix_first_advice(reason: str) -> str:
     """If `reason` is about serialization, add the advice to release a fix first.
 
     The old JVM serializes the sessions, so the fix must be running before the profile changes.

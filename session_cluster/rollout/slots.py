@@ -10,7 +10,7 @@ from typing import Literal
 
 from roles.agent.facts import Found, facts_in
 from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS
-from roles.agent.slots.candidate import NewRevision, RedisToday, file_lines
+from roles.agent.slots.candidate import CurrentRedisAccess, NewRevision, file_lines
 from roles.agent.slots.environment import redis_place_in
 from roles.agent.steps import slot as agent
 from roles.agent.steps.slot import Actions, SlotOrder
@@ -43,7 +43,7 @@ from session_cluster.shared.run.run import Run
 SlotAction = Callable[[Actions], None]
 # How a server's history records a change of its revision (a release plus its settings). "restore"
 # undoes a failed deploy.
-How = Literal["deploy", "rollback", "restore"]
+RevisionChangeKind = Literal["deploy", "rollback", "restore"]
 # The actions whose failure counts only as a refusal, because the slots keep serving as before.
 REFUSABLE = (
     Actions.offer,
@@ -63,14 +63,14 @@ HANDOVER_PHASES: dict[SlotAction, int] = {
 }
 
 
-class Slots:
+class SlotController:
     """The slots of a cluster, for one rollout."""
 
     def __init__(self, run: Run, is_recovery: bool = False) -> None:
         self.run, self.progress = run, Progress(run)
         self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
         self.migrations = desired_migrations(run)
-        self.how: How = "deploy" if run.command.installs_jar else "rollback"
+        self.how: RevisionChangeKind = "deploy" if run.command.installs_jar else "rollback"
         if is_recovery:
             self.how = "restore"
 
@@ -85,7 +85,7 @@ class Slots:
         if result.succeeded:
             self.progress.action_succeeded(name, slot, before, output)
             if output["server"] and self.how == "deploy" and slot.state == "active":
-                self._meet_app(slot, output)
+                self._record_app_report(slot, output)
             if action is Actions.accept:
                 address = self.cluster.member(slot.server).url_address
                 self.progress.serves(f"{address}:{slot.port}", slot.revision)
@@ -101,7 +101,7 @@ class Slots:
             return Problem(slot.server, failure, is_refusal=True)
         if action is Actions.start:
             self.progress.start_failed(slot, output)
-        return self._with_remedy(Problem(slot.server, failure, self._log_in(result)), output)
+        return self._with_retry_method(Problem(slot.server, failure, self._log_in(result)), output)
 
     def log(self, slot: Slot, seconds: int) -> tuple[str, ...]:
         """Return a summary of the last seconds of a slot's log."""
@@ -148,7 +148,9 @@ class Slots:
             order,
             readiness_checks(settings, member.url_address),
             self._new_revision(action, member),
-            RedisToday("", "") if self._restores_old_redis(slot) else self._redis_today(),
+            CurrentRedisAccess("", "")
+            if self._restores_old_redis(slot)
+            else self._current_redis_login(),
         )
         stop = stop_seconds(*settings.given_properties)
         timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
@@ -192,17 +194,17 @@ class Slots:
         store = self.facts(self.cluster.member(slot.server)).session_store_of.get(slot.revision)
         return store is not None and not is_configured_redis(self.cluster, store)
 
-    def _redis_today(self) -> RedisToday:
+    def _current_redis_login(self) -> CurrentRedisAccess:
         """Return the current Redis password and address, for starting a stored revision."""
         cluster, password, place = self.cluster, self.decision.redis_password(), ""
         if cluster.redis and password is not None and not cluster.settings.redis_address:
             redis = redis_connection(cluster.redis_group, password, self.decision.redis_ca())
             place = redis_place_in(render_redis_lines(cluster.settings, redis))
-        return RedisToday(password or "", place)
+        return CurrentRedisAccess(password or "", place)
 
     # Interpreting the agent's output.
 
-    def _with_remedy(self, problem: Problem, output: Found) -> Problem:
+    def _with_retry_method(self, problem: Problem, output: Found) -> Problem:
         if output["conflict"]:
             conflict = f"the app can't run twice on this host: {output['conflict'][-1]}"
             return replace(
@@ -220,7 +222,7 @@ class Slots:
         exported = (os.environ.get(name, "") for name in variables)
         return [self.decision.redis_password() or "", *exported, *secrets_in_settings(settings)]
 
-    def _meet_app(self, slot: Slot, output: Found) -> None:
+    def _record_app_report(self, slot: Slot, output: Found) -> None:
         """Record the migration locations that a new release reports, and warn of surprises.
 
         On a first deploy, or if the locations have changed, also print what the app uses.

@@ -25,7 +25,7 @@ from roles.engine.ssh.connecting import changed_key_advice
 from roles.engine.ssh.known_hosts import KeysOfHost, known_hosts
 from roles.engine.ssh.login import write_login
 from roles.engine.ssh.prompts import ssh_folder
-from roles.engine.ssh.route import Route
+from roles.engine.ssh.route import SshRoute
 
 # A host presents its key before authentication, so no login is needed.
 KEY_ONLY_OPTIONS = {
@@ -57,7 +57,7 @@ class HostKey:
     """The key that a host presents; `error` tells why there is no `key`."""
 
     name: str
-    route: Route
+    route: SshRoute
     key: PKey | None
     error: str = ""
 

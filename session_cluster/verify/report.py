@@ -8,11 +8,11 @@ from xml.etree import ElementTree
 from roles.engine.errors import RefusedError
 
 # The name of the JUnit properties that contain the findings.
-SAW = "saw"
+FINDING_PROPERTY = "saw"
 
 
 @dataclass(frozen=True)
-class Check:
+class VerificationCheck:
     """A check; `failure` has the expected and the actual result, and is empty if it passed."""
 
     name: str
@@ -23,11 +23,11 @@ class Check:
 class Verification:
     """The checks that ran, and in `seen` the findings that they reported as sentences."""
 
-    checks: Sequence[Check]
+    checks: Sequence[VerificationCheck]
     seen: Sequence[str]
 
     @property
-    def failed(self) -> list[Check]:
+    def failed(self) -> list[VerificationCheck]:
         return [check for check in self.checks if check.failure]
 
 
@@ -44,8 +44,12 @@ def read_verification(file: Path, command: str) -> Verification:
         ) from None
     ran = [case for case in report.iter("testcase") if case.find("skipped") is None]
     return Verification(
-        checks=[Check(_name(case), _failure(case)) for case in ran],
-        seen=[each.get("value", "") for each in report.iter("property") if each.get("name") == SAW],
+        checks=[VerificationCheck(_name(case), _failure(case)) for case in ran],
+        seen=[
+            each.get("value", "")
+            for each in report.iter("property")
+            if each.get("name") == FINDING_PROPERTY
+        ],
     )
 
 

@@ -7,7 +7,7 @@ from typing import Any
 from testinfra.backend.base import CommandResult
 from testinfra.backend.ssh import SshBackend
 
-from roles.engine.ssh.sudo import ASKING
+from roles.engine.ssh.sudo import SUDO_WITH_PASSWORD
 
 
 class SshWithPassword(SshBackend):  # type: ignore[misc]
@@ -19,7 +19,7 @@ class SshWithPassword(SshBackend):  # type: ignore[misc]
 
     def get_sudo_command(self, command: str, sudo_user: str | None) -> str:
         user = f" -u {shlex.quote(sudo_user)}" if sudo_user else ""
-        return f"{ASKING}{user} /bin/sh -c {shlex.quote(command)}"
+        return f"{SUDO_WITH_PASSWORD}{user} /bin/sh -c {shlex.quote(command)}"
 
     def run_local(self, command: str, *args: str) -> CommandResult:
         encoded = self.encode(self.quote(command, *args))

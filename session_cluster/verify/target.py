@@ -21,7 +21,7 @@ from roles.engine.scripts import script_text
 from roles.engine.ssh.login import SshLogin, write_login
 from roles.engine.ssh.prompts import ssh_folder
 from roles.engine.ssh.sudo import SUDO_ADVICE, sudo_password
-from roles.engine.without_python import answered
+from roles.engine.without_python import with_query_results
 from session_cluster.shared.cluster.cluster import Cluster, build_cluster
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.cluster.paths import Paths
@@ -60,7 +60,7 @@ class Target:
         sudo = bool(self.hosts[member.name].data.get("_sudo"))
         shell = partial(self.logins[member.name].output, sudo=sudo)
         try:
-            return list(answered(shell(script_text(script, variables)), variables, shell))
+            return list(with_query_results(shell(script_text(script, variables)), variables, shell))
         except ConnectionError:
             return []
 
@@ -95,7 +95,9 @@ class Target:
             file, _ = settings.certificate_files(self.paths.certificate_file)
             certificates = shlex.quote("/^-----BEGIN CERT/,/^-----END CERT/p")
             command = f"sed -n {certificates} {shlex.quote(file)}"
-            pem = self.host(lb).run(command).stdout if file else self._shown_certificate(lb)
+            pem = (
+                self.host(lb).run(command).stdout if file else self._certificate_from_handshake(lb)
+            )
             if not pem:
                 place = file or f"port {settings.https_port}"
                 raise RefusedError(
@@ -104,7 +106,7 @@ class Target:
             self._certificates[lb.name] = f"{pem.strip()}\n".encode()
         return self._certificates[lb.name]
 
-    def _shown_certificate(self, lb: Member) -> str:
+    def _certificate_from_handshake(self, lb: Member) -> str:
         """Return the certificate that nginx presents in a TLS handshake.
 
         If nginx_site inherits or includes its certificate, the kit doesn't know the file's path.

@@ -10,7 +10,7 @@ from roles.engine.scripts import ScriptResult
 from roles.profile import Profile
 from session_cluster.commands.check.redis import local_redis
 from session_cluster.shared.visits import health_checks
-from session_cluster.shared.visits.in_redis import Forgotten
+from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from tests.advice import settings_in
 from tests.apps.local_swap import NEW_ID, OLD_ID, local_swap
 from tests.apps.old_boot import JOURNEY, notes
@@ -31,7 +31,9 @@ def smoke_error(monkeypatch, tmp_path_factory):
 
     def check(jar, *options, journey=JOURNEY, **data):
         def forget(_, keys):
-            return Forgotten(frozenset(key for key in keys if swap.redis.ask("del", key) == "1"))
+            return SessionDeletionResult(
+                frozenset(key for key in keys if swap.redis.ask("del", key) == "1")
+            )
 
         def ask(member, script, *rest, **named):
             if script != "redis_refusals":

@@ -58,7 +58,7 @@ class Regulars:
         try:
             visitor.look()
         except StepFailedError as error:
-            has_failed = error.is_passing
+            has_failed = error.is_retryable
             (self.failed if has_failed else self.lost).append(str(error))
             if not has_failed:
                 self.losses.append(monotonic())

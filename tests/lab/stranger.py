@@ -12,7 +12,7 @@ from pydantic import TypeAdapter
 
 from lab import commands
 from lab.commands import LAB_INVENTORY, Outcome
-from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.clients import trusting
 from session_cluster.shared.visits.visitor import Visitor, cookie_jar
@@ -59,7 +59,7 @@ class Stranger(Watched):
         """Provide a visitor who sends requests to one app server, without the load balancer."""
         port = self.target.cluster.settings.app_port
         url = f"http://{self.rig.address(server)}:{port}"
-        journey_steps = TypeAdapter(list[Step]).validate_python(steps)
+        journey_steps = TypeAdapter(list[JourneyStep]).validate_python(steps)
         # Draining the server would wait for an idle connection.
         transport = httpx.HTTPTransport(
             verify=trusting(None), limits=httpx.Limits(max_keepalive_connections=0)

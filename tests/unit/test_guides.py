@@ -9,7 +9,7 @@ import click
 import pytest
 
 from lab.topology import PROJECT
-from session_cluster.command import PassedOn, cli
+from session_cluster.command import PassThroughCommand, cli
 from session_cluster.shared.cluster.cluster import GROUPS
 from setup.setting_values import adapter_of
 from tests.lab.guides import blocks, missing_lines
@@ -29,7 +29,7 @@ def found_in_pages(pattern):
 def test_command_is_accepted(line):
     name, *arguments = shlex.split(line, comments=True)
     command = cli.commands[name]
-    if not isinstance(command, PassedOn):
+    if not isinstance(command, PassThroughCommand):
         command.make_context(name, list(arguments), click.Context(cli))
     for option, value in itertools.pairwise(arguments):
         if option == "--data":

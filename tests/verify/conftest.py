@@ -11,10 +11,10 @@ from roles.engine.member import Member
 from roles.engine.ssh.prompts import ssh_folder
 from roles.lb.own_routes import visitors_path
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.journey import StartPage
+from session_cluster.shared.cluster.journey import StartPageStep
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.site import connection_error
-from session_cluster.verify.report import SAW
+from session_cluster.verify.report import FINDING_PROPERTY
 from session_cluster.verify.target import Target, read_target
 from tests.verify import inventory_hosts
 from tests.verify.evidence import Evidence
@@ -23,7 +23,7 @@ from tests.verify.inventory_hosts import TARGET
 FOLDER = pytest.StashKey["TemporaryDirectory[str]"]()
 EVIDENCE = pytest.StashKey[Evidence]()
 # Checks of the generated nginx server block. They are skipped if nginx_site replaces that block.
-OF_THE_KITS_BLOCK = ("test_names", "test_tls_options", "test_tls_sessions")
+GENERATED_SERVER_BLOCK_TESTS = ("test_names", "test_tls_options", "test_tls_sessions")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -75,7 +75,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
         (kind == "test_sessions" and profile != settings.session_profile)
         or (stem.startswith("test_tls") and not settings.uses_tls)
         or (stem == "test_names" and not settings.server_names)
-        or (stem in OF_THE_KITS_BLOCK and settings.nginx_site)
+        or (stem in GENERATED_SERVER_BLOCK_TESTS and settings.nginx_site)
         or (stem == "test_redis_hosts" and not cluster.redis_group.replicates)
         or (stem == "test_baseline" and not settings.baseline)
         or (stem == "test_redis_tls" and not (settings.own_redis_tls and settings.uses_redis))
@@ -132,7 +132,7 @@ def _skip_visits_to_a_closed_port(request: pytest.FixtureRequest) -> None:
 def _skip_sessions_without_a_page_of_the_app(request: pytest.FixtureRequest) -> None:
     settings = request.config.stash[TARGET].cluster.settings
     own, last = settings.own_site, settings.journey[-1]
-    is_unreachable = own and isinstance(last, StartPage) and not visitors_path(own, last.path)
+    is_unreachable = own and isinstance(last, StartPageStep) and not visitors_path(own, last.path)
     if is_unreachable and request.path.stem.startswith("test_sessions"):
         reason = (
             f"no session was checked, because nginx_site doesn't pass {last.path} to the app: set "
@@ -150,7 +150,7 @@ def evidence(
     evidence = pytestconfig.stash[EVIDENCE]
     yield evidence
     for line in evidence.lines:
-        record_testsuite_property(SAW, line)
+        record_testsuite_property(FINDING_PROPERTY, line)
 
 
 def pytest_terminal_summary(

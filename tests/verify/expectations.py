@@ -46,7 +46,7 @@ def bindings(cluster: Cluster, member: Member, ipv6: bool) -> dict[int, set[str]
         found |= {port: all_addresses for port in settings.listen_ports}
     if member in cluster.app:
         found[settings.app_port] = {member.address}
-        if settings.actuator.is_bound_here:
+        if settings.actuator.binds_to_loopback:
             found[settings.actuator.port] = {LOOPBACK}
     if cluster.redis_group.deploys(member):
         ports = [

@@ -9,7 +9,7 @@ from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 from testinfra.backend.base import CommandResult
 
 from roles.engine.member import Member
-from roles.redis.access import redis_access, redis_listing
+from roles.redis.access import redis_access, redis_listing_access
 from session_cluster.shared.visits.sessions import INDEX_SECONDS
 from session_cluster.verify.target import Target
 from tests.verify.evidence import fail_check, mismatch
@@ -72,13 +72,13 @@ class RedisSessions:
         """Return the number of keys in the app's namespace."""
         return int(self._run(f"{self._scan()} | wc -l").stdout)
 
-    def shown_sessions(self) -> str:
+    def list_sessions_command(self) -> str:
         """Return a sudo command with which an operator can list the keys in the namespace."""
         return f"sudo sh -c {shlex.quote(self._scan())}"
 
     def _scan(self) -> str:
         pattern = f"{self.namespace}:*"
-        return redis_listing(self.target.cluster.redis_group).command(
+        return redis_listing_access(self.target.cluster.redis_group).command(
             "--scan", "--pattern", pattern
         )
 

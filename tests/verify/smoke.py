@@ -30,15 +30,15 @@ class SmokeVisitor:
 
     def arrive(self) -> None:
         """Send all requests of the journey."""
-        self._go(self.visitor.arrive)
+        self._run_or_fail_check(self.visitor.arrive)
 
     def look(self) -> None:
         """Repeat the journey's last step."""
-        self._go(self.visitor.look)
+        self._run_or_fail_check(self.visitor.look)
 
     def rule_out_error_page(self) -> None:
         """Detect error pages by comparing the journey's pages with a nonexistent page."""
-        self._go(self.visitor.rule_out_error_page)
+        self._run_or_fail_check(self.visitor.rule_out_error_page)
 
     def log_out(self) -> None:
         """End the session, because the app may allow only one session per user."""
@@ -73,7 +73,7 @@ class SmokeVisitor:
         """Check a result of the visitor's requests."""
         check(self.lb.name, what, expected=expected, found=found, command=self._command())
 
-    def _go(self, steps: Callable[[], None]) -> None:
+    def _run_or_fail_check(self, steps: Callable[[], None]) -> None:
         try:
             steps()
         except StepFailedError as error:

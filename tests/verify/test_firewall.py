@@ -5,7 +5,7 @@ from shlex import quote
 
 from roles.engine.member import Member
 from roles.engine.scripts import script_part
-from roles.firewall.files import ASKS, render_rules
+from roles.firewall.files import ENABLED_BY_MARKER, render_rules
 from roles.profile import Profile
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
@@ -44,7 +44,7 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
     facts = host.run(f"{FACTS}\nports= && print_listeners '' && print_ssh").stdout.split("\n")
     ports = sorted({int(line.split()[1]) for line in facts if line.startswith("ssh_port ")})
     rules = str(host.file(target.paths.firewall_rules).content_string).splitlines()
-    asks = bool(rules) and rules[0].startswith(ASKS)
+    asks = bool(rules) and rules[0].startswith(ENABLED_BY_MARKER)
     records = host.run(f"cat {target.paths.slots}/*/checked/record").stdout
     second_port = str(cluster.settings.second_port)
     if f"slot_port={second_port}\n" in records and any(second_port in rule for rule in rules):

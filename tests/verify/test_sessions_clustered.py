@@ -10,7 +10,7 @@ from testinfra.host import Host
 
 from roles.engine.member import Member
 from roles.redis.access import redis_access
-from session_cluster.shared.cluster.journey import StartPage
+from session_cluster.shared.cluster.journey import StartPageStep
 from session_cluster.verify.target import Target
 from tests.verify.cookies import check_session_cookie
 from tests.verify.evidence import Evidence, check, mismatch
@@ -89,13 +89,13 @@ def _missing_session(store: RedisSessions, visitor: SmokeVisitor, stored: list[s
         "Redis contains the visitor's session, and one cookie has its ID",
         expected=f"one key {store.namespace}:sessions:… for the visitor's cookies ({cookies})",
         found=" and ".join(stored) or "none: the app stores its sessions elsewhere",
-        command=store.shown_sessions(),
+        command=store.list_sessions_command(),
     )
 
 
 def _check_routing_only(visitor: SmokeVisitor, evidence: Evidence) -> None:
     _check_servers(visitor, evidence)
-    is_start_page = isinstance(visitor.target.cluster.settings.journey[-1], StartPage)
+    is_start_page = isinstance(visitor.target.cluster.settings.journey[-1], StartPageStep)
     evidence.saw(visitor.lb.name, NO_SESSION if is_start_page else NO_CONTENT)
 
 

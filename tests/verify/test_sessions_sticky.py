@@ -50,7 +50,7 @@ def test_one_server_serves_a_source_and_redis_gains_no_key(
             "the app adds no keys to Redis",
             expected=0,
             found=max(0, added),
-            command=redis.shown_sessions(),
+            command=redis.list_sessions_command(),
         )
         evidence.saw(name, "no keys added to Redis")
 

@@ -3,7 +3,7 @@
 import ssl
 from datetime import UTC, datetime
 
-from roles.certificates.certificate import ABOUT_TO_END, covers, leaf, read_certificate
+from roles.certificates.certificate import MIN_REMAINING_VALIDITY, covers, leaf, read_certificate
 from roles.engine.member import Member
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.visits.clients import (
@@ -44,7 +44,8 @@ def test_the_certificate_is_for_the_sites_names_and_lasts(
         lb.name,
         "its certificate does not expire soon",
         expected=True,
-        found=not certificate.ends_soon(now, ABOUT_TO_END) or f"{certificate.days_left(now)} days",
+        found=not certificate.ends_soon(now, MIN_REMAINING_VALIDITY)
+        or f"{certificate.days_left(now)} days",
         command=handshake_command(target, lb),
     )
     issuer = "self-signed" if certificate.is_self_signed else "issued by a CA"

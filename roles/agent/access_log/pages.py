@@ -27,7 +27,7 @@ LEAST_REFUSALS, LEAST_SECONDS = 5, 5
 
 
 @dataclass(frozen=True)
-class Requests:
+class RequestGroup:
     """A group of similar requests within one second.
 
     Most successful requests are grouped under the status 200, without a client address.
@@ -56,7 +56,7 @@ class Requests:
         return self.longest_seconds >= SLOW_SECONDS or self.status == WEBSOCKET
 
     @property
-    def is_given_up(self) -> bool:
+    def is_abandoned_after_wait(self) -> bool:
         """Whether the client disconnected after a long wait, rather than just clicking on."""
         return self.status == ABANDONED and self.is_slow
 
@@ -80,7 +80,7 @@ class Requests:
 
 
 @dataclass
-class History:
+class PageHistory:
     """The statistics of one page's responses.
 
     Times are measured by counting the seconds in which the site had any request.
@@ -93,29 +93,29 @@ class History:
     # The refusals per client since the page's last success, and the time of the first such refusal.
     streak: Counter[str] = field(default_factory=Counter)
     streak_began: int = 0
-    last_refused: Requests | None = None
+    last_refused: RequestGroup | None = None
     has_stopped: bool = False
 
     @property
     def is_quick(self) -> bool:
         return self.slow < SLOW_SHARE * self.served
 
-    def serve(self, requests: Requests, now: int) -> None:
+    def serve(self, requests: RequestGroup, now: int) -> None:
         self.served += requests.count
         self.slow += requests.count if requests.is_slow else 0
         self.served_at, self.has_stopped = now, False
         self.streak.clear()
 
-    def refuse(self, requests: Requests, now: int) -> None:
+    def refuse(self, requests: RequestGroup, now: int) -> None:
         if not self.streak:
             self.streak_began = now
         self.refused += requests.count
         self.streak[requests.client] += requests.count
         self.last_refused = requests
         if self.is_quick and not self.has_stopped and now - self.streak_began >= LEAST_SECONDS:
-            self.has_stopped = self._is_beyond_chance(now)
+            self.has_stopped = self._is_streak_significant(now)
 
-    def _is_beyond_chance(self, now: int) -> bool:
+    def _is_streak_significant(self, now: int) -> bool:
         """Return whether the current streak of refusals is statistically significant.
 
         Any client can provoke 4xx responses. So the client with the most refusals is ignored, and
@@ -128,14 +128,14 @@ class History:
         return refusals >= LEAST_REFUSALS and max(by_refusals, by_silence) < SIGNIFICANCE
 
 
-class Pages(defaultdict[str, History]):
+class PageHistories(defaultdict[str, PageHistory]):
     """The history of each page. Refusals by pages that match `removed` are ignored."""
 
     def __init__(self, removed: Iterable[str] = ()) -> None:
-        super().__init__(History)
+        super().__init__(PageHistory)
         self.removed, self._seconds = list(removed), set[int]()
 
-    def add(self, requests: Iterable[Requests]) -> None:
+    def add(self, requests: Iterable[RequestGroup]) -> None:
         for each in sorted(requests, key=lambda each: each.time):
             self._seconds.add(int(each.time))
             if each.status < 400 and each.upstream != NOTHING:
@@ -143,7 +143,7 @@ class Pages(defaultdict[str, History]):
             elif each.is_refused and not each.is_among(self.removed):
                 self[each.page].refuse(each, len(self._seconds))
 
-    def refusing(self) -> list[Requests]:
+    def refusing(self) -> list[RequestGroup]:
         """Return the last refusal of each page that used to work and now refuses all requests."""
         return [
             each.last_refused for each in self.values() if each.has_stopped and each.last_refused

@@ -26,7 +26,7 @@ SLOW_SECONDS = 0.9
 NOTHING = "-"
 
 
-class Request(NamedTuple):
+class LoggedRequest(NamedTuple):
     """A parsed log line. Each string is percent-encoded, or NOTHING if the value is empty."""
 
     time: datetime
@@ -44,7 +44,7 @@ class Request(NamedTuple):
     was_retried: bool
 
 
-def requests_after(since: float, lines: Iterable[bytes]) -> Iterator[Request]:
+def requests_after(since: float, lines: Iterable[bytes]) -> Iterator[LoggedRequest]:
     """Yield the requests after a Unix time. Skip malformed lines and the kit's own requests."""
     for line in lines:
         try:
@@ -55,7 +55,7 @@ def requests_after(since: float, lines: Iterable[bytes]) -> Iterator[Request]:
             yield request
 
 
-def _parse(line: bytes) -> Request | None:
+def _parse(line: bytes) -> LoggedRequest | None:
     time = TIME.match(line)
     fields = {name: text or number for name, text, number in FIELD.findall(line)}
     if not time or fields.get(b"visitor_request_id") == HEALTH_CHECK or fields.get(b"test"):
@@ -65,16 +65,16 @@ def _parse(line: bytes) -> Request | None:
     earlier, _, upstream = fields.get(b"upstream", b"").rpartition(b" ")
     # For a WebSocket, nginx logs the lifetime of the connection, which is not a response time.
     seconds = 0 if status == WEBSOCKET else float(fields.get(b"seconds", 0))
-    return Request(
+    return LoggedRequest(
         time=datetime.fromisoformat(time[1].decode()),
-        client=_word(_unescaped(fields.get(b"client", b""))),
-        method=_word(_unescaped(fields.get(b"method", b""))),
-        path=_word(path),
-        group=_word(ID.sub(b"*", path)),
+        client=_percent_encoded(_unescaped(fields.get(b"client", b""))),
+        method=_percent_encoded(_unescaped(fields.get(b"method", b""))),
+        path=_percent_encoded(path),
+        group=_percent_encoded(ID.sub(b"*", path)),
         status=status,
         seconds=seconds,
         wait_seconds=max(seconds - _streaming_seconds(fields), 0),
-        upstream=_word(upstream),
+        upstream=_percent_encoded(upstream),
         was_retried=bool(earlier),
     )
 
@@ -96,6 +96,6 @@ def _unescaped(text: bytes) -> bytes:
     return ESCAPE.sub(lambda found: found[2] or bytes([int(found[1], 16)]), text)
 
 
-def _word(text: bytes) -> str:
+def _percent_encoded(text: bytes) -> str:
     encoded = UNSAFE.sub(lambda found: b"%%%02X" % found[0][0], text[:LONGEST_WORD])
     return encoded.decode() or NOTHING

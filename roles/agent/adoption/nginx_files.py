@@ -41,7 +41,9 @@ def kept_paths(machine: Machine, adopted: str) -> list[str]:
     return sorted(listed.split("\0")[:-1])
 
 
-def put_back(machine: Machine, nginx: NginxPaths, revised: Mapping[str, bytes]) -> None:
+def restore_original_files(
+    machine: Machine, nginx: NginxPaths, revised: Mapping[str, bytes]
+) -> None:
     """Replace the file of the `nginx_site` setting with the old site's nginx files.
 
     A path in `revised` gets the given content instead of the original (roles/lb/leaving.py). If

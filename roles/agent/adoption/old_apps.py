@@ -49,7 +49,7 @@ def process_at(machine: Machine, port: int) -> int | None:
     return None
 
 
-class OldApp(NamedTuple):
+class OldAppControl(NamedTuple):
     """The old app on one port, and the files that record its state."""
 
     machine: Machine

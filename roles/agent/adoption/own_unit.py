@@ -19,7 +19,7 @@ WRAPPER = re.compile(
 IDLE = ("sleep", "tail")
 
 
-def service_around(machine: Machine, process: int) -> tuple[str, str]:
+def containing_service(machine: Machine, process: int) -> tuple[str, str]:
     """Return the control group and name of the service that contains a process, or ("", "")."""
     found = re.search(SERVICE, machine.files.text(f"/proc/{process}/cgroup"), re.MULTILINE)
     return (found[1], found[2]) if found else ("", "")
@@ -27,7 +27,7 @@ def service_around(machine: Machine, process: int) -> tuple[str, str]:
 
 def unit_of(machine: Machine, process: int) -> str:
     """Return the unit that exists only to run a process; "" if there is none."""
-    group, unit = service_around(machine, process)
+    group, unit = containing_service(machine, process)
     is_of_the_system = group.endswith(f".slice/{unit}") and "/system.slice/" in group
     if not is_of_the_system or unit == "rc-local.service" or unit.startswith("session-cluster-"):
         return ""
@@ -44,7 +44,7 @@ def unit_of(machine: Machine, process: int) -> str:
         for each in parents
         if each not in (process, *starters) and process not in _ancestors(parents, each)
     ]
-    return unit if all(_accompanies(machine, each, process) for each in others) else ""
+    return unit if all(_is_logger_or_idle(machine, each, process) for each in others) else ""
 
 
 def _parents_in(machine: Machine, group: str) -> dict[int, int]:
@@ -75,7 +75,7 @@ def _stops_its_processes(machine: Machine, unit: str) -> bool:
     return systemd.is_active(unit) and (kills or bool(systemd.value(unit, "ExecStop")))
 
 
-def _accompanies(machine: Machine, other: int, process: int) -> bool:
+def _is_logger_or_idle(machine: Machine, other: int, process: int) -> bool:
     """Return whether `other` only reads the app's output, or keeps the start script alive."""
     link = machine.files.link_target
     source = link(f"/proc/{other}/fd/0")

@@ -6,15 +6,15 @@ Called by a deploy whose adoption has failed, and by services/guard.py if the de
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from roles.agent.adoption.nginx_files import NginxPaths, put_back
-from roles.agent.adoption.old_apps import OldApp
+from roles.agent.adoption.nginx_files import NginxPaths, restore_original_files
+from roles.agent.adoption.old_apps import OldAppControl
 from roles.agent.deploy_lock import changing_nginx
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.changes import empty
 from roles.agent.slots.counts import count_sessions
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.slot import Slot, read_slots
+from roles.agent.slots.slot import HostSlot, read_slots
 
 
 class Adoption(NamedTuple):
@@ -41,9 +41,9 @@ class Adoption(NamedTuple):
         )
 
 
-def old_apps(machine: Machine, adoption: Adoption) -> list[OldApp]:
+def old_apps(machine: Machine, adoption: Adoption) -> list[OldAppControl]:
     ports = [int(name) for name in machine.files.names(adoption.adopted) if name.isdecimal()]
-    return [OldApp(machine, adoption.adopted, port) for port in ports]
+    return [OldAppControl(machine, adoption.adopted, port) for port in ports]
 
 
 def start_old_apps(machine: Machine, layout: Layout, adoption: Adoption) -> None:
@@ -65,7 +65,7 @@ def restore_nginx(
     if not files.exists(kept) and not files.exists(link):
         return
     with changing_nginx(machine, adoption.nginx_state):
-        put_back(machine, adoption.nginx_paths, revised)
+        restore_original_files(machine, adoption.nginx_paths, revised)
         files.remove(f"{layout.state}/lb")
         machine.commands.require("systemctl", "reload-or-restart", "nginx")
         files.remove(kept)
@@ -77,7 +77,7 @@ def stop_slots(machine: Machine, layout: Layout, adoption: Adoption) -> None:
             _stop_after_requests(machine, slot, adoption.drain_timeout)
 
 
-def _stop_after_requests(machine: Machine, slot: Slot, seconds: int) -> None:
+def _stop_after_requests(machine: Machine, slot: HostSlot, seconds: int) -> None:
     machine.clock.wait_for(lambda: not machine.network.is_connected(slot.record.port), seconds)
     if slot.record.profile.saves_sessions:
         live = count_sessions(machine, slot).live

@@ -26,7 +26,7 @@ def convert_first_version(files: Files, layout: Layout) -> None:
     newest = _make_revision(files, layout, layout.healthy)
     files.link(layout.healthy, f"revisions/{newest}")
     for release in read_list(files, layout, "history"):
-        _give_settings(files, layout, release, newest)
+        _create_missing_revision(files, layout, release, newest)
     if files.exists(f"{layout.state}/rolled-back"):
         write_list(files, layout, "rolled-back", _revisions_in(files, layout, "rolled-back"))
     older = [name for name in _revisions_in(files, layout, "history") if name != newest]
@@ -40,7 +40,7 @@ def _make_revision(files: Files, layout: Layout, folder: str) -> str:
     return name
 
 
-def _give_settings(files: Files, layout: Layout, release: str, newest: str) -> None:
+def _create_missing_revision(files: Files, layout: Layout, release: str, newest: str) -> None:
     """Create a revision for an older release, with the settings of the newest revision.
 
     Version 0.1.0 did not store the settings of older releases.

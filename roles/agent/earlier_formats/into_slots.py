@@ -14,7 +14,7 @@ from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.revisions import read_list, write_list
-from roles.agent.slots.slot import Slot, read_slot, with_record
+from roles.agent.slots.slot import HostSlot, read_slot, save_slot_record
 
 TRANSIENT_UNITS = "/run/systemd/system"
 ACCEPT_SECONDS = 10
@@ -28,7 +28,7 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
     for slot, _ in found:
         files.remove(dirname(slot.path("checked")))
         files.copy_folder(slot.files, slot.path("checked"))
-        with_record(files, slot._replace(files=slot.path("checked")), slot.record)
+        save_slot_record(files, slot._replace(files=slot.path("checked")), slot.record)
     # Kill any other JVM of the app: it runs the unchecked release of an interrupted deploy.
     jvms = machine.commands.output("pgrep", "-u", layout.app_name, "-f", "--", PORT_OPTION)
     for stray in set(map(int, jvms.split())) - {each.process for each in found}:
@@ -48,7 +48,7 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
     return [OldJvm(read_slot(files, layout, slot.name), process) for slot, process in found]
 
 
-def move_into_slot(machine: Machine, slot: Slot, process: int) -> None:
+def move_into_slot(machine: Machine, slot: HostSlot, process: int) -> None:
     """Start the slot's unit with a placeholder, then make the JVM the unit's main process."""
     systemd, placeholder_command = machine.systemd, "ExecStart=/bin/sleep infinity"
     with _overridden(machine, slot.unit, "ExecStart=", placeholder_command, "NotifyAccess=all"):

@@ -7,7 +7,7 @@ import os
 import signal
 from contextlib import suppress
 
-from roles.agent.limits import HOLD_REST_SECONDS
+from roles.agent.limits import HOLD_IDLE_POLL_SECONDS
 from roles.agent.machine.machine import Machine
 
 
@@ -21,7 +21,7 @@ class EarlierService:
 
     def end_if_idle(self) -> None:
         now = self._machine.clock.now()
-        if not self.is_running or abs(now - self._last_look) < HOLD_REST_SECONDS:
+        if not self.is_running or abs(now - self._last_look) < HOLD_IDLE_POLL_SECONDS:
             return
         self._last_look, self.is_running = now, self._is_there()
         # Only hold.pl's listener and connections are listed under this path, because newer services

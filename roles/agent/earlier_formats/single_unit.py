@@ -13,7 +13,7 @@ from roles.agent.slots.fingerprint import app_fingerprint, sum_of
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import State
 from roles.agent.slots.revisions import healthy_revision, visible_names
-from roles.agent.slots.slot import Record, Slot
+from roles.agent.slots.slot import HostSlot, SlotRecord
 
 # Since format 2, this option is on the command line of each JVM that the kit starts.
 PORT_OPTION = "-Dsession-cluster.port="
@@ -22,7 +22,7 @@ PORT_OPTION = "-Dsession-cluster.port="
 class OldJvm(NamedTuple):
     """The PID of a JVM, and the slot that the JVM corresponds to in the current format."""
 
-    slot: Slot
+    slot: HostSlot
     process: int
 
 
@@ -40,7 +40,7 @@ def instances(machine: Machine, layout: Layout) -> list[OldJvm]:
         or value_in(files.text(f"{layout.healthy}/environment"), "SERVER_PORT")
     )
     revision = healthy_revision(files, layout) or "healthy"
-    active = _as_slot(files, layout, "active", layout.healthy, Record(revision, port=int(port)))
+    active = _as_slot(files, layout, "active", layout.healthy, SlotRecord(revision, port=int(port)))
     return [*_older_instance(machine, layout, main), OldJvm(active, main)]
 
 
@@ -57,11 +57,13 @@ def _older_instance(machine: Machine, layout: Layout, main: int) -> list[OldJvm]
         if files.line(f"{layout.revisions}/{name}/fingerprint") == old.get("old_fingerprint")
     )
     revision = next(matching, "") or files.line(f"{layout.state}/previous")
-    record, folder = Record(revision, port=port, until=until), f"{layout.revisions}/{revision}"
+    record, folder = SlotRecord(revision, port=port, until=until), f"{layout.revisions}/{revision}"
     return [OldJvm(_as_slot(files, layout, "draining", folder, record), process)]
 
 
-def _as_slot(files: Files, layout: Layout, state: State, folder: str, record: Record) -> Slot:
+def _as_slot(
+    files: Files, layout: Layout, state: State, folder: str, record: SlotRecord
+) -> HostSlot:
     environment = files.text(f"{folder}/environment")
     first_port = value_in(files.text(f"{layout.healthy}/environment"), "SERVER_PORT")
     is_second = str(record.port) != first_port
@@ -70,7 +72,7 @@ def _as_slot(files: Files, layout: Layout, state: State, folder: str, record: Re
     identity = f"{address}:{record.port}" if is_second else address
     record = record._replace(profile=profile_in(environment), id=sum_of(identity)[:8])
     installed = (f"{folder}/{name}" for name in ("unit", "environment", "properties"))
-    return Slot(
+    return HostSlot(
         layout, "green" if is_second else "blue", state, record, folder, layout.unit, *installed
     )
 

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 from roles.agent.machine.commands import Commands
 from roles.agent.machine.machine import Machine
-from roles.agent.machine.network import NO_SESSION, Response, probe
+from roles.agent.machine.network import NO_SESSION, ProbeResponse, probe
 
 DEFAULT_PORTS = {"http": 80, "https": 443}
 AS_BROWSER = ("--header", "Accept: text/html,*/*;q=0.8")
@@ -28,7 +28,7 @@ class Entrance(NamedTuple):
         return f"{scheme}://{self.host}{port}"
 
 
-class Request(NamedTuple):
+class ProbeRequest(NamedTuple):
     """A request without cookies. Apps redirect it to a login page only with `as_browser`."""
 
     entrance: Entrance
@@ -43,22 +43,22 @@ class Request(NamedTuple):
         return self.entrance.origin + self.path
 
 
-class Patience(NamedTuple):
+class ProbeTimeouts(NamedTuple):
     """The timeout of each request, and the total time after which no more requests are sent."""
 
     request_seconds: int
     round_seconds: int
 
 
-def request_from(fields: Sequence[Any]) -> Request:
+def request_from(fields: Sequence[Any]) -> ProbeRequest:
     """Rebuild a request from its JSON array."""
     entrance, *others = fields
-    return Request(Entrance(*entrance), *others)
+    return ProbeRequest(Entrance(*entrance), *others)
 
 
 def responses(
-    machine: Machine, requests: Sequence[Request], patience: Patience
-) -> Iterator[tuple[int, Response]]:
+    machine: Machine, requests: Sequence[ProbeRequest], patience: ProbeTimeouts
+) -> Iterator[tuple[int, ProbeResponse]]:
     """Send the requests, and yield each index and response until `round_seconds` have passed.
 
     Requests to an address that this host doesn't have are skipped.
@@ -82,7 +82,7 @@ def _is_own(commands: Commands, address: str) -> bool:
     return address.strip("[]") in assigned
 
 
-def send(commands: Commands, request: Request, seconds: int, *options: str) -> Response:
+def send(commands: Commands, request: ProbeRequest, seconds: int, *options: str) -> ProbeResponse:
     entrance = request.entrance
     return probe(
         commands,

@@ -10,8 +10,8 @@ from fnmatch import fnmatchcase
 from typing import NamedTuple
 from urllib.parse import unquote
 
-from roles.agent.entrance.requests import Request, request_from
-from roles.agent.machine.network import TIMED_OUT, Response
+from roles.agent.entrance.requests import ProbeRequest, request_from
+from roles.agent.machine.network import TIMED_OUT, ProbeResponse
 
 # The name of the file with the recorded statuses, in the app's state folder.
 RECORD = "start-pages"
@@ -27,16 +27,16 @@ class Condition(IntEnum):
     SERVED = 3
 
 
-class StartPage(NamedTuple):
+class ProbedStartPage(NamedTuple):
     """A page to probe. `name` identifies it even if the port, scheme or host name changes."""
 
     name: str
-    request: Request
+    request: ProbeRequest
     # The previously recorded status, if any.
     status: int = 0
 
 
-class Excuses(NamedTuple):
+class IgnoredStatuses(NamedTuple):
     """The settings under which an error status is expected, and is not a failure."""
 
     maintenance: bool
@@ -51,22 +51,22 @@ def condition_of(status: int) -> Condition:
     return Condition.MISSING if status >= 400 else Condition.SERVED
 
 
-def is_loop(request: Request, response: Response) -> bool:
+def is_loop(request: ProbeRequest, response: ProbeResponse) -> bool:
     """Return whether a page redirects to itself without setting a cookie that may end the loop."""
     is_redirect = 300 <= response.status < 400
     return is_redirect and response.location == request.url and not response.cookies
 
 
-def status_of(request: Request, response: Response) -> int:
+def status_of(request: ProbeRequest, response: ProbeResponse) -> int:
     """Return the response's status, or 508 (Loop Detected) for a redirect loop."""
     return 508 if is_loop(request, response) else response.status
 
 
-def shown(request: Request, response: Response) -> str:
+def shown(request: ProbeRequest, response: ProbeResponse) -> str:
     return "a redirect to itself" if is_loop(request, response) else response.shown_status
 
 
-def has_failed(page: StartPage, response: Response, excuses: Excuses) -> bool:
+def has_failed(page: ProbedStartPage, response: ProbeResponse, excuses: IgnoredStatuses) -> bool:
     """Return whether a response is worse than the page's recorded status."""
     status, path = status_of(page.request, response), page.request.path.partition("?")[0]
     if TOO_MANY_REQUESTS in (status, page.status):
@@ -78,14 +78,16 @@ def has_failed(page: StartPage, response: Response, excuses: Excuses) -> bool:
     return condition_of(status) < condition_of(page.status)
 
 
-def record_text(pages: Iterable[StartPage]) -> str:
+def record_text(pages: Iterable[ProbedStartPage]) -> str:
     return json.dumps(list(pages))
 
 
-def recorded_pages(text: str) -> list[StartPage]:
+def recorded_pages(text: str) -> list[ProbedStartPage]:
     """Parse the recorded pages. Return [] for a corrupt file, which the next deploy replaces."""
     try:
         rows = json.loads(text)
-        return [StartPage(name, request_from(request), status) for name, request, status in rows]
+        return [
+            ProbedStartPage(name, request_from(request), status) for name, request, status in rows
+        ]
     except (ValueError, TypeError):
         return []

@@ -10,7 +10,7 @@ LINE = re.compile(r"^# Backend: ([^\s+]+)(\S*) (\S+) (\S+) (\S+) (\d+) ?(\S*)$",
 STANDBY = "standby"
 
 
-class Backend(NamedTuple):
+class UpstreamEntry(NamedTuple):
     """One of the two JVM instances of an app server, as listed in the upstream file."""
 
     id: str
@@ -26,15 +26,15 @@ class Backend(NamedTuple):
         return self.address.rpartition(":")[0]
 
 
-def backends_in(upstream: str) -> list[Backend]:
+def backends_in(upstream: str) -> list[UpstreamEntry]:
     return [_backend(*fields) for fields in LINE.findall(upstream)]
 
 
 def _backend(
     identity: str, more: str, address: str, profile: str, state: str, until: str, held_by: str
-) -> Backend:
+) -> UpstreamEntry:
     families = tuple(more.split("+")[1:])
-    return Backend(identity, address, Profile(profile), state, int(until), held_by, families)
+    return UpstreamEntry(identity, address, Profile(profile), state, int(until), held_by, families)
 
 
 def host_and_port(address: str) -> tuple[str, int]:

@@ -8,16 +8,16 @@ import re
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from roles.agent.hold.backends import STANDBY, Backend
-from roles.agent.hold.holds import Moment
-from roles.agent.hold.routes import BALANCED, BY_ADDRESS, IN_REDIS, Route
+from roles.agent.hold.backends import STANDBY, UpstreamEntry
+from roles.agent.hold.holds import HoldContext
+from roles.agent.hold.routes import BALANCED, BY_ADDRESS, IN_REDIS, CookieRoute
 
 # In place of an address: nginx chooses the backend itself.
 ANY = ""
 SLOT_ID = re.compile("[0-9a-f]{8,10}")
 
 
-class Question(NamedTuple):
+class RoutingQuery(NamedTuple):
     """A query from nginx: the ID of the visitor's slot, and whether connecting to it failed."""
 
     slot: str
@@ -27,8 +27,8 @@ class Question(NamedTuple):
 
 
 def rerouted(
-    question: Question, routes: Sequence[Route], backends: Sequence[Backend]
-) -> Question | None:
+    question: RoutingQuery, routes: Sequence[CookieRoute], backends: Sequence[UpstreamEntry]
+) -> RoutingQuery | None:
     """Apply the newest routes to a query from an outdated nginx worker.
 
     Return the corrected query, or None if nginx should choose the backend itself.
@@ -37,21 +37,24 @@ def rerouted(
     target = next(matching, BALANCED)
     for each in backends:
         if each.id == target:
-            return Question(each.id)
+            return RoutingQuery(each.id)
         if target == IN_REDIS and each.profile.in_redis and each.state != "out":
             # With `has_failed`, the slot is probed first, and other Redis slots are fallbacks.
-            return Question(each.id, has_failed=True)
-    return None if question.slot in (BALANCED, BY_ADDRESS) else Question(question.slot)
+            return RoutingQuery(each.id, has_failed=True)
+    return None if question.slot in (BALANCED, BY_ADDRESS) else RoutingQuery(question.slot)
 
 
 def address_for(
-    question: Question, backends: Sequence[Backend], held: Collection[Backend], moment: Moment
+    question: RoutingQuery,
+    backends: Sequence[UpstreamEntry],
+    held: Collection[UpstreamEntry],
+    moment: HoldContext,
 ) -> str | None:
     """Return the address to send a request to, or None while the request must wait.
 
     If several backends qualify, the first in `backends` is chosen.
     """
-    own = _own(question.slot, backends, moment.now)
+    own = _visitors_backend(question.slot, backends, moment.now)
     if own and own not in held and (not question.has_failed or moment.is_open(own.address)):
         return own.address
     active = [each for each in backends if each.state == "active"]
@@ -64,7 +67,9 @@ def address_for(
     return ANY
 
 
-def _own(slot: str, backends: Sequence[Backend], now: int) -> Backend | None:
+def _visitors_backend(
+    slot: str, backends: Sequence[UpstreamEntry], now: int
+) -> UpstreamEntry | None:
     present = [each for each in backends if each.state != "removed" or now <= each.until]
     exact = [each for each in present if each.id == slot]
     # An old nginx worker may name a slot whose sessions have since moved to a successor.
@@ -73,8 +78,8 @@ def _own(slot: str, backends: Sequence[Backend], now: int) -> Backend | None:
 
 
 def _with_session(
-    question: Question, own: Backend | None, backends: Sequence[Backend]
-) -> list[Backend]:
+    question: RoutingQuery, own: UpstreamEntry | None, backends: Sequence[UpstreamEntry]
+) -> list[UpstreamEntry]:
     # Assume that a slot with an unknown ID has restarted with a new session profile, which changes
     # the ID, and that its sessions are now in Redis.
     has_swapped = own is None and bool(SLOT_ID.fullmatch(question.slot))

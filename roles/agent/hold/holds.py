@@ -7,7 +7,7 @@ it with `held_by`, or its drain time, the `linger` setting, has ended.
 from collections.abc import Callable, Iterable, Mapping
 from typing import NamedTuple
 
-from roles.agent.hold.backends import Backend
+from roles.agent.hold.backends import UpstreamEntry
 from roles.agent.limits import STOP_SECONDS
 
 
@@ -19,7 +19,7 @@ class Hold(NamedTuple):
     is_over: bool = False
 
 
-class Moment(NamedTuple):
+class HoldContext(NamedTuple):
     """The current time, and the checks that decisions need. `is_alive` takes the ID of a run."""
 
     now: int
@@ -28,11 +28,11 @@ class Moment(NamedTuple):
     is_alive: Callable[[str], bool]
 
 
-Holds = Mapping[Backend, Hold]
+Holds = Mapping[UpstreamEntry, Hold]
 
 
 def next_holds(
-    backends: Iterable[Backend], holds: Holds, moment: Moment, start_seconds: int
+    backends: Iterable[UpstreamEntry], holds: Holds, moment: HoldContext, start_seconds: int
 ) -> Holds:
     """Return the updated holds. `start_seconds` is the timeout for the start of a JVM."""
     found = {}
@@ -46,16 +46,18 @@ def next_holds(
     return found
 
 
-def held(holds: Holds) -> set[Backend]:
+def held(holds: Holds) -> set[UpstreamEntry]:
     lasting = {backend for backend, hold in holds.items() if not hold.is_over}
     return lasting | {backend for backend in holds if _unmarked(backend) in lasting}
 
 
-def _unmarked(backend: Backend) -> Backend:
+def _unmarked(backend: UpstreamEntry) -> UpstreamEntry:
     return backend._replace(held_by="")
 
 
-def _for_run(backend: Backend, hold: Hold | None, moment: Moment, start_seconds: int) -> Hold:
+def _for_run(
+    backend: UpstreamEntry, hold: Hold | None, moment: HoldContext, start_seconds: int
+) -> Hold:
     if hold is None or moment.is_alive(backend.held_by):
         return Hold(moment.now)
     # The run has died. Give the app server time to kill the JVM with the unchecked release, whose
@@ -65,7 +67,9 @@ def _for_run(backend: Backend, hold: Hold | None, moment: Moment, start_seconds:
     return _until_started(backend, hold, moment, start_seconds)
 
 
-def _after_linger(backend: Backend, hold: Hold | None, moment: Moment, start_seconds: int) -> Hold:
+def _after_linger(
+    backend: UpstreamEntry, hold: Hold | None, moment: HoldContext, start_seconds: int
+) -> Hold:
     """Update the hold of a draining backend, which restarts if it still runs when `linger` ends."""
     is_due = moment.now < backend.until + STOP_SECONDS
     if hold is None:
@@ -75,6 +79,8 @@ def _after_linger(backend: Backend, hold: Hold | None, moment: Moment, start_sec
     return _until_started(backend, hold, moment, start_seconds)
 
 
-def _until_started(backend: Backend, hold: Hold, moment: Moment, start_seconds: int) -> Hold:
+def _until_started(
+    backend: UpstreamEntry, hold: Hold, moment: HoldContext, start_seconds: int
+) -> Hold:
     is_late = moment.now > hold.since + 2 * start_seconds
     return hold._replace(is_over=hold.is_over or is_late or moment.is_open(backend.address))

@@ -12,9 +12,9 @@ import socket
 from collections.abc import Callable
 from contextlib import suppress
 
-from roles.agent.hold.choosing import Question
+from roles.agent.hold.choosing import RoutingQuery
 from roles.agent.hold.probes import Queues
-from roles.agent.limits import HOLD_LOOK_SECONDS, HOLD_REST_SECONDS, RELEASED_AT_ONCE
+from roles.agent.limits import HOLD_IDLE_POLL_SECONDS, HOLD_POLL_SECONDS, RELEASED_AT_ONCE
 from roles.agent.machine.clock import Clock
 
 REQUEST = re.compile(rb"(?:GET /)?(\w*)(/failed)?")
@@ -23,7 +23,7 @@ BACKLOG = 4096
 LONGEST_REQUEST = 65536
 
 
-class Questions:
+class RoutingQueryServer:
     """The connections from nginx, from the oldest to the newest."""
 
     def __init__(self, listener: socket.socket, clock: Clock) -> None:
@@ -31,8 +31,8 @@ class Questions:
         self._selector = selectors.DefaultSelector()
         self._selector.register(listener, selectors.EVENT_READ, listener)
         self._received: dict[socket.socket, bytes] = {}
-        self._new: dict[socket.socket, Question] = {}
-        self._waiting: dict[socket.socket, Question] = {}
+        self._new: dict[socket.socket, RoutingQuery] = {}
+        self._waiting: dict[socket.socket, RoutingQuery] = {}
         self._queues, self._last_release = Queues(clock), 0.0
 
     def are_open(self) -> bool:
@@ -40,18 +40,18 @@ class Questions:
 
     def receive(self) -> None:
         """Accept and read nginx's connections, blocking until the next backend check at most."""
-        seconds = HOLD_LOOK_SECONDS if self._waiting else HOLD_REST_SECONDS
+        seconds = HOLD_POLL_SECONDS if self._waiting else HOLD_IDLE_POLL_SECONDS
         for key, _ in self._selector.select(seconds):
             if key.data is self._listener:
                 self._accept()
             else:
                 self._read(key.data)
 
-    def answer(self, address_for: Callable[[Question], str | None]) -> None:
+    def answer(self, address_for: Callable[[RoutingQuery], str | None]) -> None:
         """Respond to the queries that can be routed now. Release delayed ones in small batches."""
         now = self._clock.now()
         # Without abs(), setting the clock back would stall the waiting requests.
-        if abs(now - self._last_release) >= HOLD_LOOK_SECONDS:
+        if abs(now - self._last_release) >= HOLD_POLL_SECONDS:
             self._last_release = now
             self._release(address_for)
         for connection, question in list(self._new.items()):
@@ -60,7 +60,7 @@ class Questions:
             else:
                 self._send(connection, address)
 
-    def _release(self, address_for: Callable[[Question], str | None]) -> None:
+    def _release(self, address_for: Callable[[RoutingQuery], str | None]) -> None:
         addresses = {question: address_for(question) for question in set(self._waiting.values())}
         with_room = self._queues.with_room({a for a in addresses.values() if a is not None})
         free = [
@@ -89,7 +89,7 @@ class Questions:
             self._hang_up(connection)
         elif request.endswith(b"\r\n\r\n") and (found := REQUEST.match(request)):
             cookies = b"".join(COOKIES.findall(request)).decode("latin-1")
-            self._new[connection] = Question(found[1].decode(), bool(found[2]), cookies)
+            self._new[connection] = RoutingQuery(found[1].decode(), bool(found[2]), cookies)
 
     def _send(self, connection: socket.socket, address: str) -> None:
         with suppress(OSError):

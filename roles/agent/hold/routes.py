@@ -10,12 +10,12 @@ ROUTE_LINE = re.compile(r"^# Route: (\w+) (.*)$", re.MULTILINE)
 BALANCED, BY_ADDRESS, IN_REDIS = "any", "address", "redis"
 
 
-class Route(NamedTuple):
+class CookieRoute(NamedTuple):
     """The target for Cookie headers that match `pattern`, a regex used by both nginx and Python."""
 
     target: str
     pattern: str
 
 
-def routes_in(upstream: str) -> list[Route]:
-    return [Route(*fields) for fields in ROUTE_LINE.findall(upstream)]
+def routes_in(upstream: str) -> list[CookieRoute]:
+    return [CookieRoute(*fields) for fields in ROUTE_LINE.findall(upstream)]

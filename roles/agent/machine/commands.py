@@ -9,7 +9,7 @@ from roles.agent.machine.errors import FailedError
 NOT_FOUND, TIMED_OUT = 127, 124
 
 
-class Ended(NamedTuple):
+class ProgramResult(NamedTuple):
     """A program's exit code, and what it has printed."""
 
     code: int
@@ -20,16 +20,16 @@ class Ended(NamedTuple):
 class Commands:
     """Runs programs on the host. Never pass a secret as an argument: process lists show it."""
 
-    def run(self, *command: str, timeout: float | None = None) -> Ended:
+    def run(self, *command: str, timeout: float | None = None) -> ProgramResult:
         try:
             ended = subprocess.run(
                 command, stdin=subprocess.DEVNULL, capture_output=True, timeout=timeout, check=False
             )
         except subprocess.TimeoutExpired:
-            return Ended(TIMED_OUT)
+            return ProgramResult(TIMED_OUT)
         except OSError as error:
-            return Ended(NOT_FOUND, errors=str(error).encode())
-        return Ended(ended.returncode, ended.stdout, ended.stderr)
+            return ProgramResult(NOT_FOUND, errors=str(error).encode())
+        return ProgramResult(ended.returncode, ended.stdout, ended.stderr)
 
     def succeeds(self, *command: str, timeout: float | None = None) -> bool:
         return self.run(*command, timeout=timeout).code == 0

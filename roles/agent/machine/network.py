@@ -34,7 +34,7 @@ NO_SESSION = ("-H", "X-Requested-With: XMLHttpRequest")
 Side = Literal["server", "client"]
 
 
-class Response(NamedTuple):
+class ProbeResponse(NamedTuple):
     """An HTTP response. `location` is absolute and may contain secrets. Cookies are name=value."""
 
     status: int
@@ -53,15 +53,15 @@ class Response(NamedTuple):
         return TIMED_OUT < self.status < 500
 
 
-def probe(commands: Commands, url: str, seconds: int, *options: str) -> Response:
+def probe(commands: Commands, url: str, seconds: int, *options: str) -> ProbeResponse:
     """Send a request without cookies, and follow no redirect. `options` are passed to curl."""
     printing = ("--output", "/dev/null", "--dump-header", "-", "--write-out", r"\n%{http_code}")
     ended = commands.run(*CURL, *printing, "--max-time", str(seconds), *options, "--url", url)
     head, _, status = ended.output.decode("latin-1").rpartition("\n")
     if not status.isdecimal() or not int(status):
-        return Response(TIMED_OUT if ended.code == CURL_TIMED_OUT else NO_RESPONSE)
+        return ProbeResponse(TIMED_OUT if ended.code == CURL_TIMED_OUT else NO_RESPONSE)
     headers = [(name.lower(), value.strip()) for name, value in HEADER.findall(head)]
-    return Response(
+    return ProbeResponse(
         int(status),
         _absolute(dict(headers).get("location", ""), url),
         dict(headers).get("content-type", ""),
@@ -94,11 +94,11 @@ class Network:
         """Return whether a client has a connection to a port."""
         return bool(self._commands.output("ss", "-Htn", "state", "established", f"sport = :{port}"))
 
-    def ask(self, url: str) -> Response:
+    def ask(self, url: str) -> ProbeResponse:
         """Send a GET, as a load balancer would."""
         return self._ask_app(url, 2)
 
-    def ask_from_loopback(self, url: str, method: str = "GET") -> Response:
+    def ask_from_loopback(self, url: str, method: str = "GET") -> ProbeResponse:
         """Send a request from the loopback address, so that it doesn't count as visitor traffic."""
         return self._ask_app(url, 4, "-X", method, *_from_loopback(url))
 
@@ -107,10 +107,10 @@ class Network:
             *CURL, *BEHIND_TLS, "--max-time", "3", *_from_loopback(url), url
         )
 
-    def _ask_app(self, url: str, seconds: int, *options: str) -> Response:
+    def _ask_app(self, url: str, seconds: int, *options: str) -> ProbeResponse:
         """Send a request directly to the app, and report a timeout as NO_RESPONSE."""
         response = probe(self._commands, url, seconds, *BEHIND_TLS, *options)
-        return Response(NO_RESPONSE) if response.status == TIMED_OUT else response
+        return ProbeResponse(NO_RESPONSE) if response.status == TIMED_OUT else response
 
 
 def _from_loopback(url: str) -> tuple[str, ...]:

@@ -27,7 +27,7 @@ class Traffic:
             # The port may have had requests while it wasn't monitored, so reset the idle time.
             self._watchers[port] = _watch(port)
             self._last_request[port] = self._clock.now()
-        elif self._has_news(watcher):
+        elif self._has_closed_connections(watcher):
             self._last_request[port] = self._clock.now()
         return self._clock.now() - self._last_request[port]
 
@@ -36,7 +36,7 @@ class Traffic:
             with self._watchers.popitem()[1] as watcher:
                 watcher.kill()
 
-    def _has_news(self, watcher: "subprocess.Popen[bytes]") -> bool:
+    def _has_closed_connections(self, watcher: "subprocess.Popen[bytes]") -> bool:
         connections = (watcher.stdout and watcher.stdout.read()) or b""
         return any(
             self._counts_loopback or not LOOPBACK.search(each) for each in connections.splitlines()

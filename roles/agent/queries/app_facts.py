@@ -44,13 +44,13 @@ from roles.agent.slots.revisions import (
     read_list,
     visible_names,
 )
-from roles.agent.slots.slot import Slot, is_suspended, read_slots, user_in
+from roles.agent.slots.slot import HostSlot, is_suspended, read_slots, user_in
 
 # Pairs of name and value. A fact whose value is None or False isn't printed.
 Facts = Iterator[tuple[str, object]]
 
 
-class AppQuestion(NamedTuple):
+class AppFactsQuery(NamedTuple):
     """The configured Actuator URLs, the files that both slots use, and the release to deploy."""
 
     url_address: str
@@ -61,7 +61,7 @@ class AppQuestion(NamedTuple):
     desired_release: str
 
 
-def main(machine: Machine, layout: Layout, asked: AppQuestion) -> None:
+def main(machine: Machine, layout: Layout, asked: AppFactsQuery) -> None:
     kept = (
         *_revision_facts(machine.files, layout),
         *_release_facts(machine, layout, asked.desired_release),
@@ -71,7 +71,7 @@ def main(machine: Machine, layout: Layout, asked: AppQuestion) -> None:
             machine.say(f"{name} {'yes' if value is True else value}")
 
 
-def _slots(machine: Machine, layout: Layout, asked: AppQuestion) -> Facts:
+def _slots(machine: Machine, layout: Layout, asked: AppFactsQuery) -> Facts:
     files = machine.files
     if has_earlier_format(files, layout):
         for slot, process in instances(machine, layout):
@@ -91,7 +91,7 @@ def _slots(machine: Machine, layout: Layout, asked: AppQuestion) -> Facts:
         yield "shared_by_slots", shared_sum({path: files.read(path) for path in paths})
 
 
-def _warnings(machine: Machine, slot: Slot, process: int) -> Facts:
+def _warnings(machine: Machine, slot: HostSlot, process: int) -> Facts:
     if machine.processes.has_replaced_program(process):
         yield "warning", f"old_java {slot.name}"
     hung = machine.files.status(slot.runtime(".hung"))
@@ -100,14 +100,14 @@ def _warnings(machine: Machine, slot: Slot, process: int) -> Facts:
         yield "warning", f"hung {slot.name} {cause} {seconds // 60} {slot.unit}"
 
 
-def _is_fresh(files: Files, slot: Slot) -> bool:
+def _is_fresh(files: Files, slot: HostSlot) -> bool:
     """Return whether a slot's files still have the checksum that was recorded at its start."""
     current = sum_of(*map(files.text, (slot.environment, slot.properties, slot.unit_file)))
     return files.line(slot.runtime(".sum")).startswith(current) and has_its_app_files(files, slot)
 
 
 def _running(
-    machine: Machine, slot: Slot, asked: AppQuestion, process: int, is_fresh: bool
+    machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int, is_fresh: bool
 ) -> Facts:
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
@@ -152,7 +152,7 @@ def _running(
         yield from _settings(environment)
 
 
-def _counts(machine: Machine, slot: Slot, asked: AppQuestion) -> Counts:
+def _counts(machine: Machine, slot: HostSlot, asked: AppFactsQuery) -> Counts:
     """Count a slot's sessions. If the JVM writes no report, fall back to Actuator's metric."""
     counts = count_sessions(machine, slot)
     if counts.live is not None or counts.are_hidden or slot.record.profile.in_redis:
@@ -163,7 +163,7 @@ def _counts(machine: Machine, slot: Slot, asked: AppQuestion) -> Counts:
     return Counts(live=int(values[-1]) if values else None)
 
 
-def _active(machine: Machine, slot: Slot, asked: AppQuestion, process: int) -> Facts:
+def _active(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int) -> Facts:
     files, layout = machine.files, slot.layout
     unit_file = layout.unit_file if slot.unit == layout.unit else slot.unit_file
     yield "release", basename(files.link_target(layout.current))

@@ -13,10 +13,10 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.readiness import readiness_of
-from roles.agent.slots.slot import Slot, is_standby, is_suspended, read_slots
+from roles.agent.slots.slot import HostSlot, is_standby, is_suspended, read_slots
 
 
-class Pages(NamedTuple):
+class HealthUrls(NamedTuple):
     """The app's address, and the readiness URL and page to request."""
 
     url_address: str
@@ -24,7 +24,7 @@ class Pages(NamedTuple):
     health_page: str
 
 
-def main(machine: Machine, layout: Layout, pages: Pages) -> None:
+def main(machine: Machine, layout: Layout, pages: HealthUrls) -> None:
     slots = read_slots(machine.files, layout)
     if has_earlier_format(machine.files, layout):
         slots = [each.slot for each in instances(machine, layout)]
@@ -36,7 +36,7 @@ def main(machine: Machine, layout: Layout, pages: Pages) -> None:
         machine.say("symptom down app not_ready_active")
 
 
-def _has_visitors(files: Files, slot: Slot) -> bool:
+def _has_visitors(files: Files, slot: HostSlot) -> bool:
     if slot.state != "draining":
         return slot.state == "active"
     # A suspended slot is not a fault: the supervisor service restarts a draining slot when its
@@ -44,7 +44,7 @@ def _has_visitors(files: Files, slot: Slot) -> bool:
     return not is_standby(files, slot) and not is_suspended(files, slot)
 
 
-def _symptoms(machine: Machine, slot: Slot, pages: Pages) -> Iterator[str]:
+def _symptoms(machine: Machine, slot: HostSlot, pages: HealthUrls) -> Iterator[str]:
     # A GET may create a session, which would keep a draining slot alive.
     degree, method = ("down", "GET") if slot.state == "active" else ("degraded", "OPTIONS")
     url = url_of(machine.files, slot, "Readiness", pages.readiness, pages.url_address)

@@ -3,7 +3,7 @@
 import json
 from typing import NamedTuple
 
-from roles.agent.entrance.requests import Patience, request_from, responses
+from roles.agent.entrance.requests import ProbeTimeouts, request_from, responses
 from roles.agent.machine.machine import Machine
 
 
@@ -13,7 +13,7 @@ class Round(NamedTuple):
     requests: str
 
 
-def main(machine: Machine, asked: Round, patience: Patience) -> None:
+def main(machine: Machine, asked: Round, patience: ProbeTimeouts) -> None:
     requests = [request_from(each) for each in json.loads(asked.requests)]
     for number, response in responses(machine, requests, patience):
         machine.say(f"response {json.dumps([number, response])}")

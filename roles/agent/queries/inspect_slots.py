@@ -9,13 +9,13 @@ from roles.agent.slots.slot import read_slots
 from roles.profile import Profile
 
 
-class Destination(NamedTuple):
+class TargetProfile(NamedTuple):
     """The session profile that the server is about to get."""
 
     next_profile: Profile
 
 
-def main(machine: Machine, layout: Layout, destination: Destination) -> None:
+def main(machine: Machine, layout: Layout, destination: TargetProfile) -> None:
     for slot in read_slots(machine.files, layout):
         if destination.next_profile.in_redis:
             counts, fit = inspect_for_redis(machine, slot)

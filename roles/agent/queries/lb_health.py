@@ -3,15 +3,21 @@
 from typing import NamedTuple
 
 from roles.agent.access_log.requests import HEALTH_CHECK
-from roles.agent.entrance.requests import Entrance, Patience, Request, responses, send
-from roles.agent.entrance.start_pages import RECORD, Excuses, has_failed, recorded_pages, shown
+from roles.agent.entrance.requests import Entrance, ProbeRequest, ProbeTimeouts, responses, send
+from roles.agent.entrance.start_pages import (
+    RECORD,
+    IgnoredStatuses,
+    has_failed,
+    recorded_pages,
+    shown,
+)
 from roles.agent.machine.machine import Machine
 from roles.agent.machine.network import TIMED_OUT
 
-PATIENCE = Patience(request_seconds=4, round_seconds=4)
+HEALTH_TIMEOUTS = ProbeTimeouts(request_seconds=4, round_seconds=4)
 
 
-class SiteFiles(NamedTuple):
+class LbHealthInputs(NamedTuple):
     """The site's paths on a load balancer, and the `removed_pages` patterns, one per line."""
 
     site_file: str
@@ -30,7 +36,7 @@ class HealthPage(NamedTuple):
     health_page: str
 
 
-def main(machine: Machine, site: SiteFiles, page: HealthPage) -> None:
+def main(machine: Machine, site: LbHealthInputs, page: HealthPage) -> None:
     is_enabled = machine.files.exists(site.site_link)
     if not is_enabled or not machine.systemd.is_active("nginx"):
         is_rejected = is_enabled and not machine.commands.succeeds("nginx", "-t")
@@ -52,7 +58,10 @@ def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> 
     mark = ("--header", f"X-Request-ID: {HEALTH_CHECK.decode()}")
     for _ in range(2):
         response = send(
-            machine.commands, Request(entrance, page.health_page), PATIENCE.request_seconds, *mark
+            machine.commands,
+            ProbeRequest(entrance, page.health_page),
+            HEALTH_TIMEOUTS.request_seconds,
+            *mark,
         )
         if response.is_from_app or (in_maintenance and response.status == 503):
             return ""
@@ -62,12 +71,12 @@ def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> 
     return str(response.status) if response.status > TIMED_OUT else "000"
 
 
-def _check_start_pages(machine: Machine, site: SiteFiles, in_maintenance: bool) -> None:
+def _check_start_pages(machine: Machine, site: LbHealthInputs, in_maintenance: bool) -> None:
     """Print a symptom for each start page that worked after a deploy, but now fails twice."""
     pages = recorded_pages(machine.files.text(f"{site.state}/{RECORD}"))
-    excuses = Excuses(in_maintenance, site.removed_pages.splitlines())
+    excuses = IgnoredStatuses(in_maintenance, site.removed_pages.splitlines())
     for _ in range(2):
-        found = responses(machine, [page.request for page in pages], PATIENCE)
+        found = responses(machine, [page.request for page in pages], HEALTH_TIMEOUTS)
         failed = [
             (pages[number], response)
             for number, response in found

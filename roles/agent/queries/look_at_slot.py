@@ -14,7 +14,7 @@ from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import read_slot
 
 
-class LookOrder(NamedTuple):
+class SlotStatusQuery(NamedTuple):
     """The slot to check, and the URL of its Actuator.
 
     `thorough` adds the recent crashes, and Actuator's health, which covers the database and Redis.
@@ -26,7 +26,7 @@ class LookOrder(NamedTuple):
     actuator: str
 
 
-def main(machine: Machine, layout: Layout, look: LookOrder) -> None:
+def main(machine: Machine, layout: Layout, look: SlotStatusQuery) -> None:
     slot = read_slot(machine.files, layout, look.name)
     has_only_copy = slot.record.profile.saves_sessions and not is_shared(machine.files, slot)
     live = count_sessions(machine, slot).real if has_only_copy else 0

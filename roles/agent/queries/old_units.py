@@ -5,7 +5,7 @@ For a process inside another program's unit, such as cron's, it prints only that
 
 import re
 
-from roles.agent.adoption.own_unit import service_around, unit_of
+from roles.agent.adoption.own_unit import containing_service, unit_of
 from roles.agent.machine.machine import Machine
 
 
@@ -18,4 +18,4 @@ def main(machine: Machine) -> None:
             for option in re.findall(r"^\s*([A-Za-z]+)[ \t]*=", text, re.MULTILINE):
                 machine.say(f"{process}:unit_option {option}")
         else:
-            machine.say(f"{process}:foreign_unit {service_around(machine, process)[1]}")
+            machine.say(f"{process}:foreign_unit {containing_service(machine, process)[1]}")

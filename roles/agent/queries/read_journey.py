@@ -7,13 +7,13 @@ from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import read_slots
 
 
-class Revision(NamedTuple):
+class JourneyQuery(NamedTuple):
     """The name of a revision (a release plus its settings) that the server runs or has stored."""
 
     revision: str
 
 
-def main(machine: Machine, layout: Layout, asked: Revision) -> None:
+def main(machine: Machine, layout: Layout, asked: JourneyQuery) -> None:
     # A draining JVM may outlast its stored revision, so fall back to the copy in the JVM's slot.
     slots = read_slots(machine.files, layout)
     running = [slot.files for slot in slots if slot.record.revision == asked.revision]

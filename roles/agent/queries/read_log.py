@@ -13,7 +13,7 @@ from roles.agent.access_log.requests import (
     REDIRECTS,
     SLOW_SECONDS,
     WEBSOCKET,
-    Request,
+    LoggedRequest,
     requests_after,
 )
 from roles.agent.machine.files import Files
@@ -91,7 +91,7 @@ def main(machine: Machine, part: Part) -> None:
     machine.say(f"now {int(machine.clock.now())}")
 
 
-def _summed_up(requests: Iterable[Request]) -> list[str]:
+def _summed_up(requests: Iterable[LoggedRequest]) -> list[str]:
     # Failed requests have a separate path limit, so that a scanner can't crowd out working pages.
     paths: dict[bool, set[str]] = {True: set(), False: set()}
     sums: dict[tuple[str, bool], tuple[str, int, float, float]] = {}

@@ -7,7 +7,7 @@ from roles.agent.slots.candidate import file_lines
 from roles.agent.slots.layout import Layout
 
 
-class Revision(NamedTuple):
+class SettingsQuery(NamedTuple):
     """The name of a stored revision (a release plus its settings).
 
     An empty name selects the installed files, including any manual edits.
@@ -16,7 +16,7 @@ class Revision(NamedTuple):
     revision: str
 
 
-def main(machine: Machine, layout: Layout, asked: Revision) -> None:
+def main(machine: Machine, layout: Layout, asked: SettingsQuery) -> None:
     folder = f"{layout.revisions}/{asked.revision}" if asked.revision else layout.healthy
     paths = {name: f"{folder}/{name}" for name in ("environment", "properties", "unit")}
     if not asked.revision:

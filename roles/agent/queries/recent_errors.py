@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from roles.agent.access_log.pages import Pages, Requests
-from roles.agent.access_log.requests import ABANDONED, NOTHING, Request, requests_after
+from roles.agent.access_log.pages import PageHistories, RequestGroup
+from roles.agent.access_log.requests import ABANDONED, NOTHING, LoggedRequest, requests_after
 from roles.agent.limits import RECENT_ERRORS_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
@@ -21,7 +21,7 @@ MISSING_ERRORS = 10
 BURST, LAST_REQUESTS = 5, 25
 
 
-class SiteFiles(NamedTuple):
+class RecentErrorsInputs(NamedTuple):
     """The site's paths on a load balancer, and the `removed_pages` patterns, one per line."""
 
     access_log: str
@@ -30,7 +30,7 @@ class SiteFiles(NamedTuple):
     removed_pages: str
 
 
-def main(machine: Machine, site: SiteFiles) -> None:
+def main(machine: Machine, site: RecentErrorsInputs) -> None:
     files = machine.files
     log, cutover = files.status(site.access_log), files.status(f"{site.state}/lb")
     if log is None:
@@ -40,7 +40,7 @@ def main(machine: Machine, site: SiteFiles) -> None:
     in_maintenance = "\n# Maintenance: on" in f"\n{files.text(site.site_file)}"
     last = list(requests_after(0, end.split(b"\n")))
     recent = [each for each in last if each.time.timestamp() > since]
-    pages = Pages(site.removed_pages.splitlines())
+    pages = PageHistories(site.removed_pages.splitlines())
     if any(400 <= each.status <= ABANDONED for each in recent):
         pages.add(map(_single, [*_samples(files, site.access_log), *last]))
     requests = [
@@ -55,16 +55,18 @@ def main(machine: Machine, site: SiteFiles) -> None:
         machine.say(f"symptom degraded lb refuses {refused.method} {refused.path} {refused.status}")
 
 
-def _single(each: Request) -> Requests:
+def _single(each: LoggedRequest) -> RequestGroup:
     who = (each.time.timestamp(), each.upstream, each.status, each.client)
-    return Requests(*who, each.method, each.group, each.path, 1, each.seconds, each.wait_seconds)
+    return RequestGroup(
+        *who, each.method, each.group, each.path, 1, each.seconds, each.wait_seconds
+    )
 
 
-def _has_hung(request: Requests, pages: Pages) -> bool:
-    return request.is_given_up and pages[request.page].is_quick
+def _has_hung(request: RequestGroup, pages: PageHistories) -> bool:
+    return request.is_abandoned_after_wait and pages[request.page].is_quick
 
 
-def _samples(files: Files, log: str) -> Iterator[Request]:
+def _samples(files: Files, log: str) -> Iterator[LoggedRequest]:
     for path, back in ((log, MOST_BYTES), (f"{log}.1", 0)):
         size = status.size if (status := files.status(path)) else 0
         while (end := size - back) > 0:
@@ -73,7 +75,7 @@ def _samples(files: Files, log: str) -> Iterator[Request]:
             back = FURTHER * max(back, SAMPLE_BYTES)
 
 
-def _many_errors(requests: Sequence[Request]) -> Iterator[str]:
+def _many_errors(requests: Sequence[LoggedRequest]) -> Iterator[str]:
     total = len(requests)
     failed = [number for number, each in enumerate(requests, 1) if each.status >= ABANDONED]
     if len(failed) < FEWEST_ERRORS:
@@ -86,7 +88,7 @@ def _many_errors(requests: Sequence[Request]) -> Iterator[str]:
         yield f"errors {BURST} {total - failed[-BURST] + 1}"
 
 
-def _failing_page(requests: Sequence[Request]) -> Iterator[str]:
+def _failing_page(requests: Sequence[LoggedRequest]) -> Iterator[str]:
     streaks: dict[str, int] = {}
     for each in requests:
         if not _has_reached_no_server(each):
@@ -97,7 +99,7 @@ def _failing_page(requests: Sequence[Request]) -> Iterator[str]:
         yield f"page {longest} {page}"
 
 
-def _has_reached_no_server(request: Request) -> bool:
+def _has_reached_no_server(request: LoggedRequest) -> bool:
     """Return whether a request failed for lack of an upstream, which is not the page's fault.
 
     For such requests, previous kit versions logged the path of the error page.

@@ -6,7 +6,7 @@ successful adoption, the guard stops the old app once that has drained.
 
 from typing import NamedTuple
 
-from roles.agent.adoption.old_apps import OldApp
+from roles.agent.adoption.old_apps import OldAppControl
 from roles.agent.adoption.way_back import (
     Adoption,
     old_apps,
@@ -14,7 +14,7 @@ from roles.agent.adoption.way_back import (
     start_old_apps,
     stop_slots,
 )
-from roles.agent.deploy_lock import between_steps, is_alive
+from roles.agent.deploy_lock import is_alive, try_step_lock
 from roles.agent.limits import SILENCE_SECONDS
 from roles.agent.machine.machine import Machine
 from roles.agent.machine.traffic import Traffic
@@ -33,11 +33,11 @@ class DrainLimits(NamedTuple):
 
 def main(machine: Machine, layout: Layout, adoption: Adoption, site: DrainLimits) -> None:
     traffic = Traffic(machine.clock, counts_loopback=True)
-    while _run_on_trial(machine, adoption) or _draining(machine, adoption):
-        with between_steps(machine, layout.state) as is_free:
-            run = _run_on_trial(machine, adoption)
+    while _unconfirmed_run_id(machine, adoption) or _draining(machine, adoption):
+        with try_step_lock(machine, layout.state) as is_free:
+            run = _unconfirmed_run_id(machine, adoption)
             if is_free and run and not is_alive(machine, layout.lock_file, run):
-                _go_back(machine, layout, adoption, site)
+                _restore_old_site(machine, layout, adoption, site)
             elif is_free:
                 for app in _draining(machine, adoption):
                     _stop_if_idle(machine, app, traffic, site.session_seconds)
@@ -45,15 +45,17 @@ def main(machine: Machine, layout: Layout, adoption: Adoption, site: DrainLimits
     machine.systemd.disable(adoption.guard_unit)
 
 
-def _run_on_trial(machine: Machine, adoption: Adoption) -> str:
+def _unconfirmed_run_id(machine: Machine, adoption: Adoption) -> str:
     return machine.files.line(adoption.state_file).partition("trial ")[2]
 
 
-def _draining(machine: Machine, adoption: Adoption) -> list[OldApp]:
+def _draining(machine: Machine, adoption: Adoption) -> list[OldAppControl]:
     return [app for app in old_apps(machine, adoption) if app.has("draining")]
 
 
-def _go_back(machine: Machine, layout: Layout, adoption: Adoption, site: DrainLimits) -> None:
+def _restore_old_site(
+    machine: Machine, layout: Layout, adoption: Adoption, site: DrainLimits
+) -> None:
     """Restore the old site. If that fails, this service exits and systemd restarts it."""
     machine.say("the run has ended before it confirmed the adoption: the old site comes back")
     # If the deploy has stopped the old app, the host lacks memory for both, so stop the new app
@@ -70,7 +72,7 @@ def _go_back(machine: Machine, layout: Layout, adoption: Adoption, site: DrainLi
     machine.files.remove(adoption.state_file)
 
 
-def _stop_if_idle(machine: Machine, app: OldApp, traffic: Traffic, seconds: int) -> None:
+def _stop_if_idle(machine: Machine, app: OldAppControl, traffic: Traffic, seconds: int) -> None:
     # nginx closes idle connections after a few seconds, so an open connection indicates a request.
     if traffic.idle_seconds(app.port) >= seconds and not machine.network.is_connected(app.port):
         machine.say(f"the old app at port {app.port} has had no request for {seconds} s, and stops")

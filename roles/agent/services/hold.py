@@ -12,10 +12,10 @@ from typing import NamedTuple
 from roles.agent.deploy_lock import is_alive
 from roles.agent.earlier_formats.perl_hold import EarlierService
 from roles.agent.hold.backends import backends_in
-from roles.agent.hold.choosing import ANY, Question, address_for, rerouted
-from roles.agent.hold.holds import Holds, Moment, held, next_holds
+from roles.agent.hold.choosing import ANY, RoutingQuery, address_for, rerouted
+from roles.agent.hold.holds import HoldContext, Holds, held, next_holds
 from roles.agent.hold.probes import Probes
-from roles.agent.hold.questions import Questions, listen
+from roles.agent.hold.questions import RoutingQueryServer, listen
 from roles.agent.hold.routes import routes_in
 from roles.agent.machine.machine import Machine
 
@@ -39,18 +39,22 @@ def main(machine: Machine, site: HoldSettings) -> None:
         return
     # On a reload, systemd sets MAINPID to the previous process.
     earlier = EarlierService(machine, int(os.environ.get("MAINPID", "0")), site.hold_socket)
-    questions, probes = Questions(listener, machine.clock), Probes(machine.clock)
+    questions, probes = RoutingQueryServer(listener, machine.clock), Probes(machine.clock)
     holds: Holds = {}
     is_replaced = False
     while not is_replaced or questions.are_open() or earlier.is_running:
         is_replaced = _inode(machine, site.hold_socket) != own_inode
         questions.receive()
-        holds = _look(machine, site, questions, probes, holds)
+        holds = _poll_and_respond(machine, site, questions, probes, holds)
         earlier.end_if_idle()
 
 
-def _look(
-    machine: Machine, site: HoldSettings, questions: Questions, probes: Probes, holds: Holds
+def _poll_and_respond(
+    machine: Machine,
+    site: HoldSettings,
+    questions: RoutingQueryServer,
+    probes: Probes,
+    holds: Holds,
 ) -> Holds:
     """Check the backends once, respond to the queries that can be routed, and return the holds."""
     # The announced file is the next upstream file, and a deploy deletes it after replacing the
@@ -63,11 +67,11 @@ def _look(
     coming = [each for each in backends_in(announced) if each.id not in known and not each.held_by]
     routes = routes_in(announced or upstream)
     run_is_alive = partial(is_alive, machine, site.lock_file)
-    moment = Moment(int(machine.clock.now()), cache(probes.is_open), run_is_alive)
+    moment = HoldContext(int(machine.clock.now()), cache(probes.is_open), run_is_alive)
     holds = next_holds(backends, holds, moment, site.readiness_timeout)
     restarting = held(holds)
 
-    def choose(question: Question) -> str | None:
+    def choose(question: RoutingQuery) -> str | None:
         if question.has_failed or not question.cookies:
             return address_for(question, backends, restarting, moment)
         corrected = rerouted(question, routes, backends + coming)

@@ -7,7 +7,7 @@ and closes connections to an unreachable Redis host.
 from threading import Thread
 from typing import NamedTuple
 
-from roles.agent.deploy_lock import between_steps
+from roles.agent.deploy_lock import try_step_lock
 from roles.agent.machine.machine import Machine
 from roles.agent.machine.traffic import Traffic
 from roles.agent.slots.hanging import Watchdog
@@ -43,7 +43,7 @@ def main(machine: Machine, layout: Layout, checks: Readiness, settings: Supervis
     # A JVM keeps analysing its threads while `.suspect` exists, so remove any leftover file.
     machine.files.remove(*(slot.runtime(".suspect") for slot in read_slots(machine.files, layout)))
     while True:
-        has_work = look_at_slots(supervisor, layout, has_work)
+        has_work = supervise_slots(supervisor, layout, has_work)
         if not has_work:
             traffic.stop()
         if settings.restart_hung_jvm:
@@ -57,7 +57,7 @@ def _watch_connections(machine: Machine, connections: RedisConnections) -> None:
         machine.clock.sleep(LOOK_SECONDS)
 
 
-def look_at_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> bool:
+def supervise_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> bool:
     """Do any pending work on both slots; return whether the slots must be checked again."""
     files, is_needed = supervisor.machine.files, False
     # While idle, check only for suspended slots. For any other work, a deploy restarts this
@@ -69,7 +69,7 @@ def look_at_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> boo
     for slot in read_slots(files, layout):
         supervisor.end_bad_candidate(slot)
     for name in SLOTS:
-        with between_steps(supervisor.machine, layout.state) as is_free:
+        with try_step_lock(supervisor.machine, layout.state) as is_free:
             # Read the slot again under the lock, because a deploy's step may have changed it.
             is_needed |= not is_free or supervisor.look_at(read_slot(files, layout, name))
     return is_needed

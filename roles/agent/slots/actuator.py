@@ -8,10 +8,10 @@ lack the URLs, and the current settings are then the fallback.
 from roles.agent.machine.files import Files
 from roles.agent.slots.environment import comment_in, value_in
 from roles.agent.slots.names import second_port_of
-from roles.agent.slots.slot import Slot
+from roles.agent.slots.slot import HostSlot
 
 
-def url_of(files: Files, slot: Slot, name: str, default: str, address: str) -> str:
+def url_of(files: Files, slot: HostSlot, name: str, default: str, address: str) -> str:
     """Return the slot's URL for `name`, which is "Readiness" or "Actuator"."""
     environment = files.text(slot.environment)
     place = comment_in(environment, name) or default

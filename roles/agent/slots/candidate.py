@@ -10,7 +10,7 @@ from typing import NamedTuple
 from roles.agent.machine.files import Files
 from roles.agent.slots.environment import with_redis_password, with_redis_place, without_redis_setup
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.outdated import for_todays_network, with_installed_java
+from roles.agent.slots.outdated import with_current_network, with_installed_java
 
 
 class NewRevision(NamedTuple):
@@ -26,7 +26,7 @@ class NewRevision(NamedTuple):
     journey: str = ""
 
 
-class RedisToday(NamedTuple):
+class CurrentRedisAccess(NamedTuple):
     """The current Redis password, and the environment lines with Redis's hosts and TLS settings.
 
     Both may be empty.
@@ -66,13 +66,18 @@ def write_migrations(files: Files, folder: str, new: NewRevision) -> None:
 
 
 def copy_kept_revision(
-    files: Files, layout: Layout, revision: str, folder: str, redis: RedisToday, address: str
+    files: Files,
+    layout: Layout,
+    revision: str,
+    folder: str,
+    redis: CurrentRedisAccess,
+    address: str,
 ) -> None:
     files.copy_folder(f"{layout.revisions}/{revision}", folder)
     environment = with_redis_password(files.text(f"{folder}/environment"), redis.redis_password)
     environment = with_redis_place(environment, layout.app_name, redis.redis_place)
     running = files.text(f"{layout.healthy}/environment")
-    environment = for_todays_network(environment, running, address)
+    environment = with_current_network(environment, running, address)
     files.write(f"{folder}/environment", without_redis_setup(environment))
     units = files.text(f"{folder}/unit"), files.text(f"{layout.healthy}/unit")
     files.write(f"{folder}/unit", with_installed_java(files, *units))

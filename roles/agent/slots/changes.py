@@ -25,13 +25,13 @@ from roles.agent.slots.saved_sessions import (
     offer_saved,
     stop_and_save,
 )
-from roles.agent.slots.slot import Record, Slot, read_other, read_slot, with_record
+from roles.agent.slots.slot import HostSlot, SlotRecord, read_other, read_slot, save_slot_record
 
 # The oom_score_adj that makes the kernel kill a slot before the active slot.
-FIRST_TO_END = 1000
+OOM_SCORE_KILL_FIRST = 1000
 
 
-def suspend(machine: Machine, slot: Slot, owner: str, exported_ids: str | None = None) -> None:
+def suspend(machine: Machine, slot: HostSlot, owner: str, exported_ids: str | None = None) -> None:
     """Stop a slot for a restart, and save its sessions to disk.
 
     With `exported_ids`, the JVM saves the listed sessions from Redis instead of from its memory.
@@ -47,22 +47,22 @@ def suspend(machine: Machine, slot: Slot, owner: str, exported_ids: str | None =
         stop_and_save(machine, slot)
 
 
-def copy_active_revision(files: Files, slot: Slot, folder: str) -> None:
+def copy_active_revision(files: Files, slot: HostSlot, folder: str) -> None:
     """Copy the active revision into `folder`, but with the draining slot's session profile."""
     files.copy_folder(f"{slot.layout.active_link}/checked", folder)
     path, own = f"{folder}/environment", files.text(f"{slot.files}/environment")
     files.write(path, with_profile_of(files.text(path), own))
 
 
-def begin_candidate(files: Files, slot: Slot, folder: str, record: Record) -> Slot:
+def begin_candidate(files: Files, slot: HostSlot, folder: str, record: SlotRecord) -> HostSlot:
     """Make the revision in a folder the candidate of a suspended slot."""
-    with_record(files, slot._replace(files=folder), record)
+    save_slot_record(files, slot._replace(files=folder), record)
     files.remove(slot.path("candidate"))
     files.move(folder, slot.path("candidate"))
     return read_slot(files, slot.layout, slot.name, "candidate")
 
 
-def start(machine: Machine, slot: Slot, checks: Readiness, must_load: int = 0) -> str:
+def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 0) -> str:
     """Start a suspended slot without retries; return an error message, or "" on success."""
     files = machine.files
     install_slot(files, slot, must_load)
@@ -83,22 +83,22 @@ def start(machine: Machine, slot: Slot, checks: Readiness, must_load: int = 0) -
     )
 
 
-def set_oom_score(machine: Machine, slot: Slot, score: int) -> None:
+def set_oom_score(machine: Machine, slot: HostSlot, score: int) -> None:
     machine.processes.set_oom_score(machine.systemd.main_process(slot.unit), score)
 
 
-def kill_candidate(machine: Machine, slot: Slot) -> None:
+def kill_candidate(machine: Machine, slot: HostSlot) -> None:
     if machine.files.exists(slot.path("candidate")):
         machine.systemd.kill(slot.unit)
 
 
-def accept(machine: Machine, slot: Slot) -> Slot:
+def accept(machine: Machine, slot: HostSlot) -> HostSlot:
     """Make the candidate the checked revision."""
     files = machine.files
     candidate = read_slot(files, slot.layout, slot.name, "candidate")
     if not candidate.record.start_mb:
         used = machine.processes.megabytes(machine.systemd.main_process(slot.unit))
-        with_record(files, candidate, candidate.record._replace(start_mb=used))
+        save_slot_record(files, candidate, candidate.record._replace(start_mb=used))
     # Store the cookie's name, because nginx needs it even when no JVM is running to report it.
     files.write(f"{candidate.files}/cookie", reported_cookie(files, candidate))
     files.remove(slot.path("lost"), slot.runtime(".hung"))
@@ -109,24 +109,24 @@ def accept(machine: Machine, slot: Slot) -> Slot:
     return read_slot(files, slot.layout, slot.name)
 
 
-def activate(machine: Machine, slot: Slot) -> Slot:
+def activate(machine: Machine, slot: HostSlot) -> HostSlot:
     files, other = machine.files, read_other(machine.files, slot)
-    handover.call_back(machine, slot)
+    handover.cancel_leave(machine, slot)
     move_order.adjust_to_active(machine, slot)
     if other.state != "empty":
-        other = with_record(files, other, other.record._replace(until=0, is_past=False))
+        other = save_slot_record(files, other, other.record._replace(until=0, is_past=False))
         install_slot(files, other._replace(state="draining"))
-        set_oom_score(machine, other, FIRST_TO_END)
+        set_oom_score(machine, other, OOM_SCORE_KILL_FIRST)
     for each in (slot, other):
         files.remove(each.path("lost"), each.path(handover.REFUSED))
     files.link(slot.layout.active_link, slot.name)
-    slot = with_record(files, slot._replace(state="active"), slot.record._replace(until=0))
+    slot = save_slot_record(files, slot._replace(state="active"), slot.record._replace(until=0))
     install_slot(files, slot)
     set_oom_score(machine, slot, machine.systemd.number(slot.unit, "OOMScoreAdjust"))
     return slot
 
 
-def revert(machine: Machine, slot: Slot, checks: Readiness) -> str:
+def revert(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
     """Restart the checked revision with the saved sessions; return an error message, or ""."""
     kill_candidate(machine, slot)
     if machine.files.exists(slot.path("former")) and not machine.files.exists(slot.path("checked")):
@@ -145,7 +145,7 @@ def revert(machine: Machine, slot: Slot, checks: Readiness) -> str:
     return await_readiness(machine, slot, checks)
 
 
-def empty(machine: Machine, slot: Slot) -> SessionCounts | None:
+def empty(machine: Machine, slot: HostSlot) -> SessionCounts | None:
     """Stop a slot permanently; return how many sessions the other slot has taken over or lost."""
     if handover.is_shared(machine.files, slot):
         # Stop the JVM first, because it must share session changes until its last request ends.
@@ -163,7 +163,7 @@ def empty(machine: Machine, slot: Slot) -> SessionCounts | None:
     return handover.conclude(machine, slot.layout)
 
 
-def _end_suspension(files: Files, slot: Slot) -> None:
+def _end_suspension(files: Files, slot: HostSlot) -> None:
     discard_saved(files, slot)
     out_of_redis.tidy_up(files, slot.layout)
     marks = (slot.runtime(".unchecked"), slot.runtime(".start"))

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from roles.agent.machine.files import Files, as_text
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.slot import Slot
+from roles.agent.slots.slot import HostSlot
 
 MOST_BYTES = 2048
 NUMBER = "(0|[1-9][0-9]{0,9})"
@@ -53,7 +53,7 @@ class Counts(NamedTuple):
         return None if self.live is None else max(self.live - self.tests, 0)
 
 
-def count_sessions(machine: Machine, slot: Slot) -> Counts:
+def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
     report = read_report(machine.files, slot.runtime("/sessions"))
     if old := re.match(OLD_REPORT, report, re.MULTILINE):
         loaded, live, expired, sampled = map(int, old.groups()[:4])
@@ -85,7 +85,7 @@ def _unchecked(counts: Counts) -> Counts:
     return counts._replace(unchecked=unchecked, reason_to_stay=OF_EARLIER_KIT)
 
 
-def is_vacant(machine: Machine, slot: Slot, counts: Counts) -> bool:
+def is_vacant(machine: Machine, slot: HostSlot, counts: Counts) -> bool:
     """Return whether a draining slot has had sessions, but has no real visitors left."""
     # If Tomcat has never had a session, the app may store its sessions elsewhere.
     if counts.visitors != 0 or not (counts.live or counts.expired) or not slot.record.until:
@@ -117,7 +117,7 @@ def numbers_in(report: str) -> dict[str, int]:
     return {name: int(number) for name, number in lines}
 
 
-def _saves_in_slot(machine: Machine, slot: Slot) -> bool:
+def _saves_in_slot(machine: Machine, slot: HostSlot) -> bool:
     """Return False if a previous kit version's JVM saves sessions outside the slot's folder.
 
     The next JVM would not find these sessions.

@@ -7,7 +7,7 @@ import re
 from typing import Literal, NamedTuple
 
 from roles.agent.machine.files import Files, as_text
-from roles.agent.slots.slot import Slot
+from roles.agent.slots.slot import HostSlot
 
 MOST_BYTES = 8192
 # A JVM's capabilities. With Spring Session, a JVM "takes" sessions into Redis and "exports" them
@@ -32,22 +32,22 @@ class Description(NamedTuple):
     locations: list[str]
 
 
-def _lines(files: Files, slot: Slot) -> list[tuple[str, str]]:
+def _lines(files: Files, slot: HostSlot) -> list[tuple[str, str]]:
     text = as_text(files.read_untrusted(slot.runtime("/app"), MOST_BYTES))
     return re.findall(r"^([a-z]+) ([\w -~]+)\n", text, re.MULTILINE)
 
 
-def has_flag(files: Files, slot: Slot, flag: Flag) -> bool:
+def has_flag(files: Files, slot: HostSlot, flag: Flag) -> bool:
     return (flag, "1") in _lines(files, slot)
 
 
-def reported_cookie(files: Files, slot: Slot) -> str:
+def reported_cookie(files: Files, slot: HostSlot) -> str:
     """Return the name of the JVM's session cookie; "" if it has reported no usable one."""
     name = dict(_lines(files, slot)).get("cookie", "")
     return name if COOKIE_NAME.fullmatch(name) else ""
 
 
-def read_description(files: Files, slot: Slot) -> Description | None:
+def read_description(files: Files, slot: HostSlot) -> Description | None:
     """Parse a JVM's description; return None if the library is missing or too old to write it."""
     lines = _lines(files, slot)
     found = dict(lines)

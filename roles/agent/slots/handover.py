@@ -21,7 +21,14 @@ from roles.agent.slots.counts import count_sessions, numbers_in, read_report, re
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import families_of, merged_prefixes
 from roles.agent.slots.saved_sessions import SessionCounts
-from roles.agent.slots.slot import Slot, is_suspended, read_other, read_slots, user_in, with_record
+from roles.agent.slots.slot import (
+    HostSlot,
+    is_suspended,
+    read_other,
+    read_slots,
+    save_slot_record,
+    user_in,
+)
 
 SHARED_PHASES = ("share", "leave")
 # A marker file in a slot's folder. The active release can't load the slot's sessions, so restarting
@@ -52,18 +59,18 @@ def read_order(files: Files, layout: Layout) -> Order:
     return Order(words[0], words[1], tuple(words[2:])) if words else Order()
 
 
-def is_shared(files: Files, slot: Slot) -> bool:
+def is_shared(files: Files, slot: HostSlot) -> bool:
     """Return whether the other slot serves this one's sessions too."""
     order = read_order(files, slot.layout)
     return order.phase in SHARED_PHASES and len(order.ids) > 1 and slot.record.id in order.ids
 
 
-def is_leaving(files: Files, slot: Slot) -> bool:
+def is_leaving(files: Files, slot: HostSlot) -> bool:
     order = read_order(files, slot.layout)
     return order.phase == "leave" and order.ids[1:] == (slot.record.id,)
 
 
-def offer(machine: Machine, giver: Slot) -> str:
+def offer(machine: Machine, giver: HostSlot) -> str:
     """Begin a handover; return why the sessions can't move, or "" on success."""
     files, layout, receiver = machine.files, giver.layout, read_other(machine.files, giver)
     conclude(machine, layout)
@@ -79,7 +86,7 @@ def offer(machine: Machine, giver: Slot) -> str:
     folder = str(int(machine.clock.now() * 1000))
     order = Order("", folder, tuple(slot.record.id for slot in slots))
     for phase in ("copy", "rehearse"):
-        answers = _give(machine, order._replace(phase=phase), slots)
+        answers = _send_order_and_wait(machine, order._replace(phase=phase), slots)
         if reason := next(filter(None, map(reason_in, answers)), ""):
             withdraw(files, giver)
             return reason
@@ -87,22 +94,24 @@ def offer(machine: Machine, giver: Slot) -> str:
     return ""
 
 
-def withdraw(files: Files, giver: Slot) -> None:
+def withdraw(files: Files, giver: HostSlot) -> None:
     files.write(giver.path(REFUSED), "")
     _clear(files, giver.layout)
 
 
-def share(machine: Machine, giver: Slot) -> str:
+def share(machine: Machine, giver: HostSlot) -> str:
     """Make both JVMs serve the offered sessions; return an error message, or "" on success."""
     order = read_order(machine.files, giver.layout)
     if order.phase != "rehearse":
         return "the server has rebooted during the handover"
     # This phase can't be undone, so ignore failures. A crashed JVM rejoins when it restarts.
-    _give(machine, order._replace(phase="share"), (read_other(machine.files, giver), giver))
+    _send_order_and_wait(
+        machine, order._replace(phase="share"), (read_other(machine.files, giver), giver)
+    )
     return ""
 
 
-def let_go(machine: Machine, slot: Slot, seconds: int = 0) -> Staying:
+def let_go(machine: Machine, slot: HostSlot, seconds: int = 0) -> Staying:
     """Tell a slot to release its shared sessions; return what it still has after `seconds`."""
     files, other = machine.files, read_other(machine.files, slot)
     # JVMs started by a previous kit version don't support the phase "leave".
@@ -110,12 +119,12 @@ def let_go(machine: Machine, slot: Slot, seconds: int = 0) -> Staying:
     if is_known and not is_leaving(files, slot):
         ids = (other.record.id, slot.record.id)
         order = read_order(files, slot.layout)._replace(phase="leave", ids=ids)
-        _give(machine, order, (other, slot))
+        _send_order_and_wait(machine, order, (other, slot))
     machine.clock.wait_for(lambda: not staying(files, slot).sessions, seconds)
     return staying(files, slot)
 
 
-def staying(files: Files, slot: Slot) -> Staying:
+def staying(files: Files, slot: HostSlot) -> Staying:
     """Return the sessions that a slot still has after `let_go`.
 
     Both JVMs' responses are needed, because only the receiver knows which sessions it can't load.
@@ -129,19 +138,21 @@ def staying(files: Files, slot: Slot) -> Staying:
     return Staying(max(counts, default=0), reason_in(own) or reason_in(other))
 
 
-def call_back(machine: Machine, slot: Slot) -> None:
+def cancel_leave(machine: Machine, slot: HostSlot) -> None:
     """Undo `let_go` for a slot that becomes active again."""
     if is_leaving(machine.files, slot):
         order = read_order(machine.files, slot.layout)._replace(phase="share")
-        _give(machine, order, (slot, read_other(machine.files, slot)))
+        _send_order_and_wait(machine, order, (slot, read_other(machine.files, slot)))
 
 
-def leave(files: Files, slot: Slot) -> None:
+def leave(files: Files, slot: HostSlot) -> None:
     """Assign a stopped slot's sessions, and their routing IDs, to the other slot."""
     other = read_other(files, slot)
     families = families_of(slot.record.ids + other.record.ids)
     prefixes = merged_prefixes(slot.record.prefixes, other.record.prefixes)
-    with_record(files, other, other.record._replace(families=",".join(families), prefixes=prefixes))
+    save_slot_record(
+        files, other, other.record._replace(families=",".join(families), prefixes=prefixes)
+    )
     order = read_order(files, slot.layout)._replace(phase="share", ids=(other.record.id,))
     _write(files, slot.layout, order)
 
@@ -159,7 +170,7 @@ def conclude(machine: Machine, layout: Layout) -> SessionCounts | None:
     port = slots[0].record.port
     if len(slots) > 1 or is_suspended(files, slots[0]) or not machine.network.listens(port):
         return None
-    (answer,) = _give(machine, order._replace(phase="take"), slots)
+    (answer,) = _send_order_and_wait(machine, order._replace(phase="take"), slots)
     counts = numbers_in(answer)
     if "kept" in counts or machine.network.listens(port):
         _clear(files, layout)
@@ -171,17 +182,17 @@ def _write(files: Files, layout: Layout, order: Order) -> None:
     files.write(layout.handover_order, f"{line}\n", 0o644)
 
 
-def _give(machine: Machine, order: Order, slots: tuple[Slot, ...]) -> list[str]:
+def _send_order_and_wait(machine: Machine, order: Order, slots: tuple[HostSlot, ...]) -> list[str]:
     _write(machine.files, slots[0].layout, order)
     return [_answer(machine, order, slot) for slot in slots]
 
 
-def _last_answer(files: Files, order: Order, slot: Slot) -> str:
+def _last_answer(files: Files, order: Order, slot: HostSlot) -> str:
     text = read_report(files, slot.runtime("/sessions.handover"))
     return text if text.startswith(f"{order.phase} {order.folder}\n") else ""
 
 
-def _answer(machine: Machine, order: Order, slot: Slot) -> str:
+def _answer(machine: Machine, order: Order, slot: HostSlot) -> str:
     def answer() -> str:
         return _last_answer(machine.files, order, slot)
 

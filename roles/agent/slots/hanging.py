@@ -7,13 +7,13 @@ So the watchdog also examines the process and its threads.
 from signal import SIGCONT, SIGQUIT
 from typing import NamedTuple
 
-from roles.agent.deploy_lock import between_steps, has_live_run
+from roles.agent.deploy_lock import has_live_run, try_step_lock
 from roles.agent.machine.network import waiting_requests
 from roles.agent.slots import handover
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.counts import count_sessions, numbers_in, read_report
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.slot import Slot, is_suspended, read_slots
+from roles.agent.slots.slot import HostSlot, is_suspended, read_slots
 from roles.agent.slots.supervising import Supervisor
 
 # A request that has waited WAITING_SECONDS triggers a probe, whose own timeout is 4 s. The watchdog
@@ -33,7 +33,7 @@ BEFORE_LINGER_SECONDS = 10
 FROZEN = "frozen"
 
 
-class Silence(NamedTuple):
+class FailedProbe(NamedTuple):
     """A JVM's state after a failed probe. `threads` is its thread report (library/README.md)."""
 
     process: int
@@ -42,7 +42,7 @@ class Silence(NamedTuple):
     threads: dict[str, int]
 
 
-def cause_of(silences: list[Silence], has_sessions: bool) -> str:
+def cause_of(silences: list[FailedProbe], has_sessions: bool) -> str:
     """Return one word for the cause of a hang; "" unless the JVM has certainly hung."""
     if len(silences) < LEAST_PROBES:
         return ""
@@ -64,7 +64,7 @@ class Watchdog:
 
     def __init__(self, supervisor: Supervisor, layout: Layout) -> None:
         self._supervisor, self._machine, self._layout = supervisor, supervisor.machine, layout
-        self._silences: dict[str, list[Silence]] = {}
+        self._silences: dict[str, list[FailedProbe]] = {}
         self._last_look = 0.0
 
     def look(self) -> None:
@@ -80,7 +80,7 @@ class Watchdog:
                 self._silences.pop(slot.name, None)
                 files.remove(slot.runtime(".suspect"))
 
-    def _is_silent(self, slot: Slot) -> bool:
+    def _is_silent(self, slot: HostSlot) -> bool:
         machine, checks, port = self._machine, self._supervisor.checks, slot.record.port
         if is_suspended(machine.files, slot):
             return False
@@ -94,14 +94,16 @@ class Watchdog:
         answer = machine.network.ask_from_loopback(url, "OPTIONS")
         return not answer.status and machine.network.listens(port)
 
-    def _examine(self, slot: Slot) -> bool:
+    def _examine(self, slot: HostSlot) -> bool:
         """Record a failed probe, and restart the JVM if it has hung; return whether it has hung."""
         machine, processes = self._machine, self._machine.processes
         machine.files.write(slot.runtime(".suspect"), "")
         process = machine.systemd.main_process(slot.unit)
         threads = numbers_in(read_report(machine.files, slot.runtime("/threads")))
         earlier = [each for each in self._silences.get(slot.name, []) if each.process == process]
-        last = Silence(process, processes.is_stopped(process), processes.ticks(process), threads)
+        last = FailedProbe(
+            process, processes.is_stopped(process), processes.ticks(process), threads
+        )
         self._silences[slot.name] = silences = [*earlier[-PROBES_IF_BUSY:], last]
         has_sessions = slot.record.profile.saves_sessions and not handover.is_shared(
             machine.files, slot
@@ -111,7 +113,7 @@ class Watchdog:
             self._restart(slot, process, has_sessions, can_save=cause != FROZEN)
         return bool(cause)
 
-    def _dump_threads(self, slot: Slot, process: int, cause: str) -> None:
+    def _dump_threads(self, slot: HostSlot, process: int, cause: str) -> None:
         machine = self._machine
         machine.say(f"{slot.name} is {cause}, and restarts after a thread dump")
         # Include the PID, because rewriting the same content would not update the file's mtime.
@@ -120,9 +122,9 @@ class Watchdog:
             machine.processes.send(process, signal)
         machine.clock.sleep(DUMP_SECONDS)
 
-    def _restart(self, slot: Slot, process: int, has_sessions: bool, can_save: bool) -> None:
+    def _restart(self, slot: HostSlot, process: int, has_sessions: bool, can_save: bool) -> None:
         machine = self._machine
-        with between_steps(machine, self._layout.state) as is_free:
+        with try_step_lock(machine, self._layout.state) as is_free:
             if machine.systemd.main_process(slot.unit) != process:
                 return
             # During a deploy, just kill the JVM. The deploy can handle a crash, but its plan

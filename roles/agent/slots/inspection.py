@@ -16,7 +16,7 @@ from roles.agent.slots.counts import (
     reason_in,
     text_in,
 )
-from roles.agent.slots.slot import Slot
+from roles.agent.slots.slot import HostSlot
 
 
 class RedisFit(NamedTuple):
@@ -26,7 +26,7 @@ class RedisFit(NamedTuple):
     kilobytes: int = 0
 
 
-def inspect_for_redis(machine: Machine, slot: Slot) -> tuple[Counts, RedisFit]:
+def inspect_for_redis(machine: Machine, slot: HostSlot) -> tuple[Counts, RedisFit]:
     """Inspect a JVM's sessions, and also test whether they could be stored in Redis."""
     counts = count_sessions(machine, slot)
     if not counts.can_give:
@@ -37,7 +37,7 @@ def inspect_for_redis(machine: Machine, slot: Slot) -> tuple[Counts, RedisFit]:
     return _with_answer(counts, answer), fit
 
 
-def inspect_sessions(machine: Machine, slot: Slot) -> Counts:
+def inspect_sessions(machine: Machine, slot: HostSlot) -> Counts:
     """Inspect a JVM's sessions, and return the session counts including the result.
 
     A JVM started by a previous kit version already has the result in its regular report.
@@ -58,7 +58,7 @@ def _with_answer(counts: Counts, answer: str) -> Counts:
     )
 
 
-def _ask(machine: Machine, slot: Slot, topic: str = "") -> str:
+def _ask(machine: Machine, slot: HostSlot, topic: str = "") -> str:
     """Request an inspection, and return the JVM's response; "" after a timeout."""
     files, question = machine.files, slot.runtime(".inspect")
     asked_at = int(machine.clock.now() * 1000)

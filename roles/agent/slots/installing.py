@@ -6,12 +6,12 @@ from os.path import dirname
 from roles.agent.machine.files import Files
 from roles.agent.slots.actuator import own_port
 from roles.agent.slots.environment import comment_in, value_in
-from roles.agent.slots.slot import Slot, user_in
+from roles.agent.slots.slot import HostSlot, user_in
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
 
 
-def install_slot(files: Files, slot: Slot, must_load: int = 0) -> None:
+def install_slot(files: Files, slot: HostSlot, must_load: int = 0) -> None:
     """Write a slot's environment, properties, unit and files where systemd and the app read them.
 
     If the next JVM loads fewer than `must_load` saved sessions, it exits before opening its port.
@@ -30,7 +30,7 @@ def install_slot(files: Files, slot: Slot, must_load: int = 0) -> None:
     _install_app_files(files, slot)
 
 
-def install_variables(files: Files, slot: Slot, must_load: int = 0) -> None:
+def install_variables(files: Files, slot: HostSlot, must_load: int = 0) -> None:
     """Write the slot-specific variables, which override the revision's environment."""
     layout, record, environment = slot.layout, slot.record, files.text(slot.environment)
     own_files = f"file:{layout.app_files_folder}/," if _has_app_files(files, slot) else ""
@@ -60,17 +60,17 @@ def install_variables(files: Files, slot: Slot, must_load: int = 0) -> None:
     files.write(f"{layout.configuration}/{slot.name}-slot.env", lines)
 
 
-def has_its_app_files(files: Files, slot: Slot) -> bool:
+def has_its_app_files(files: Files, slot: HostSlot) -> bool:
     if not _has_app_files(files, slot):
         return True
     return files.tree(f"{slot.files}/files") == files.tree(slot.app_files)
 
 
-def _has_app_files(files: Files, slot: Slot) -> bool:
+def _has_app_files(files: Files, slot: HostSlot) -> bool:
     return files.exists(f"{slot.files}/files")
 
 
-def _options_of_drop_ins(files: Files, slot: Slot) -> str:
+def _options_of_drop_ins(files: Files, slot: HostSlot) -> str:
     """Return the JDK_JAVA_OPTIONS that the operator has set with Environment= in a drop-in.
 
     The slot's EnvironmentFile= overrides Environment=, so the file must repeat these options.
@@ -83,13 +83,13 @@ def _options_of_drop_ins(files: Files, slot: Slot) -> str:
     return "".join(found[-1]) if found else ""
 
 
-def _install_settings(files: Files, slot: Slot, environment: str, properties: str) -> None:
+def _install_settings(files: Files, slot: HostSlot, environment: str, properties: str) -> None:
     # Both files may contain passwords.
     files.write(environment, files.text(f"{slot.files}/environment"))
     files.write(properties, files.text(f"{slot.files}/properties"), 0o640, slot.layout.app_name)
 
 
-def _install_unit(files: Files, slot: Slot, release: str) -> None:
+def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
     layout, unit = slot.layout, files.text(f"{slot.files}/unit")
     files.write(slot.unit_file, unit, 0o644)
     files.make_folder(f"{slot.unit_file}.d")
@@ -115,7 +115,7 @@ def _write_drop_in(files: Files, path: str, options: list[str]) -> None:
         files.remove(path)
 
 
-def _install_app_files(files: Files, slot: Slot) -> None:
+def _install_app_files(files: Files, slot: HostSlot) -> None:
     if not _has_app_files(files, slot):
         files.remove(slot.app_files)
         return

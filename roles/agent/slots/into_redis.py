@@ -15,16 +15,16 @@ from roles.agent.slots.description import has_flag
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
 from roles.agent.slots.saved_sessions import has_saved_none
-from roles.agent.slots.slot import Slot, read_other, read_slot
+from roles.agent.slots.slot import HostSlot, read_other, read_slot
 
 CANNOT_TAKE = "the new release doesn't keep its sessions in Spring Session's repository for Redis"
 
 
-def can_take(files: Files, slot: Slot) -> bool:
+def can_take(files: Files, slot: HostSlot) -> bool:
     return has_flag(files, slot, "takes")
 
 
-def try_sample(machine: Machine, giver: Slot) -> str:
+def try_sample(machine: Machine, giver: HostSlot) -> str:
     """Test a sample of the sessions; return why they would not work in Redis, or ""."""
     receiver = read_other(machine.files, giver)
     if machine.files.exists(receiver.path("candidate")):
@@ -43,7 +43,7 @@ def try_sample(machine: Machine, giver: Slot) -> str:
     return tried.reason
 
 
-def move(machine: Machine, giver: Slot) -> Moved:
+def move(machine: Machine, giver: HostSlot) -> Moved:
     """Move all sessions of `giver` into Redis, and wait for the result.
 
     If sessions remain, the JVMs keep trying, and the supervisor service stops the emptied JVM.
@@ -55,14 +55,14 @@ def move(machine: Machine, giver: Slot) -> Moved:
     return move_order.await_all_moved(machine, giver, order)
 
 
-def load(machine: Machine, candidate: Slot) -> Moved:
+def load(machine: Machine, candidate: HostSlot) -> Moved:
     """Move all saved sessions into Redis, or none. Call `keep_copies` after accepting the JVM."""
     moved = _load(machine, candidate)
     # Ignore a failure if the file contains only the kit's test sessions.
     return Moved() if has_saved_none(machine.files, candidate) and moved.reason else moved
 
 
-def _load(machine: Machine, candidate: Slot) -> Moved:
+def _load(machine: Machine, candidate: HostSlot) -> Moved:
     files = machine.files
     if not files.exists(f"{candidate.sessions_folder}/saved.ser"):
         return Moved()

@@ -13,7 +13,7 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.counts import numbers_in, read_report, reason_in
 from roles.agent.slots.description import read_description
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.slot import Slot, read_other
+from roles.agent.slots.slot import HostSlot, read_other
 
 
 class MoveOrder(NamedTuple):
@@ -44,7 +44,7 @@ class Moved(NamedTuple):
     is_counted: bool = True
 
 
-def give(machine: Machine, phase: str, slot: Slot, redis_slot: Slot) -> MoveOrder:
+def give(machine: Machine, phase: str, slot: HostSlot, redis_slot: HostSlot) -> MoveOrder:
     earlier = read(machine.files, slot.layout)
     order = MoveOrder(
         phase=phase,
@@ -59,7 +59,7 @@ def give(machine: Machine, phase: str, slot: Slot, redis_slot: Slot) -> MoveOrde
     return order
 
 
-def pause(files: Files, slot: Slot) -> bool:
+def pause(files: Files, slot: HostSlot) -> bool:
     """Tell a slot to stop moving sessions but keep forwarding; return False if it has no order."""
     order = read(files, slot.layout)
     if not order or order.slot_id != slot.record.id:
@@ -68,7 +68,7 @@ def pause(files: Files, slot: Slot) -> bool:
     return True
 
 
-def adjust_to_active(machine: Machine, active: Slot) -> None:
+def adjust_to_active(machine: Machine, active: HostSlot) -> None:
     """Stop moving sessions away from a newly active slot, but keep any necessary forwarding."""
     files, other = machine.files, read_other(machine.files, active)
     if not active.record.profile.in_redis:
@@ -100,7 +100,7 @@ def write(files: Files, layout: Layout, order: MoveOrder | None) -> None:
 
 
 def await_answer(
-    machine: Machine, slot: Slot, order: MoveOrder, seconds: int = MOVE_SECONDS
+    machine: Machine, slot: HostSlot, order: MoveOrder, seconds: int = MOVE_SECONDS
 ) -> Moved:
     # Also stop waiting if the app's description is gone: systemd deletes it when the JVM exits.
     def is_over() -> bool:
@@ -112,7 +112,7 @@ def await_answer(
     return _answer(machine.files, slot, order) or Moved(reason=reason, is_counted=False)
 
 
-def await_all_moved(machine: Machine, slot: Slot, order: MoveOrder) -> Moved:
+def await_all_moved(machine: Machine, slot: HostSlot, order: MoveOrder) -> Moved:
     """Wait for the JVM to report its move. Sessions with open requests get LET_GO_SECONDS more."""
     moved = await_answer(machine, slot, order)
     if moved.reason or not moved.staying:
@@ -126,7 +126,7 @@ def await_all_moved(machine: Machine, slot: Slot, order: MoveOrder) -> Moved:
     return _answer(machine.files, slot, order) or moved
 
 
-def _answer(files: Files, slot: Slot, order: MoveOrder) -> Moved | None:
+def _answer(files: Files, slot: HostSlot, order: MoveOrder) -> Moved | None:
     text = read_report(files, slot.runtime("/move"))
     if not text.startswith(f"{order.attempt}\n"):
         return None

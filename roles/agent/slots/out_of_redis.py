@@ -17,14 +17,14 @@ from roles.agent.slots.description import has_flag
 from roles.agent.slots.handover import REFUSED
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
-from roles.agent.slots.slot import Slot, read_other, read_slots, with_record
+from roles.agent.slots.slot import HostSlot, read_other, read_slots, save_slot_record
 
 CANNOT_IMPORT = "the active release doesn't use Tomcat's own sessions, or their saving is off"
 NOT_EXPORTED = "the old JVM has not written them to the disk before it was stopped"
 LACKS_SPRING_SESSION = "the active release has no Spring Session for Redis"
 
 
-def assign(machine: Machine, slot: Slot, prefixes: str, families: str) -> str:
+def assign(machine: Machine, slot: HostSlot, prefixes: str, families: str) -> str:
     """Prepare a slot for requests to its share of the sessions; return an error message, or ""."""
     files, other = machine.files, read_other(machine.files, slot)
     if other.record.profile.in_redis and not slot.record.profile.in_redis:
@@ -33,14 +33,14 @@ def assign(machine: Machine, slot: Slot, prefixes: str, families: str) -> str:
         order = move_order.give(machine, "follow", slot, other)
         if reason := move_order.await_answer(machine, slot, order, HANDOVER_SECONDS).reason:
             return reason
-        with_record(files, other, other.record._replace(prefixes=prefixes))
+        save_slot_record(files, other, other.record._replace(prefixes=prefixes))
     # Write the record last, because a later deploy infers from it that this step is complete.
     _write_prefixes(files, slot.layout, prefixes)
-    with_record(files, slot, slot.record._replace(prefixes=prefixes, families=families))
+    save_slot_record(files, slot, slot.record._replace(prefixes=prefixes, families=families))
     return ""
 
 
-def move(machine: Machine, redis_slot: Slot, id_lines: str) -> Moved:
+def move(machine: Machine, redis_slot: HostSlot, id_lines: str) -> Moved:
     """Move the listed sessions from Redis into the other slot, and wait for the result.
 
     If sessions remain, the JVMs keep trying, even if the deploy dies.
@@ -56,18 +56,18 @@ def move(machine: Machine, redis_slot: Slot, id_lines: str) -> Moved:
     return moved
 
 
-def order_export(machine: Machine, redis_slot: Slot, id_lines: str) -> None:
+def order_export(machine: Machine, redis_slot: HostSlot, id_lines: str) -> None:
     _write_ids(machine.files, redis_slot.layout, id_lines)
     move_order.give(machine, "save", redis_slot, redis_slot)
 
 
-def export_failure(files: Files, slot: Slot) -> str:
+def export_failure(files: Files, slot: HostSlot) -> str:
     """Return why the JVM that has just stopped has not exported all of its sessions, or ""."""
     result = read_report(files, f"{slot.sessions_folder}/SESSIONS.count")
     return reason_in(result) if result else NOT_EXPORTED
 
 
-def reason_to_keep_release(files: Files, redis_slot: Slot) -> str:
+def reason_to_keep_release(files: Files, redis_slot: HostSlot) -> str:
     """Return why a draining slot could not serve its sessions with the active release, or ""."""
     if has_flag(files, read_other(files, redis_slot), "memoryonly"):
         return LACKS_SPRING_SESSION

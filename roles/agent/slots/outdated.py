@@ -12,7 +12,7 @@ PROXIES, SECURE = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES", "SERVER_SERVLET_SESS
 ACCESS = re.compile(r'^(?!\w*REDIS)(\w*(?:PASSWORD|SECRET|TOKEN|KEY|URL))="', re.MULTILINE)
 
 
-def for_todays_network(environment: str, running: str, address: str) -> str:
+def with_current_network(environment: str, running: str, address: str) -> str:
     """Update an old environment's address, trusted proxies and secure-cookie flag.
 
     The host's address and load balancers may have changed, and HTTPS may have been turned off.

@@ -4,11 +4,11 @@ from typing import NamedTuple
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.machine.network import Response
+from roles.agent.machine.network import ProbeResponse
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.description import read_description
 from roles.agent.slots.environment import comment_in
-from roles.agent.slots.slot import Slot
+from roles.agent.slots.slot import HostSlot
 
 # A generous timeout, so that a busy server isn't mistaken for a dead one.
 PROBE_SECONDS = 10
@@ -17,7 +17,7 @@ PROBE_SECONDS = 10
 # placeholder during their start.
 FINAL_SECONDS = 3
 OF_ACTUATOR = "/health/readiness"
-READY, NOT_READY = Response(200), Response(503)
+READY, NOT_READY = ProbeResponse(200), ProbeResponse(503)
 
 
 class Readiness(NamedTuple):
@@ -29,7 +29,7 @@ class Readiness(NamedTuple):
     readiness_timeout: int
 
 
-def readiness_of(files: Files, slot: Slot, url: str, answer: Response) -> Response:
+def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) -> ProbeResponse:
     """Return `answer`, the response from the readiness URL, or a fallback for it.
 
     If the default URL is used, but Actuator is missing or protected, the fallback is the readiness
@@ -46,7 +46,7 @@ def readiness_of(files: Files, slot: Slot, url: str, answer: Response) -> Respon
     return READY if app.is_ready else NOT_READY
 
 
-def await_readiness(machine: Machine, slot: Slot, checks: Readiness) -> str:
+def await_readiness(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
     url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
     deadline = machine.clock.now() + checks.readiness_timeout
     final: float | None = None
@@ -58,7 +58,7 @@ def await_readiness(machine: Machine, slot: Slot, checks: Readiness) -> str:
             return ""
         final = (final or now + FINAL_SECONDS) if readiness.is_from_app else None
         if final and now >= final:
-            cure = _misplaced(machine.files, slot, url) or _cure(answer.status)
+            cure = _misplaced(machine.files, slot, url) or _advice_for_status(answer.status)
             return f"readiness: {_describe(url, answer)}, and waiting does not change that. {cure}"
         if not final and now >= deadline and readiness != answer:
             return (
@@ -73,13 +73,13 @@ def await_readiness(machine: Machine, slot: Slot, checks: Readiness) -> str:
     return "start: the app did not stay up"
 
 
-def probe(machine: Machine, slot: Slot, checks: Readiness) -> str:
+def probe(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
     """Check that a running JVM responds with any status below 500.
 
     The running release may not have the readiness path that is configured now.
     """
     url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
-    answers: list[Response] = []
+    answers: list[ProbeResponse] = []
 
     def is_answered() -> bool:
         answers.append(readiness_of(machine.files, slot, url, machine.network.ask(url)))
@@ -90,14 +90,14 @@ def probe(machine: Machine, slot: Slot, checks: Readiness) -> str:
     return f"readiness: {_describe(url, answers[-1])} for {PROBE_SECONDS} s"
 
 
-def _describe(url: str, answer: Response) -> str:
+def _describe(url: str, answer: ProbeResponse) -> str:
     if not answer.status:
         return f"{url} gave no answer"
     redirect = f" and redirects to {answer.location}" if answer.location else ""
     return f"{url} answered {answer.status}{redirect}"
 
 
-def _misplaced(files: Files, slot: Slot, url: str) -> str:
+def _misplaced(files: Files, slot: HostSlot, url: str) -> str:
     app = read_description(files, slot)
     if not app or not app.actuator or not url.endswith(OF_ACTUATOR):
         return ""
@@ -109,7 +109,7 @@ def _misplaced(files: Files, slot: Slot, url: str) -> str:
     )
 
 
-def _cure(status: int) -> str:
+def _advice_for_status(status: int) -> str:
     if status in (401, 403):
         reason = "The app requires a login there. "
     elif status == 404:

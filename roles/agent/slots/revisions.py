@@ -23,7 +23,7 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.fingerprint import write_fingerprint
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
-from roles.agent.slots.slot import Slot
+from roles.agent.slots.slot import HostSlot
 
 LISTS = ("history", "rolled-back", "previous")
 LONGEST_LIST = 1000
@@ -69,14 +69,14 @@ def is_whole(machine: Machine, folder: str) -> bool:
     return found == set(jar_sums(machine.files, folder)) or matches_its_sums(machine, folder)
 
 
-def has_whole(machine: Machine, layout: Layout, revision: str) -> bool:
+def has_intact_revision(machine: Machine, layout: Layout, revision: str) -> bool:
     """Return whether a revision exists, and its release is unchanged."""
     folder = f"{layout.revisions}/{revision}"
     release = f"{layout.releases}/{machine.files.line(f'{folder}/release')}"
     return machine.files.exists(f"{folder}/fingerprint") and matches_its_sums(machine, release)
 
 
-def keep_as_healthy(files: Files, slot: Slot, how: str) -> None:
+def keep_as_healthy(files: Files, slot: HostSlot, how: str) -> None:
     """Store a slot's revision as the healthy one. `how` is "deploy", "rollback" or "restore"."""
     layout, revision = slot.layout, slot.record.revision
     was = healthy_revision(files, layout)

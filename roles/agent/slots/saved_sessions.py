@@ -16,7 +16,7 @@ from roles.agent.limits import SAVED_SESSIONS_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.counts import count_sessions, numbers_in, read_report
-from roles.agent.slots.slot import Slot
+from roles.agent.slots.slot import HostSlot
 
 DROPPED = r"Cannot serialize session attribute .* for session \[([^]]*)"
 
@@ -28,7 +28,7 @@ class SessionCounts(NamedTuple):
     lost: int
 
 
-def stop_and_save(machine: Machine, slot: Slot) -> None:
+def stop_and_save(machine: Machine, slot: HostSlot) -> None:
     files, folder, began = machine.files, slot.sessions_folder, machine.clock.now()
     before = count_sessions(machine, slot)
     _delete(files, slot, "SESSIONS.ser", "SESSIONS.count", "saved.ser", "next.ser")
@@ -47,7 +47,7 @@ def stop_and_save(machine: Machine, slot: Slot) -> None:
     files.write(slot.path("saved"), f"{saved} {damaged}\n")
 
 
-def offer_saved(machine: Machine, slot: Slot, are_own: bool) -> None:
+def offer_saved(machine: Machine, slot: HostSlot, are_own: bool) -> None:
     """Let the next JVM load the saved sessions, if they are recent and meant for it (`are_own`)."""
     _delete(machine.files, slot, "next.ser")
     saved = f"{slot.sessions_folder}/saved.ser"
@@ -57,26 +57,26 @@ def offer_saved(machine: Machine, slot: Slot, are_own: bool) -> None:
             machine.files.hard_link(f"{slot.sessions_folder}/next.ser", saved)
 
 
-def discard_saved(files: Files, slot: Slot) -> None:
+def discard_saved(files: Files, slot: HostSlot) -> None:
     _delete(files, slot, "saved.ser", "next.ser")
 
 
-def saved_counts(files: Files, slot: Slot) -> tuple[int, int]:
+def saved_counts(files: Files, slot: HostSlot) -> tuple[int, int]:
     """Return the number of saved sessions, and of damaged ones among them."""
     saved, damaged = files.line(slot.path("saved")).split() or ("0", "0")
     return int(saved), int(damaged)
 
 
-def saved_count(files: Files, slot: Slot) -> int:
+def saved_count(files: Files, slot: HostSlot) -> int:
     return saved_counts(files, slot)[0]
 
 
-def has_saved_none(files: Files, slot: Slot) -> bool:
+def has_saved_none(files: Files, slot: HostSlot) -> bool:
     """Return whether the slot is known to have stopped without a real visitor's session."""
     return files.exists(slot.path("saved")) and saved_count(files, slot) == 0
 
 
-def outcome(machine: Machine, slot: Slot) -> SessionCounts | None:
+def outcome(machine: Machine, slot: HostSlot) -> SessionCounts | None:
     """Return how many saved sessions the new JVM has loaded and lost; None if unknown."""
     if not (numbers := machine.files.line(slot.path("saved")).split()):
         return None
@@ -88,7 +88,7 @@ def outcome(machine: Machine, slot: Slot) -> SessionCounts | None:
     return SessionCounts(kept, max(saved - kept, 0))
 
 
-def _delete(files: Files, slot: Slot, *names: str) -> None:
+def _delete(files: Files, slot: HostSlot, *names: str) -> None:
     for name in names:
         with suppress(OSError):
             files.remove(f"{slot.sessions_folder}/{name}")

@@ -3,7 +3,7 @@
 Each slot runs a revision, which is a release plus its settings. The slots' folder contains:
 
 active            a link to the slot that gets new visitors; the other slot is draining or empty
-NAME/checked/     the revision that has passed the health checks in this slot, and the `Record`
+NAME/checked/     the revision that has passed the health checks in this slot, and the `SlotRecord`
 NAME/suspended    exists during a restart, and contains the ID of the deploy that began it
 NAME/saved        how many sessions the stopped JVM has saved, and how many of them are damaged
 NAME/candidate/   the new revision, until it has passed the health checks
@@ -22,7 +22,7 @@ from roles.agent.slots.names import SLOTS, State, other_slot
 from roles.profile import Profile
 
 
-class Record(NamedTuple):
+class SlotRecord(NamedTuple):
     """The persistent state of a slot.
 
     `until` is the Unix time at which draining ends, and `drained_by` is the ID of the deploy that
@@ -56,13 +56,15 @@ def _key_of(field: str) -> str:
     return "slot_store" if field == "profile" else f"slot_{field}"
 
 
-def parse_record(text: str) -> Record:
+def parse_record(text: str) -> SlotRecord:
     given = dict(line.partition("=")[::2] for line in text.splitlines())
-    defaults = Record._field_defaults.items()
-    return Record(*(type(default)(given.get(_key_of(key)) or default) for key, default in defaults))
+    defaults = SlotRecord._field_defaults.items()
+    return SlotRecord(
+        *(type(default)(given.get(_key_of(key)) or default) for key, default in defaults)
+    )
 
 
-class Slot(NamedTuple):
+class HostSlot(NamedTuple):
     """A slot, with its revision in the folder `files`.
 
     `unit_file`, `environment` and `properties` are the paths at which the revision is installed.
@@ -71,7 +73,7 @@ class Slot(NamedTuple):
     layout: Layout
     name: str
     state: State
-    record: Record
+    record: SlotRecord
     files: str
     unit: str
     unit_file: str
@@ -95,7 +97,7 @@ class Slot(NamedTuple):
         return f"{self.layout.saved_sessions}@{self.name}"
 
 
-def read_slot(files: Files, layout: Layout, name: str, folder: str = "checked") -> Slot:
+def read_slot(files: Files, layout: Layout, name: str, folder: str = "checked") -> HostSlot:
     revision, unit = f"{layout.slots}/{name}/{folder}", f"{layout.app_name}@{name}.service"
     record = files.text(f"{revision}/record")
     state: State = "empty"
@@ -103,18 +105,18 @@ def read_slot(files: Files, layout: Layout, name: str, folder: str = "checked") 
         state = "active" if basename(files.link_target(layout.active_link)) == name else "draining"
     unit_file, settings = f"{dirname(layout.unit_file)}/{unit}", f"{layout.configuration}/{name}"
     installed = (unit_file, f"{settings}.env", f"{settings}.yml")
-    return Slot(layout, name, state, parse_record(record), revision, unit, *installed)
+    return HostSlot(layout, name, state, parse_record(record), revision, unit, *installed)
 
 
-def read_slots(files: Files, layout: Layout) -> list[Slot]:
+def read_slots(files: Files, layout: Layout) -> list[HostSlot]:
     return [read_slot(files, layout, name) for name in SLOTS]
 
 
-def read_other(files: Files, slot: Slot) -> Slot:
+def read_other(files: Files, slot: HostSlot) -> HostSlot:
     return read_slot(files, slot.layout, other_slot(slot.name))
 
 
-def with_record(files: Files, slot: Slot, record: Record) -> Slot:
+def save_slot_record(files: Files, slot: HostSlot, record: SlotRecord) -> HostSlot:
     """Write a slot's record, and return the updated slot."""
     files.write(f"{slot.files}/record", record.text())
     return slot._replace(record=record)
@@ -126,11 +128,11 @@ def user_in(unit: str) -> str:
     return found[1] if found else ""
 
 
-def is_suspended(files: Files, slot: Slot) -> bool:
+def is_suspended(files: Files, slot: HostSlot) -> bool:
     return files.exists(slot.path("suspended"))
 
 
-def is_standby(files: Files, slot: Slot) -> bool:
+def is_standby(files: Files, slot: HostSlot) -> bool:
     """Return whether a slot is draining, and both slots keep their sessions in Redis.
 
     The active slot then serves all visitors, and nginx doesn't list the draining slot.

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from roles.agent.deploy_lock import has_live_run, is_alive
-from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, LEAST_MB, NO_STOP_SECONDS
+from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, MIN_AVAILABLE_MB, NO_STOP_SECONDS
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import changes, handover, out_of_redis
 from roles.agent.slots.counts import Counts, count_sessions
@@ -16,7 +16,7 @@ from roles.agent.slots.inspection import inspect_sessions
 from roles.agent.slots.installing import install_slot
 from roles.agent.slots.readiness import Readiness, await_readiness
 from roles.agent.slots.saved_sessions import outcome, saved_count
-from roles.agent.slots.slot import Slot, is_standby, is_suspended, read_other, with_record
+from roles.agent.slots.slot import HostSlot, is_standby, is_suspended, read_other, save_slot_record
 
 
 class Supervisor(NamedTuple):
@@ -27,7 +27,7 @@ class Supervisor(NamedTuple):
     session_seconds: int
     idle_seconds: Callable[[int], float]
 
-    def end_bad_candidate(self, slot: Slot) -> None:
+    def end_bad_candidate(self, slot: HostSlot) -> None:
         """Kill a new, unchecked JVM if memory is short, or if the run that started it has died.
 
         Called without the step lock, because a step may hold that lock while waiting for this JVM.
@@ -42,7 +42,7 @@ class Supervisor(NamedTuple):
         elif self._is_abandoned(slot):
             changes.kill_candidate(self.machine, slot)
 
-    def look_at(self, slot: Slot) -> bool:
+    def look_at(self, slot: HostSlot) -> bool:
         """Do a slot's pending work, under the step lock; return whether to check the slot again."""
         if is_suspended(self.machine.files, slot):
             if self._is_abandoned(slot):
@@ -54,16 +54,16 @@ class Supervisor(NamedTuple):
             return True
         is_timed = slot.record.until or handover.is_leaving(self.machine.files, slot)
         if slot.state == "draining" and is_timed:
-            self._look_at_draining(slot)
+            self._supervise_draining(slot)
             return True
         return False
 
-    def restart(self, slot: Slot, reason: str) -> None:
+    def restart(self, slot: HostSlot, reason: str) -> None:
         """Restart a slot, saving and reloading its sessions."""
         changes.suspend(self.machine, slot, "supervisor")
         self._revert(slot, reason)
 
-    def _look_at_draining(self, slot: Slot) -> None:
+    def _supervise_draining(self, slot: HostSlot) -> None:
         machine, files = self.machine, self.machine.files
         is_idle = self.idle_seconds(slot.record.port) >= self.session_seconds
         counts = count_sessions(machine, slot)
@@ -92,17 +92,17 @@ class Supervisor(NamedTuple):
         elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):
             self._stop(slot, "has no sessions left, and stops")
 
-    def _has_let_go(self, slot: Slot, active: Slot) -> bool:
+    def _has_let_go(self, slot: HostSlot, active: HostSlot) -> bool:
         # While the active slot is down, the draining slot is needed as the fallback.
         return self._serves(active) and not handover.let_go(self.machine, slot).sessions
 
-    def _move_to_active_revision(self, slot: Slot) -> None:
+    def _move_to_active_revision(self, slot: HostSlot) -> None:
         """Restart a draining slot with the active release and settings, when `linger` has ended.
 
         The load balancers know the same deadline, and delay the slot's requests meanwhile.
         """
         machine, files = self.machine, self.machine.files
-        slot = with_record(files, slot, slot.record._replace(is_past=True))
+        slot = save_slot_record(files, slot, slot.record._replace(is_past=True))
         newer = read_other(files, slot).record.revision
         if newer == slot.record.revision:
             return
@@ -122,11 +122,11 @@ class Supervisor(NamedTuple):
             return
         slot = changes.accept(machine, slot)
         install_slot(files, slot)
-        changes.set_oom_score(machine, slot, changes.FIRST_TO_END)
+        changes.set_oom_score(machine, slot, changes.OOM_SCORE_KILL_FIRST)
         machine.say(f"{slot.name} continues with {newer}")
         self._note_outcome(slot)
 
-    def _reason_against_restart(self, slot: Slot) -> str:
+    def _reason_against_restart(self, slot: HostSlot) -> str:
         if slot.record.profile.in_redis:
             return out_of_redis.reason_to_keep_release(self.machine.files, slot)
         if not slot.record.profile.saves_sessions:
@@ -143,38 +143,38 @@ class Supervisor(NamedTuple):
             return "its sessions could not be inspected in time"
         return ""
 
-    def _revert(self, slot: Slot, reason: str) -> None:
+    def _revert(self, slot: HostSlot, reason: str) -> None:
         self.machine.say(f"{slot.name} returns to its checked revision: {reason}")
         if failure := changes.revert(self.machine, slot, self.checks):
             self.machine.say(f"{slot.name}: {failure}")
         self._note_outcome(slot)
 
-    def _stop(self, slot: Slot, message: str) -> None:
+    def _stop(self, slot: HostSlot, message: str) -> None:
         self.machine.say(f"{slot.name} {message}")
         if moved := changes.empty(self.machine, slot):
             self.note_lost(slot, moved.lost)
 
-    def _note_outcome(self, slot: Slot) -> None:
+    def _note_outcome(self, slot: HostSlot) -> None:
         if sessions := outcome(self.machine, slot):
             self.note_lost(slot, sessions.lost)
         elif slot.record.profile.saves_sessions:
             self.note_lost(slot, None)
 
-    def note_lost(self, slot: Slot, count: int | None) -> None:
+    def note_lost(self, slot: HostSlot, count: int | None) -> None:
         if count != 0:
             self.machine.say(f"{slot.name}: sessions lost: {count or 'unknown'}")
             self.machine.files.write(slot.path("lost"), f"{count or 'unknown'}\n")
 
-    def _serves(self, slot: Slot) -> bool:
+    def _serves(self, slot: HostSlot) -> bool:
         listens = self.machine.network.listens(slot.record.port)
         return listens and not is_suspended(self.machine.files, slot)
 
-    def _is_abandoned(self, slot: Slot) -> bool:
+    def _is_abandoned(self, slot: HostSlot) -> bool:
         owner = self.machine.files.line(slot.path("suspended"))
         return bool(owner) and not is_alive(self.machine, slot.layout.lock_file, owner)
 
     def _is_short_of_memory(self) -> bool:
-        return self.machine.processes.available_mb() < LEAST_MB
+        return self.machine.processes.available_mb() < MIN_AVAILABLE_MB
 
 
 def has_no_session(counts: Counts, is_idle: bool) -> bool:

@@ -6,7 +6,7 @@ session_cluster/adoption/actions.py requests the actions.
 import json
 from typing import NamedTuple
 
-from roles.agent.adoption.old_apps import OldApp
+from roles.agent.adoption.old_apps import OldAppControl
 from roles.agent.adoption.way_back import (
     Adoption,
     old_apps,
@@ -18,7 +18,7 @@ from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.layout import Layout
 
-WAYS_BACK = {"start_old": start_old_apps, "stop_slots": stop_slots}
+ROLLBACK_ACTIONS = {"start_old": start_old_apps, "stop_slots": stop_slots}
 
 
 class AdoptionOrder(NamedTuple):
@@ -39,7 +39,7 @@ def main(machine: Machine, layout: Layout, adoption: Adoption, order: AdoptionOr
     if order.action == "begin":
         files.make_folder(adoption.adopted, 0o700)
         for port in order.old_ports.split():
-            OldApp(machine, adoption.adopted, int(port)).record()
+            OldAppControl(machine, adoption.adopted, int(port)).record()
         files.write(adoption.state_file, trial)
         _start_guard(machine, adoption, order)
     elif order.action == "confirm":
@@ -63,7 +63,7 @@ def main(machine: Machine, layout: Layout, adoption: Adoption, order: AdoptionOr
     elif order.action == "end":
         files.remove(adoption.state_file)
     else:
-        WAYS_BACK[order.action](machine, layout, adoption)
+        ROLLBACK_ACTIONS[order.action](machine, layout, adoption)
 
 
 def _start_guard(machine: Machine, adoption: Adoption, order: AdoptionOrder) -> None:

@@ -12,8 +12,8 @@ from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import changes, handover, into_redis, out_of_redis
 from roles.agent.slots.candidate import (
+    CurrentRedisAccess,
     NewRevision,
-    RedisToday,
     copy_kept_revision,
     write_migrations,
     write_new_revision,
@@ -24,13 +24,20 @@ from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
 from roles.agent.slots.readiness import Readiness, await_readiness, probe
 from roles.agent.slots.revisions import (
-    has_whole,
+    has_intact_revision,
     keep_as_healthy,
     remove_old,
     remove_unused_releases,
 )
 from roles.agent.slots.saved_sessions import outcome, saved_count, saved_counts
-from roles.agent.slots.slot import Record, Slot, is_suspended, read_other, read_slot, with_record
+from roles.agent.slots.slot import (
+    HostSlot,
+    SlotRecord,
+    is_suspended,
+    read_other,
+    read_slot,
+    save_slot_record,
+)
 from roles.profile import Profile
 
 # Log messages which show that the two JVMs compete for a port, a file or memory.
@@ -84,7 +91,7 @@ def main(
     order: SlotOrder,
     checks: Readiness,
     new: NewRevision,
-    redis: RedisToday,
+    redis: CurrentRedisAccess,
 ) -> None:
     slot = read_slot(machine.files, layout, order.name)
     machine.files.remove(slot.runtime(".full"))
@@ -97,11 +104,11 @@ class Actions:
     def __init__(
         self,
         machine: Machine,
-        slot: Slot,
+        slot: HostSlot,
         order: SlotOrder,
         checks: Readiness,
         new: NewRevision,
-        redis: RedisToday,
+        redis: CurrentRedisAccess,
     ) -> None:
         self._machine, self._slot, self._order, self._checks = machine, slot, order, checks
         self._new, self._redis = new, redis
@@ -134,7 +141,7 @@ class Actions:
         # If the JVM loads saved sessions, keep the previous measurement of the memory that a start
         # needs, because the sessions would inflate a new measurement.
         start_mb = slot.record.start_mb if machine.files.exists(slot.path("saved")) else 0
-        record = Record(
+        record = SlotRecord(
             order.revision, order.profile, order.id, order.port, start_mb, prefixes=order.prefixes
         )
         families = slot.record.families if order.id == slot.record.id else order.families
@@ -176,7 +183,7 @@ class Actions:
         if self._slot.state == "draining":
             until, run = self._order.until, self._order.lock_id
             record = self._slot.record._replace(until=until, is_past=False, drained_by=run)
-            with_record(self._machine.files, self._slot, record)
+            save_slot_record(self._machine.files, self._slot, record)
             self._supervise()
 
     def offer(self) -> None:
@@ -252,7 +259,7 @@ class Actions:
             raise FailedError(f"failure {reason}")
         self._machine.say(f"cause not all sessions have left Redis, because {reason}")
 
-    def _accept_with_saved_sessions(self) -> Slot:
+    def _accept_with_saved_sessions(self) -> HostSlot:
         """Move the saved sessions into Redis, and accept the new JVM.
 
         Both happen in one action, because a rollback in between would leave each session both in
@@ -298,21 +305,21 @@ class Actions:
         elif self._order.how == "deploy":
             write_new_revision(files, folder, self._new)
             remove_unused_releases(files, slot.layout, self._new.release)
-        elif has_whole(self._machine, slot.layout, revision):
+        elif has_intact_revision(self._machine, slot.layout, revision):
             address = self._checks.url_address.strip("[]")
             copy_kept_revision(files, slot.layout, revision, folder, self._redis, address)
         else:
             self._fail(f"start: revision {revision} is missing or incomplete on this server")
         return folder
 
-    def _start(self, candidate: Slot) -> None:
+    def _start(self, candidate: HostSlot) -> None:
         machine = self._machine
         must_load = saved_count(machine.files, candidate) if self._order.can_drain else 0
         self._began = machine.clock.now()
         failure = changes.start(machine, candidate, self._checks, must_load)
         started = machine.clock.now()
         if not failure:
-            changes.set_oom_score(machine, candidate, changes.FIRST_TO_END)
+            changes.set_oom_score(machine, candidate, changes.OOM_SCORE_KILL_FIRST)
             failure = await_readiness(machine, candidate, self._checks)
         ready = machine.clock.now()
         if machine.files.exists(f"{candidate.files}/migrations"):

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
-from roles.app.migrations.history import History
+from roles.app.migrations.history import MigrationHistory
 from roles.app.migrations.migration import RISKS, Risk
 
 LONGEST_REASON = 100
@@ -34,11 +34,11 @@ class Batch:
     """The state of the analysis while it goes through the pending migrations of one release.
 
     `new` has the tables, views and other objects that these migrations create, which the running
-    release can't be using. `perhaps_new` has the objects that may have existed already, such as
+    release can't be using. `possibly_new` has the objects that may have existed already, such as
     tables created with IF NOT EXISTS. `current` is the index of the migration being analysed.
     """
 
-    def __init__(self, history: History) -> None:
+    def __init__(self, history: MigrationHistory) -> None:
         self.history, self.current = history, 0
         # The table and columns of each dropped unique constraint. The running release still
         # satisfies these constraints, so adding one back is harmless.
@@ -49,7 +49,7 @@ class Batch:
         # Objects that were dropped with IF EXISTS, and that no earlier migration mentions. If such
         # an object is created next, the DROP was only a precaution.
         self.cleared: set[str] = set()
-        self.perhaps_new: set[str] = set()
+        self.possibly_new: set[str] = set()
         # Temporary tables. Each may shadow an existing table of the same name until it is dropped.
         self.temporary: set[str] = set()
         self.columns: dict[tuple[str, str], NewColumn] = {}
@@ -57,13 +57,13 @@ class Batch:
 
     def report(self, risk: Risk, reason: str, about: str = "") -> None:
         """Record a risk for the current migration, unless `about` names a newly created object."""
-        if about not in self.new and not (risk == "unknown" and about in self.perhaps_new):
+        if about not in self.new and not (risk == "unknown" and about in self.possibly_new):
             self._found[self.current].append((risk, reason))
 
-    def doubt_new(self) -> None:
+    def forget_new_objects(self) -> None:
         """Stop treating the objects and columns created so far as new: they may have existed."""
         self.new.clear()
-        self.perhaps_new.clear()
+        self.possibly_new.clear()
         for column in self.columns.values():
             column.may_be_old = True
 
@@ -73,7 +73,7 @@ class Batch:
         self.columns.clear()
         self.cleared.clear()
         self.dropped_uniques.clear()
-        self.doubt_new()
+        self.forget_new_objects()
         self.history.schema, self.last_query = schema, ""
 
     @contextmanager
@@ -88,7 +88,7 @@ class Batch:
         yield
         created = self.new - new
         self.new -= created
-        self.perhaps_new.update(name for name in created if not self.history.may_have(name))
+        self.possibly_new.update(name for name in created if not self.history.may_have(name))
         for key in self.columns.keys() - columns.keys():
             self.columns[key].may_be_old = not self.history.lacks_column(*key)
         for key, before in columns.items():

@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from typing import Any
 from xml.etree import ElementTree
 
-from roles.app.limits import ALL_MIGRATIONS_SIZE, Allowance, LimitError
+from roles.app.limits import ALL_MIGRATIONS_SIZE, LimitError, SizeBudget
 from roles.app.migrations.class_path import ClassPath, UnreadableError
-from roles.app.migrations.statements import without_layout
+from roles.app.migrations.statements import without_comments_and_spaces
 from roles.app.migrations.values import boolean
 from roles.app.spring_yaml import read_yaml
 
@@ -68,7 +68,7 @@ def read_changelog(files: ClassPath, path: str) -> Node:
     """Return a changelog's root, or raise UnreadableError."""
     if not path.lower().endswith(FORMATS):
         raise UnreadableError
-    allowance = Allowance(ALL_MIGRATIONS_SIZE)
+    allowance = SizeBudget(ALL_MIGRATIONS_SIZE)
     try:
         match path.lower().rpartition(".")[2]:
             case "xml":
@@ -87,7 +87,7 @@ def read_changelog(files: ClassPath, path: str) -> Node:
     return root
 
 
-def _parse_xml(content: bytes, allowance: Allowance) -> ElementTree.Element:
+def _parse_xml(content: bytes, allowance: SizeBudget) -> ElementTree.Element:
     # Reject entities, which can expand a small file into a huge one. Zero bytes are removed so that
     # the search also works for UTF-16.
     if b"<!ENTITY" in content.replace(b"\0", b""):
@@ -147,7 +147,7 @@ def _from_sql(text: str) -> Node:
     root, parts = Node(ROOT, _options(header[1])), CHANGE_SET.split(text)
     root.is_malformed = bool(INCLUDE.search(text))
     root.children += [Node("property", _options(line)) for line in PROPERTY.findall(text)]
-    if outside := without_layout(parts[0], mysql=True):
+    if outside := without_comments_and_spaces(parts[0], mysql=True):
         root.children.append(Node("sql", {"body": outside}))
     for start in range(1, len(parts), 4):
         author, name, options, body = parts[start : start + 4]

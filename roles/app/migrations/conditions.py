@@ -6,7 +6,7 @@ from enum import IntEnum
 
 from roles.app.classes import CLASSES
 from roles.app.configuration import Configuration
-from roles.app.limits import MOST_REPLACED
+from roles.app.limits import MAX_PLACEHOLDER_CHARACTERS
 from roles.app.migrations.changelog import Node
 from roles.app.migrations.values import expanded, map_entry
 from roles.app.profile_expression import accepts
@@ -53,7 +53,7 @@ class Conditions:
             applies == Applies.YES
             and not self._has_property_file
             and not node.may_be_false("global")
-            and len(node["value"]) <= MOST_REPLACED
+            and len(node["value"]) <= MAX_PLACEHOLDER_CHARACTERS
         )
         self._properties.setdefault(node["name"].lower(), node["value"] if is_sure else None)
 

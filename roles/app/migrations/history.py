@@ -54,7 +54,7 @@ def _with_schemas(migration: Migration) -> Iterator[tuple[str, str]]:
             yield statement, schema
 
 
-class History:
+class MigrationHistory:
     """The migrations that have already been applied, oldest first.
 
     `repeated` are pending migrations that have run before with a different text. The old text is

@@ -37,10 +37,10 @@ def _judge_together(
 ) -> list[Judgement]:
     # Import these modules only when needed, because they load sqlglot, which is slow to import.
     from roles.app.migrations.batch import Batch
-    from roles.app.migrations.history import History
+    from roles.app.migrations.history import MigrationHistory
     from roles.app.migrations.rules import apply_script
 
-    batch = Batch(History(earlier, repeated))
+    batch = Batch(MigrationHistory(earlier, repeated))
     for number, migration in enumerate(migrations):
         batch.current = number
         if migration.unclear:
@@ -54,7 +54,7 @@ def _judge_together(
             with batch.perhaps_skipped() if is_conditional else nullcontext():
                 apply_script(batch, migration)
         if migration.is_baseline:
-            batch.doubt_new()
+            batch.forget_new_objects()
     return [
         Judgement(each, *verdict)
         for each, verdict in zip(migrations, batch.verdicts(len(migrations)), strict=True)

@@ -12,7 +12,7 @@ from roles.app.migrations.changes import SCRIPTS, as_sql, unclear_parts
 from roles.app.migrations.class_path import ClassPath, UnreadableError, on_class_path
 from roles.app.migrations.conditions import Applies, Conditions
 from roles.app.migrations.migration import Migration, checksum_of, opaque, with_inputs
-from roles.app.migrations.statements import is_mysql, without_layout
+from roles.app.migrations.statements import is_mysql, without_comments_and_spaces
 
 DEFAULT = "db/changelog/db.changelog-master.yaml"
 MASTER = re.compile(r"(?i)(master|changelog|liquibase)(-root)?\.(xml|ya?ml|json)$")
@@ -20,7 +20,7 @@ NONE_FOUND = (
     "The app has Liquibase, but the kit finds no change set. If there are some, set "
     "spring.liquibase.change-log in spring_properties."
 )
-NO_CHANGES = ("comment", "preconditions", "rollback", "validchecksum")
+NON_CHANGE_TAGS = ("comment", "preconditions", "rollback", "validchecksum")
 # Changelog formats that Liquibase reads through a plug-in, and that the kit can't parse.
 OTHER_FORMATS = (".groovy", ".kts")
 FILTERS = ("filter", "resourceFilter", "minDepth", "maxDepth")
@@ -100,9 +100,11 @@ class Changelogs:
                 yield from self._read_folder(written, path, applies)
             elif node.tag == "modifyChangeSets":
                 yield self._files.opaque(path)
-            elif node.tag.lower() not in (*NO_CHANGES, "removechangesetproperty"):
+            elif node.tag.lower() not in (*NON_CHANGE_TAGS, "removechangesetproperty"):
                 unclear = f"has a part that the kit can't read ({node.tag})"
-                yield replace(opaque(path, checksum_of(self._essence(written))), unclear=unclear)
+                yield replace(
+                    opaque(path, checksum_of(self._checksum_text(written))), unclear=unclear
+                )
 
     def _read_folder(self, node: Node, path: str, applies: Applies) -> Iterator[Migration]:
         folder, ending = _resolved(node, "path", path), node["endsWithFilter"].lower()
@@ -159,10 +161,12 @@ class Changelogs:
         applies = min([applies, *map(self._conditions.applies, changes)])
         always_runs = node.may_be_true("runAlways") or node.may_be_true("alwaysRun")
         repeats = always_runs or node.may_be_true("runOnChange")
-        checksum = checksum_of("".join(map(self._essence, _changes(written))))
+        checksum = checksum_of("".join(map(self._checksum_text, _changes(written))))
         real_identity = f"{node['id']}::{node['author']}"
         if real_identity != identity or (repeats and _changes(node) != _changes(written)):
-            checksum = with_inputs(checksum, real_identity + "".join(map(self._essence, changes)))
+            checksum = with_inputs(
+                checksum, real_identity + "".join(map(self._checksum_text, changes))
+            )
         unclear = next(unclear_parts(changes), "")
         if node.is_malformed or node["sql"] or node["sqlFile"] or node["body"]:
             unclear = "has a part that the kit can't read (changeSet)"
@@ -197,18 +201,20 @@ class Changelogs:
         except UnreadableError:
             return self._files.opaque(file)
 
-    def _essence(self, node: Node) -> str:
+    def _checksum_text(self, node: Node) -> str:
         values = {
-            name: without_layout(value, is_mysql(value, self._vendor)) if name in SCRIPTS else value
+            name: without_comments_and_spaces(value, is_mysql(value, self._vendor))
+            if name in SCRIPTS
+            else value
             for name, value in sorted(node.values.items())
             if name not in ("comment", "path", "file", "relativetochangelogfile")
         }
-        children = [self._essence(child) for child in node.children if child.tag != "comment"]
+        children = [self._checksum_text(child) for child in node.children if child.tag != "comment"]
         return f"{node.tag}{values}({''.join(children)})"
 
 
 def _changes(change_set: Node) -> list[Node]:
-    return [child for child in change_set.children if child.tag.lower() not in NO_CHANGES]
+    return [child for child in change_set.children if child.tag.lower() not in NON_CHANGE_TAGS]
 
 
 def _is_optional(change_set: Node) -> bool:

@@ -43,7 +43,7 @@ def apply_query(batch: Batch, statement: str, mysql: bool) -> None:
             table, name = _name(target), plain(column.name)
             if new := batch.columns.get((table, name)):
                 new.is_filled = True
-            if (not new or new.may_be_old) and not _is_empty(name, where):
+            if (not new or new.may_be_old) and not _selects_only_nulls(name, where):
                 batch.report("unknown", ROWS.format(name=table), table)
 
 
@@ -51,7 +51,7 @@ def _name(table: exp.Expr) -> str:
     return plain(".".join(filter(None, (table.text("catalog"), table.text("db"), table.name))))
 
 
-def _is_empty(column: str, where: exp.Expr | None) -> bool:
+def _selects_only_nulls(column: str, where: exp.Expr | None) -> bool:
     """Return whether a condition only chooses rows in which a column is NULL."""
     condition = where.this.unnest() if where else None
     return any(

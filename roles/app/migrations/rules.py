@@ -84,7 +84,7 @@ RULES: tuple[tuple[str, Risk, str], ...] = (
 )
 # Matches a second statement inside a statement. SQL Server needs no separator between statements,
 # and PostgreSQL allows some statements to be nested.
-RUNS_ON = _pattern(
+EMBEDDED_STATEMENT = _pattern(
     r"[ (](?:(?:DROP|ALTER|TRUNCATE|RENAME) (?:TABLE|VIEW)|DELETE FROM|EXEC sp_rename"
     rf"|(?<!ON )UPDATE {NAME}(?: AS)?(?: \w+)? SET) |; ?\w"
 )
@@ -135,7 +135,7 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
     batch.last_query = ""
     if found := SETS_VARIABLE.match(statement):
         apply_query(batch, f"SELECT {found['value']}", mysql)
-    if RUNS_ON.search(statement) and not HAS_BODY.match(statement):
+    if EMBEDDED_STATEMENT.search(statement) and not HAS_BODY.match(statement):
         batch.report("unknown", "has statements without a separator")
     if found := CREATE.match(statement):
         _create(batch, found, mysql)
@@ -219,7 +219,7 @@ def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
     elif (found["perhaps"] or found["replace"]) and _is_absent(batch, name, kind):
         batch.new.add(identity)
     elif found["perhaps"]:
-        batch.perhaps_new.update([] if batch.history.may_have(name) else [identity])
+        batch.possibly_new.update([] if batch.history.may_have(name) else [identity])
     elif not found["replace"]:
         batch.create(name, kind == "TABLE", identity)
     elif kind == "TABLE":

@@ -105,7 +105,7 @@ def _end_of_comment(script: str, start: int) -> int | None:
     return None
 
 
-def without_layout(script: str, mysql: bool) -> str:
+def without_comments_and_spaces(script: str, mysql: bool) -> str:
     """Return a script without its comments and white space."""
     code = _tokens(mysql, ";").sub(lambda found: "" if found["comment"] else found[0], script)
     return "".join(code.split())

@@ -28,7 +28,7 @@ COLUMN_LIKE_INDEX = re.compile(
 DROP_CONSTRAINT = re.compile(rf"DROP (?:CONSTRAINT|INDEX|KEY) (?:IF EXISTS )?({PART})", re.I)
 RENAME_TABLE = re.compile(rf"RENAME (?:TO |AS )?({NAME})$", re.IGNORECASE)
 TAKES_TABLE = re.compile(rf"(?:ATTACH PARTITION|EXCHANGE .* WITH TABLE) ({NAME})", re.IGNORECASE)
-SEVERAL = re.compile(r"ADD (?:COLUMN ?)?\((.*)\)$", re.IGNORECASE)
+ADD_COLUMN_LIST = re.compile(r"ADD (?:COLUMN ?)?\((.*)\)$", re.IGNORECASE)
 # Rewrites from syntax that sqlglot can't parse to syntax that it can, with the same risk.
 SPELLINGS = (
     (rf"^RENAME (?=(?!COLUMN ){PART} TO )", "RENAME COLUMN "),
@@ -66,7 +66,7 @@ def alter_table(batch: Batch, table: str, actions: str, mysql: bool) -> None:
             batch.report("unknown", f"changes {plain(found[1])}", plain(found[1]))
         elif table in batch.new or HARMLESS.match(action):
             continue
-        elif found := SEVERAL.match(action):
+        elif found := ADD_COLUMN_LIST.match(action):
             alter_table(
                 batch, table, ", ".join(f"ADD {each}" for each in split_list(found[1])), mysql
             )
@@ -75,10 +75,10 @@ def alter_table(batch: Batch, table: str, actions: str, mysql: bool) -> None:
                 action = re.sub(spelling, other, action, flags=re.IGNORECASE)
             tree = parse(f"ALTER TABLE t {action}", mysql)
             for each in (tree and tree.args.get("actions")) or [None]:
-                _act(batch, table, each)
+                _apply_action(batch, table, each)
 
 
-def _act(batch: Batch, table: str, action: exp.Expr | None) -> None:
+def _apply_action(batch: Batch, table: str, action: exp.Expr | None) -> None:
     match action:
         case exp.ColumnDef():
             _define(batch, table, action)

@@ -34,10 +34,10 @@ began=$(cut -d. -f1 /proc/uptime)
 if take "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \
     -Dspring.context.exit=onRefresh -jar $release_folder/$jar >/dev/null &&
     dd if=$scratch/app.jsa iflag=nofollow,nonblock bs=1M status=none" >"$made" &&
-    took_all && [ -s "$made" ]; then
+    confined_command_succeeded && [ -s "$made" ]; then
     chmod 0644 "$made"
     sync "$made"
-    library=$(java_library "$java")
+    library=$(libjvm_path "$java")
     [ ! -e "$library" ] || touch -r "$library" "$made"
     # Rename instead of overwriting, because the running JVM has the previous archive open.
     mv "$made" "$release_folder/app.jsa"

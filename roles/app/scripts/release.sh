@@ -17,7 +17,7 @@ with_paths() {
 }
 
 # Reassembles the JAR from the uploaded parts and the libraries of the running release (see roles/app/delta.py).
-put_together() (
+reassemble_jar() (
     umask 077
     exec 3<"$incoming"
     printf '%s\n' "$pieces" | with_paths | while read -r kind what; do
@@ -29,7 +29,7 @@ put_together() (
     mv "$incoming.whole" "$incoming"
 )
 
-put_together
+reassemble_jar
 if [ "$(sha256sum <"$incoming" | cut -d' ' -f1)" != "$sha256" ]; then
     say "The JAR differs from the one on the control machine: deploy again."
     rm -f "$incoming"
@@ -57,7 +57,7 @@ if [ "$jar" = app.jar ] &&
     take "$java $confined_java -Djarmode=tools -jar $unpacked/app.jar extract \
     --destination $scratch/layers >/dev/null && tar -c -C $scratch/layers ." |
     tar -x --no-same-owner --no-same-permissions -C "$layers" 2>/dev/null &&
-    took_all && holds_files_only "$layers" && [ -f "$layers/app.jar" ]; then
+    confined_command_succeeded && holds_files_only "$layers" && [ -f "$layers/app.jar" ]; then
     rm -rf "$unpacked"
     mv "$layers" "$unpacked"
 fi

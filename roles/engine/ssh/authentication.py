@@ -39,9 +39,9 @@ from paramiko import (
 from paramiko.pkey import PublicBlob
 
 from roles.engine.folders import BASE
-from roles.engine.pyinfra_internals import keys_of_agent
+from roles.engine.pyinfra_internals import ssh_agent_keys
 from roles.engine.ssh.prompts import PROMPTS, can_prompt, passphrase_prompt, password_prompts
-from roles.engine.ssh.route import Route
+from roles.engine.ssh.route import SshRoute
 
 DEFAULT_KEYS = ("~/.ssh/id_rsa", "~/.ssh/id_ecdsa", "~/.ssh/id_ed25519")
 PROMPT_ATTEMPTS = 3
@@ -87,7 +87,7 @@ def inventory_key(data: Mapping[str, Any]) -> str:
 class Authentication:
     """paramiko's `auth_strategy` for one connection. `data` holds pyinfra's ssh_* settings."""
 
-    def __init__(self, route: Route, data: Mapping[str, Any]) -> None:
+    def __init__(self, route: SshRoute, data: Mapping[str, Any]) -> None:
         self._route, self._data = route, data
         # The encrypted key files whose passphrase was missing or wrong.
         self.locked_files: list[str] = []
@@ -106,7 +106,7 @@ class Authentication:
     def authenticate(self, transport: Transport) -> None:
         """Try each login method in turn, and raise AuthenticationException if none succeeds."""
         allowed: Sequence[str] = ("publickey", "password", "keyboard-interactive")
-        with keys_of_agent(self._agent_socket()) as agent_keys:
+        with ssh_agent_keys(self._agent_socket()) as agent_keys:
             for method, attempts in self._attempts(transport, agent_keys):
                 while method in allowed and transport.is_active():
                     if (attempt := next(attempts, None)) is None:

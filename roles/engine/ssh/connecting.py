@@ -29,7 +29,7 @@ from roles.engine.pyinfra_internals import client_with_host_keys
 from roles.engine.ssh.authentication import Authentication, inventory_key, read_key
 from roles.engine.ssh.known_hosts import known_hosts
 from roles.engine.ssh.prompts import PROMPTS
-from roles.engine.ssh.route import SSH_PORT, Route, read_route, unsupported_connector
+from roles.engine.ssh.route import SSH_PORT, SshRoute, read_route, unsupported_connector
 from roles.engine.ssh.transport import ProxyError, open_socket
 
 # Keys in `host.connector_data`. `LAST_ADVICE` holds the error message of the latest failed attempt.
@@ -68,7 +68,7 @@ def connect(host: Host, data: Mapping[str, Any]) -> SSHClient:
     return _connect(host, route, data)
 
 
-def _connect(host: Host, route: Route, data: Mapping[str, Any]) -> SSHClient:
+def _connect(host: Host, route: SshRoute, data: Mapping[str, Any]) -> SSHClient:
     keys, authentication = known_hosts(route.known_hosts), Authentication(route, data)
     client = client_with_host_keys(keys, expanduser(route.known_hosts[0]))
     options: dict[str, Any] = {
@@ -102,7 +102,7 @@ def _connect(host: Host, route: Route, data: Mapping[str, Any]) -> SSHClient:
     return client
 
 
-def _advice(name: str, route: Route, error: Exception, authentication: Authentication) -> str:
+def _advice(name: str, route: SshRoute, error: Exception, authentication: Authentication) -> str:
     address, port = route.address, route.port
     test = f"test it with {shlex.join([*route.ssh, '-v', route.name])}."
     if isinstance(error, ProxyError):
@@ -147,7 +147,7 @@ def _advice(name: str, route: Route, error: Exception, authentication: Authentic
     )
 
 
-def changed_key_advice(name: str, route: Route) -> str:
+def changed_key_advice(name: str, route: SshRoute) -> str:
     file = _known_hosts_in_shell(route)
     return (
         f"{name} has a different SSH host key than in {file}. If the host was reinstalled, remove "
@@ -156,7 +156,7 @@ def changed_key_advice(name: str, route: Route) -> str:
     )
 
 
-def _known_hosts_in_shell(route: Route) -> str:
+def _known_hosts_in_shell(route: SshRoute) -> str:
     file = route.known_hosts[0]
     return f"~/{shlex.quote(file[2:])}" if file.startswith("~/") else shlex.quote(file)
 

@@ -13,7 +13,7 @@ from paramiko.hostkeys import HostKeyEntry, InvalidHostKey
 
 from roles.engine.text_files import read_text
 
-SYSTEMS = ("/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2")
+SYSTEM_KNOWN_HOSTS = ("/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2")
 # The signature algorithm to request for an RSA host key. paramiko would request ssh-rsa (SHA-1),
 # receive a key of another type instead, and treat the host as unknown.
 SIGNATURES = {"ssh-rsa": "rsa-sha2-512"}
@@ -55,7 +55,7 @@ def _matches(hostname: str, pattern: str) -> bool:
 
 def known_hosts(files: Sequence[str]) -> KnownHosts:
     """Parse the given known_hosts files and the system-wide files, omitting revoked keys."""
-    lines = [line.split() for file in (*files, *SYSTEMS) for line in _lines(file)]
+    lines = [line.split() for file in (*files, *SYSTEM_KNOWN_HOSTS) for line in _lines(file)]
     revoked = {line[3] for line in lines if line[0] == "@revoked" and len(line) > 3}
     # The only marker besides @revoked is @cert-authority, which pyinfra doesn't support.
     named = [line for line in lines if not line[0].startswith("@") and revoked.isdisjoint(line)]

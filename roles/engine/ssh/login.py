@@ -23,8 +23,8 @@ from roles.engine.ssh.prompts import (
     password_prompts,
     ssh_environment,
 )
-from roles.engine.ssh.route import Route, read_route, unsupported_connector
-from roles.engine.ssh.sudo import ASKING
+from roles.engine.ssh.route import SshRoute, read_route, unsupported_connector
+from roles.engine.ssh.sudo import SUDO_WITH_PASSWORD
 
 # Maps pyinfra's settings to the equivalent OpenSSH options.
 SSH_OPTIONS = {
@@ -52,13 +52,13 @@ def write_login(host: InventoryHost, config: Path, sudo_password: str | None = N
         PROMPTS.answers.update(dict.fromkeys(password_prompts(route), password))
     if passphrase := data.get("ssh_key_password"):
         key = inventory_key(data)
-        files = [_in_plain_folder(Path(key), folder)] if key else route.paths("identityfile")
+        files = [_ssh_safe_path(Path(key), folder)] if key else route.paths("identityfile")
         PROMPTS.answers.update(dict.fromkeys(map(passphrase_prompt, files), passphrase))
     config.write_bytes(os.fsencode(_render_config(host, route, folder)))
     return SshLogin(route, data.get("ssh_user"), config, sudo_password)
 
 
-def _render_config(host: InventoryHost, route: Route, folder: Path) -> str:
+def _render_config(host: InventoryHost, route: SshRoute, folder: Path) -> str:
     """Return an ssh_config that multiplexes one connection, with its control socket in `folder`."""
     lines = [
         # Use the same name as pyinfra, so that the same Host blocks of the user's file apply.
@@ -77,7 +77,7 @@ def _render_config(host: InventoryHost, route: Route, folder: Path) -> str:
         "    LogLevel ERROR",
         # Behind a jump host, ConnectTimeout would also count the jump host's login and prompts.
         *([] if route.proxy_command else ["    ConnectTimeout 5"]),
-        f'    Include "{_in_plain_folder(route.configuration, folder)}"',
+        f'    Include "{_ssh_safe_path(route.configuration, folder)}"',
         *([] if host.data.get("ssh_config_file") else ["    Include /etc/ssh/ssh_config"]),
     ]
     return "\n".join(lines) + "\n"
@@ -95,10 +95,10 @@ def _value(key: str, value: Any, folder: Path) -> str:
     if key not in ("ssh_key", "ssh_known_hosts_file"):
         return str(value)
     # In paths, ssh expands tokens such as %h.
-    return _in_plain_folder(BASE / expanduser(value), folder).replace("%", "%%")
+    return _ssh_safe_path(BASE / expanduser(value), folder).replace("%", "%%")
 
 
-def _in_plain_folder(file: Path, folder: Path) -> str:
+def _ssh_safe_path(file: Path, folder: Path) -> str:
     """Return a path to `file` that is safe to write into ssh's configuration.
 
     If the file's directory has characters that ssh can't escape, the path uses a link in `folder`.
@@ -115,7 +115,7 @@ def _in_plain_folder(file: Path, folder: Path) -> str:
 class SshLogin:
     """Runs OpenSSH for one host, with the configuration file that `write_login` has written."""
 
-    route: Route
+    route: SshRoute
     user: str | None
     config: Path
     # Excluded from repr(), so that the output of a failed check doesn't show the password.
@@ -136,7 +136,7 @@ class SshLogin:
         """Run a script over the shared connection; return its lines."""
         shell = "sudo /bin/sh -s" if sudo else "sh -s"
         if sudo and self.sudo_password:
-            shell, script = f"{ASKING} /bin/sh -s", f"{self.sudo_password}\n{script}"
+            shell, script = f"{SUDO_WITH_PASSWORD} /bin/sh -s", f"{self.sudo_password}\n{script}"
         command = [*self.command(), shell]
         ended = subprocess.run(command, input=script.encode(), capture_output=True, check=False)
         return ended.stdout.decode(errors="replace").splitlines()

@@ -18,7 +18,7 @@ from socketserver import StreamRequestHandler, UnixStreamServer
 from tempfile import TemporaryDirectory
 from threading import Lock, Thread
 
-from roles.engine.ssh.route import Route
+from roles.engine.ssh.route import SshRoute
 
 # Matches the OpenSSH prompts whose answer can be reused, unlike a one-time code.
 REUSABLE = re.compile(r"Enter passphrase for key .*|\S+@\S+ [Pp]assword: ")
@@ -70,7 +70,7 @@ def passphrase_prompt(key_file: str) -> str:
     return f"Enter passphrase for key '{key_file[:100]}': "
 
 
-def password_prompts(route: Route) -> tuple[str, str]:
+def password_prompts(route: SshRoute) -> tuple[str, str]:
     """Return OpenSSH's prompts for the methods `password` and `keyboard-interactive`."""
     login = f"{route.user}@{route.option('hostkeyalias', route.address)}"
     return f"{login}'s password: ", f"({login}) Password: "

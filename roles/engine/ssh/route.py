@@ -26,7 +26,7 @@ JUMP_HOST = re.compile(r"(?:ssh://)?(?:(?P<user>.+)@)?\[?(?P<name>.+?)]?(?::(?P<
 
 
 @dataclass(frozen=True)
-class Route:
+class SshRoute:
     """A host's name in ssh's configuration, and the options that ssh would use for it."""
 
     name: str
@@ -102,7 +102,7 @@ class Route:
         return re.sub("%.", lambda token: tokens.get(token[0], token[0]), text)
 
 
-def read_route(name: str, data: Mapping[str, Any]) -> Route:
+def read_route(name: str, data: Mapping[str, Any]) -> SshRoute:
     """Return the route to an inventory's host; raises RefusedError for a broken configuration."""
     own = data.get("ssh_config_file")
     file = str(BASE / own) if own else ""
@@ -115,7 +115,7 @@ def read_route(name: str, data: Mapping[str, Any]) -> Route:
     user, port = str(data.get("ssh_user") or ""), str(data.get("ssh_port") or "")
     # A name such as @local stands for another of pyinfra's connectors.
     options = {} if hostname.startswith("@") else _options(hostname, file, user, port)
-    route = Route(hostname, options, file, str(data.get("ssh_known_hosts_file") or ""))
+    route = SshRoute(hostname, options, file, str(data.get("ssh_known_hosts_file") or ""))
     _refuse_jump_cycle(route)
     return route
 
@@ -144,7 +144,7 @@ def _options(name: str, file: str, user: str, port: str) -> Found:
     return facts_in(ended.stdout.decode(errors="replace").splitlines())
 
 
-def _refuse_jump_cycle(route: Route) -> None:
+def _refuse_jump_cycle(route: SshRoute) -> None:
     """Raise RefusedError for a ProxyJump cycle, in which ssh would spawn processes endlessly."""
     file, seen = route.config_file, {(route.name, "", "")}
     while jump := JUMP_HOST.fullmatch(route.option("proxyjump").partition(",")[0]):
@@ -156,7 +156,7 @@ def _refuse_jump_cycle(route: Route) -> None:
                 f"`Host 10.0.0.* !{name}`."
             )
         seen.add((name, user, port))
-        route = Route(name, _options(name, file, user, port), file)
+        route = SshRoute(name, _options(name, file, user, port), file)
 
 
 def ssh_alias(name: str) -> str | None:

@@ -12,10 +12,10 @@ from pyinfra.connectors.util import make_unix_command
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.pyinfra_internals import transport_of
 from roles.engine.scripts import script_text
-from roles.engine.ssh.sudo import CONTROL, as_root, sudo_password
+from roles.engine.ssh.sudo import CONNECTOR_ONLY_KEYS, as_root, sudo_password
 
 # The channel's idle timeout in seconds. A host may send nothing while it writes a snapshot.
-SILENCE = 2 * BUSY_TIMEOUT
+CHANNEL_IDLE_TIMEOUT = 2 * BUSY_TIMEOUT
 # Reads the script from the start of standard input, and runs it. The script can then read the
 # remaining input from file descriptor 3.
 READER = 'text=$(head -c %d) && exec 3<&0 && eval "$text"'
@@ -25,7 +25,7 @@ READER = 'text=$(head -c %d) && exec 3<&0 && eval "$text"'
 def streaming_script(host: Host, script: str, variables: Mapping[str, str]) -> Iterator[Channel]:
     """Start a script as root, and yield the SSH channel that carries its input and output."""
     found: dict[str, Any] = dict(pop_global_arguments(host.state, host, {})[0])
-    shell_arguments = set(CONNECTOR_ARGUMENT_KEYS) - CONTROL - {"_sudo_password"}
+    shell_arguments = set(CONNECTOR_ARGUMENT_KEYS) - CONNECTOR_ONLY_KEYS - {"_sudo_password"}
     arguments = {key: found[key] for key in found.keys() & shell_arguments}
     password = sudo_password(host.name, host.data.dict()) or found.get("_sudo_password")
     text = script_text(script, variables).encode()
@@ -35,13 +35,13 @@ def streaming_script(host: Host, script: str, variables: Mapping[str, str]) -> I
     else:
         made = make_unix_command(command, **arguments)
     with transport_of(host).open_session() as channel:
-        channel.settimeout(SILENCE)
+        channel.settimeout(CHANNEL_IDLE_TIMEOUT)
         channel.exec_command(made.get_raw_value())
         channel.sendall(supplied)
         yield channel
 
 
-def complaint(channel: Channel) -> str:
+def stderr_tail(channel: Channel) -> str:
     """Return the last lines of standard error, to explain why a script's output is missing."""
     errors = channel.makefile_stderr("rb").read().decode(errors="replace").splitlines()
     return " / ".join(errors[-3:]) or "the connection was closed"

@@ -15,7 +15,7 @@ from pyinfra.connectors.util import CommandOutput, make_unix_command
 
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_internals import RunCallbacks, replace_connector, wrap_shell_commands
-from roles.engine.scripts import SudoAsksError
+from roles.engine.scripts import SudoPasswordRequiredError
 from roles.engine.text_files import is_one_line
 
 # The setting `SETTING` names the environment variable that holds the password on the control
@@ -41,17 +41,17 @@ WITH_TIMESTAMP = (
     f'printf "%s\\n" "${VARIABLE}" | sudo -S -v 2>/dev/null || '
     '{ echo "sudo refuses this user or its password" >&2; exit 1; }; sudo -H -n "$@"; exit'
 )
-ASKING = (
+SUDO_WITH_PASSWORD = (
     f"sh -c 'IFS= read -r {VARIABLE}; case $(sudo -V 2>&1) in "
     f"sudo-rs*) {WITH_TIMESTAMP};; *) {WITH_ASKPASS};; esac' sh"
 )
 # The prefix that pyinfra gives a command when it uses sudo without a password.
 WITHOUT_PASSWORD = ("sudo", "-H", "-n")
 # Arguments for pyinfra's connector, not for the shell.
-CONTROL = {"_stdin", "_timeout", "_get_pty", "_success_exit_codes"}
+CONNECTOR_ONLY_KEYS = {"_stdin", "_timeout", "_get_pty", "_success_exit_codes"}
 # The key in `host.connector_data` for the connections that `reconnect` has replaced. They are kept
 # open, because forwarded ports may still use them.
-BEFORE = "session_cluster_connections_before"
+REPLACED_CONNECTIONS = "session_cluster_connections_before"
 
 
 def sudo_password(
@@ -82,7 +82,7 @@ def as_root(command: StringCommand, **arguments: Any) -> StringCommand:
     """Wrap a command in a sudo call that reads the password from the first line of input."""
     made = make_unix_command(command, **arguments)
     assert tuple(made.bits[:3]) == WITHOUT_PASSWORD
-    return StringCommand(ASKING, *made.bits[3:])
+    return StringCommand(SUDO_WITH_PASSWORD, *made.bits[3:])
 
 
 class SudoPasswords(RunCallbacks):
@@ -115,7 +115,7 @@ def _run(
     own = options.pop("_sudo_password", None)
     password = configured or own
     if password and options.get("_sudo"):
-        control = {key: options.pop(key) for key in CONTROL & options.keys()}
+        control = {key: options.pop(key) for key in CONNECTOR_ONLY_KEYS & options.keys()}
         command = as_root(command, **options)
         options = {**control, "_stdin": [password, *_lines(control.get("_stdin"))]}
     result: tuple[bool, CommandOutput] = run_shell_command(
@@ -130,7 +130,7 @@ def _lines(supplied: str | Iterable[str] | None) -> Iterable[str]:
 
 def refuse_prompt(prompt: str) -> NoReturn:
     """Make a command fail instead of asking for sudo's password on the terminal."""
-    raise SudoAsksError
+    raise SudoPasswordRequiredError
 
 
 def reconnect(host: Host) -> str | None:
@@ -142,6 +142,6 @@ def reconnect(host: Host) -> str | None:
     except ConnectError as error:
         return str(error)
     pass_sudo_password(connector, sudo_password(host.name, host.data.dict()))
-    host.connector_data.setdefault(BEFORE, []).append(before)
+    host.connector_data.setdefault(REPLACED_CONNECTIONS, []).append(before)
     replace_connector(host, connector)
     return None

@@ -11,7 +11,7 @@ from typing import Any
 from paramiko import Transport
 
 from roles.engine.ssh.prompts import ssh_environment
-from roles.engine.ssh.route import Route
+from roles.engine.ssh.route import SshRoute
 
 # The proxy command must ignore signals. Ctrl-C reaches the whole process group, but the kit still
 # needs its connections afterwards to release the deploy lock.
@@ -22,7 +22,7 @@ class ProxyError(OSError):
     """The proxy command could not reach the host. The message is the command's error output."""
 
 
-def open_socket(route: Route, seconds: float) -> socket.socket:
+def open_socket(route: SshRoute, seconds: float) -> socket.socket:
     if not route.proxy_command:
         return socket.create_connection((route.address, route.port), seconds)
     # paramiko's own ProxyCommand class ignores short writes to its pipe, which corrupts uploads.
@@ -58,7 +58,7 @@ def open_socket(route: Route, seconds: float) -> socket.socket:
         raise ProxyError(message or reason)
 
 
-def prompt_transport(connection: socket.socket, **options: Any) -> Transport:
+def nodelay_transport(connection: socket.socket, **options: Any) -> Transport:
     """Return a paramiko transport that sends small packets at once (TCP_NODELAY).
 
     With Nagle's algorithm, paramiko's default, a small command takes 54 ms instead of 4.5 ms.

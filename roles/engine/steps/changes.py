@@ -37,7 +37,7 @@ def step_variables(run: LockedRun) -> dict[str, str]:
     return {**run.paths.variables, "lock_id": run.lease.id, "busy_timeout": str(BUSY_TIMEOUT)}
 
 
-def lost_lock(host: str) -> str:
+def lost_lock_message(host: str) -> str:
     """Return the error message for a deploy lock that was lost on `host`."""
     return (
         f"The deploy lock on {host} was lost (no connection for too long, or `session-cluster "
@@ -62,7 +62,7 @@ def change(
         if LOST not in result.lines:
             return result
         run.lease.lose(host.name)
-    lines = [lost_lock(run.lease.lost_on or host.name)]
+    lines = [lost_lock_message(run.lease.lost_on or host.name)]
     if run.failure:
         lines.append(f"Before that: {run.failure.what} {run.failure.reason}")
     return ScriptResult(False, lines, refused=True)
@@ -162,7 +162,7 @@ def under_lock(
         yield from steps(run, commands_of(prepare, **arguments))
 
 
-def trial_place(change_name: str) -> str:
+def trial_folder(change_name: str) -> str:
     """Return the host's folder for the scripts that confirm or revert a change on trial."""
     return str(PurePosixPath("/run/session-cluster") / change_name)
 
@@ -190,7 +190,7 @@ def on_trial(
     find_error: Callable[[], str | None] = lambda: None,
 ) -> bool:
     """Run a script whose change is on trial, and confirm it."""
-    trial = trial_place(script.replace("_", "-"))
+    trial = trial_folder(script.replace("_", "-"))
     supplied = {**variables, "trial": trial, "trial_seconds": str(TRIAL_SECONDS)}
     tried = change(run, host, script, supplied, TRIAL_TIMEOUT)
     return show(host, confirm(run, host, trial, find_error) if tried.succeeded else tried)

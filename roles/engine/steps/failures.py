@@ -15,8 +15,8 @@ from roles.engine.pyinfra_internals import (
     before_connecting,
     keep_failed_hosts,
     on_failed_hosts,
-    replace_failing,
     replace_password_prompt,
+    wrap_fail_hosts,
 )
 from roles.engine.ssh.connecting import (
     ADVICE,
@@ -107,7 +107,7 @@ def _stopped(state: State) -> RefusedError:
     return RefusedError(f"The run stopped at {names}, for the reason above.")
 
 
-def _name_last_hosts(state: State, fail_hosts: Callable[[], None]) -> None:
+def _fail_hosts_by_name(state: State, fail_hosts: Callable[[], None]) -> None:
     """Call `fail_hosts`, and replace "No hosts remaining!" with an error that names the hosts."""
     try:
         fail_hosts()
@@ -125,7 +125,7 @@ def stop_at_failures(state: State, validate: Validate | None = None) -> None:
     """
     on_failed_hosts(state, stop_run)
     if not state.initialised:
-        replace_failing(state, partial(_name_last_hosts, state))
+        wrap_fail_hosts(state, partial(_fail_hosts_by_name, state))
         _watch_connections(state, validate, NoHostReached())
     elif state.failed_hosts:
         stop_run(state)

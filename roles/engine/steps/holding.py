@@ -34,7 +34,7 @@ from roles.engine.version import VERSION
 SCRIPT_TIMEOUT = 20
 
 
-def render_rotation(paths: EnginePaths) -> str:
+def render_audit_logrotate(paths: EnginePaths) -> str:
     """Render the audit log's logrotate file."""
     return render("logrotate.d/session-cluster.j2", audit_log=paths.audit_log)
 
@@ -72,12 +72,12 @@ def lock_script(
         "ended": ended,
         "lease_seconds": str(LEASE_SECONDS),
         "entry": entry,
-        "rotation": render_rotation(paths),
+        "rotation": render_audit_logrotate(paths),
     }
     return run_script(host, "lock", {**paths.variables, **variables}, timeout=SCRIPT_TIMEOUT)
 
 
-class Holding:
+class HeldLocks:
     """The deploy locks that one run has taken, each of which is renewed in the background."""
 
     def __init__(self, run: LockedRun) -> None:

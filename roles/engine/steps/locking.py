@@ -14,12 +14,12 @@ from roles.engine.member import Member
 from roles.engine.pyinfra_internals import RunCallbacks, on_failed_hosts, skip_steps
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.failures import stop_run
-from roles.engine.steps.holding import Holding
+from roles.engine.steps.holding import HeldLocks
 from roles.engine.steps.interruption import at_interruption
 from roles.engine.steps.lock import ABANDONED, HELD, read_lock, refusal
 from roles.engine.steps.once import once
 from roles.engine.steps.run import LockedRun
-from roles.engine.steps.waiting import Taking, Waiting, wait_until_free
+from roles.engine.steps.waiting import LockAcquirer, Waiting, wait_until_free
 
 
 class DueSteps:
@@ -62,7 +62,7 @@ class ReleaseOnFailure(RunCallbacks):
     `operation_host_error` covers that case.
     """
 
-    def __init__(self, holding: Holding) -> None:
+    def __init__(self, holding: HeldLocks) -> None:
         self.holding = holding
         self.step = ""
         self.failed: set[Host] = set()
@@ -92,8 +92,8 @@ class ReleaseOnFailure(RunCallbacks):
 
 
 @cache
-def _holding_of(run: LockedRun) -> Holding:
-    holding = Holding(run)
+def _held_locks_of(run: LockedRun) -> HeldLocks:
+    holding = HeldLocks(run)
     at_interruption(holding.give_up)
     release = ReleaseOnFailure(holding)
     run.inventory.state.add_callback_handler(release)
@@ -118,11 +118,13 @@ def _wait_before_plan(run: LockedRun) -> None:
 
 
 @cache
-def _taking_of(run: LockedRun) -> Taking:
-    holding = _holding_of(run)
+def _lock_acquirer_of(run: LockedRun) -> LockAcquirer:
+    holding = _held_locks_of(run)
     # Don't wait for the lock if the user has confirmed a plan, which another run could invalidate.
     asked = run.inventory.state.should_check_for_changes()
-    return Taking(run, holding, Waiting(0) if asked else _waiting_of(run), _abandoned_locks(run))
+    return LockAcquirer(
+        run, holding, Waiting(0) if asked else _waiting_of(run), _abandoned_locks(run)
+    )
 
 
 @cache
@@ -132,7 +134,7 @@ def _due_steps_of(run: LockedRun) -> DueSteps:
 
 def has_waited(run: LockedRun) -> bool:
     """Return whether a run has waited for its lock after it printed its plan."""
-    return _taking_of(run).waited
+    return _lock_acquirer_of(run).waited
 
 
 @step("Take the deploy lock")
@@ -142,9 +144,9 @@ def take_lock(run: LockedRun, member: Member) -> Commands:
         return
     if _due_steps_of(run).none_due:
         skip_steps(host)
-        _holding_of(run).release(host.state)
+        _held_locks_of(run).release(host.state)
         return
-    result = _taking_of(run).take(member)
+    result = _lock_acquirer_of(run).take(member)
     if result is None:
         # The lock on the first host couldn't be taken, and that host's step reports the error.
         return
@@ -153,7 +155,7 @@ def take_lock(run: LockedRun, member: Member) -> Commands:
         if lock and line.startswith(ABANDONED):
             host.log(f"the previous run ended without releasing the lock ({lock.sentence()})")
         elif lock:
-            reason = refusal(lock, _taking_of(run).waiting.timed_out_after)
+            reason = refusal(lock, _lock_acquirer_of(run).waiting.timed_out_after)
             yield FunctionCommand(refuse, (reason,), {})
             return
     if not result.succeeded:
@@ -165,7 +167,7 @@ def take_lock(run: LockedRun, member: Member) -> Commands:
 def release_lock(run: LockedRun, member: Member) -> Commands:
     """Release the deploy lock everywhere, once, and write the audit log."""
     if host.state.current_stage == StateStage.Execute:
-        _holding_of(run).release(host.state)
+        _held_locks_of(run).release(host.state)
     yield from ()
 
 

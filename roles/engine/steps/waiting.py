@@ -12,11 +12,11 @@ from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
-from roles.engine.steps.holding import SCRIPT_TIMEOUT, Holding
+from roles.engine.steps.holding import SCRIPT_TIMEOUT, HeldLocks
 from roles.engine.steps.lock import HELD, Lock, is_abandoned, read_holder, read_lock
 from roles.engine.steps.run import LockedRun
 
-LOOK_SECONDS = 1
+LOCK_POLL_SECONDS = 1
 
 
 class Waiting:
@@ -44,7 +44,7 @@ class Waiting:
                 f"    Waiting for the deploy lock, held by {lock.sentence()}, "
                 f"for {ceil(left)} s at most."
             )
-        gevent.sleep(min(LOOK_SECONDS, left))
+        gevent.sleep(min(LOCK_POLL_SECONDS, left))
         return True
 
 
@@ -81,14 +81,14 @@ def wait_until_free(run: LockedRun, waiting: Waiting) -> None:
             return
 
 
-class Taking:
+class LockAcquirer:
     """Takes a run's lock on the first host before the others.
 
     Otherwise several runs that start at once could each hold some hosts, and none all of them.
     """
 
     def __init__(
-        self, run: LockedRun, holding: Holding, waiting: Waiting, abandoned: Mapping[str, str]
+        self, run: LockedRun, holding: HeldLocks, waiting: Waiting, abandoned: Mapping[str, str]
     ) -> None:
         self.run, self.holding, self.waiting, self.abandoned = run, holding, waiting, abandoned
         # Whether this run had to wait for another run, in which case its plan may be outdated.

@@ -111,9 +111,9 @@ for file in $originals; do
 done
 choose_restart_method
 [ "$way" != restart ] || write_append_only_file
-keep_password "$redis_password_file" "$app_password"
-keep_password "$redis_admin_password_file" ""
-[ -z "$replicates" ] || keep_password "$sentinel_password_file" "$sentinel_password"
+ensure_password "$redis_password_file" "$app_password"
+ensure_password "$redis_admin_password_file" ""
+[ -z "$replicates" ] || ensure_password "$sentinel_password_file" "$sentinel_password"
 # In a container, /proc/sys may be read-only, because the kernel settings belong to the container's host.
 [ ! -w /proc/sys/vm/overcommit_memory ] || sysctl -q -p "$sysctl_of_redis"
 place "$redis_settings" 0640 "$configuration"

@@ -12,7 +12,7 @@
 # use TLS.
 apps=$redis_tls/apps
 
-tell_redis() {
+redis_config_set() {
     systemctl is-active --quiet "$redis_server" || return 0
     # shellcheck disable=SC2046
     said=$(REDISCLI_AUTH=$(cat "$redis_admin_password_file") \
@@ -86,16 +86,16 @@ if [ -n "$settings" ]; then
         renew_certificate
     fi
     # shellcheck disable=SC2046
-    tell_redis $(printf '%s\n' "$settings" | grep '^tls-')
+    redis_config_set $(printf '%s\n' "$settings" | grep '^tls-')
     # Once this file exists, redis_options selects the TLS port, so Redis must already listen on that port.
     place "$redis_tls_settings" 0644 "$settings"
 fi
 if all_speak_tls; then
     place "$redis_only_tls" 0644 "port 0
 "
-    tell_redis port 0
+    redis_config_set port 0
 else
-    tell_redis port "$port"
+    redis_config_set port "$port"
     rm -f "$redis_only_tls"
 fi
 if [ -n "$protocols" ]; then
@@ -104,6 +104,6 @@ elif others_speak_tls; then
     rm "$apps/$app_name"
 else
     rm -f "$redis_tls_settings"
-    tell_redis tls-port 0 tls-replication no
+    redis_config_set tls-port 0 tls-replication no
     end_redis_tls
 fi

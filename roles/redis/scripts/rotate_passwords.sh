@@ -43,7 +43,7 @@ prepare() { # prepare FILE PASSWORD: stores the next password; generates one if 
     if [ -n "$2" ] && [ "$(cat "$1")" = "$2" ]; then
         rm -f "$1.coming"
     elif [ -n "$2" ] || [ -n "$begins" ]; then
-        keep_password "$1.coming" "$2"
+        ensure_password "$1.coming" "$2"
     fi
 }
 

@@ -7,7 +7,7 @@ from functools import partial
 from itertools import count
 
 from roles.agent.slots.names import second_port_of
-from roles.app.actuator import ADDRESS, PLACES, PORT
+from roles.app.actuator import ADDRESS, HEALTH_URL_PROPERTIES, PORT
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.documents import INDEX
@@ -16,7 +16,7 @@ from roles.app.files import USUAL_UMASK
 from roles.app.folders import checked_working_directory
 from roles.app.passwords import SECRET_NAME
 from roles.app.settings import WORKING_DIRECTORY, AppSettings
-from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical, owned_property
+from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical, reserved_property_error
 from roles.profile import Profile
 from session_cluster.adoption.old_site.front import RunningApp
 from session_cluster.adoption.old_site.sessions import (
@@ -33,7 +33,11 @@ from session_cluster.adoption.old_site.spring_files import (
     MORE_LOCATIONS,
     SpringFiles,
 )
-from session_cluster.adoption.old_site.started import Started, configuration_of, read_started
+from session_cluster.adoption.old_site.started import (
+    LaunchConfiguration,
+    configuration_of,
+    read_started,
+)
 from session_cluster.adoption.old_site.survey import Process
 
 EXCLUDE = canonical("spring.autoconfigure.exclude")
@@ -78,8 +82,8 @@ class Carried:
 
 
 def _is_the_kits(name: str) -> bool:
-    is_owned = owned_property({name: ""}, "") or BOOT2_REDIS.fullmatch(canonical(name))
-    return bool(is_owned) or canonical(name) in map(canonical, PLACES)
+    is_owned = reserved_property_error({name: ""}, "") or BOOT2_REDIS.fullmatch(canonical(name))
+    return bool(is_owned) or canonical(name) in map(canonical, HEALTH_URL_PROPERTIES)
 
 
 def _is_secret(name: str, value: str) -> bool:
@@ -108,7 +112,7 @@ def carry_over(
     files = SpringFiles(instance, artifact.documents, configure)
     configuration = configure(files.documents)
     carried.settings = {**session_settings(artifact, configuration), "app_port": next(ports)}
-    _carry_surroundings(carried, instance.process, defaults)
+    _carry_user_and_directory(carried, instance.process, defaults)
     _carry_redis(carried, instance, artifact, configuration)
     _carry_paths(carried, instance, configuration, ports)
     _carry_locations(started, configuration)
@@ -122,7 +126,7 @@ def carry_over(
     return carried
 
 
-def _carry_surroundings(carried: Carried, process: Process, defaults: AppSettings) -> None:
+def _carry_user_and_directory(carried: Carried, process: Process, defaults: AppSettings) -> None:
     if not process.user or "DynamicUser" in process.unit_options:
         carried.to_do.append(
             "The old app's user has no lasting account, so the new app gets its own user, and "
@@ -158,7 +162,9 @@ def _carry_paths(
     carried: Carried, instance: RunningApp, configuration: Configuration, ports: Iterator[int]
 ) -> None:
     """Copy the properties that locate the site and Actuator; move a separate Actuator port."""
-    carried.properties |= {name: value for name in PLACES if (value := configuration.value(name))}
+    carried.properties |= {
+        name: value for name in HEALTH_URL_PROPERTIES if (value := configuration.value(name))
+    }
     if carried.properties.pop(PORT, "-1") not in (str(instance.port), "-1"):
         port = carried.properties[PORT] = str(next(ports))
         carried.notes.append(
@@ -182,7 +188,7 @@ def _carry_redis(
         )
 
 
-def _carry_locations(started: Started, configuration: Configuration) -> None:
+def _carry_locations(started: LaunchConfiguration, configuration: Configuration) -> None:
     """Move spring.config.* to JVM options, because Spring reads spring_properties too late."""
     steering = {
         name: configuration.value(name)
@@ -199,7 +205,7 @@ def _carry_locations(started: Started, configuration: Configuration) -> None:
 
 def _carry_from_files(
     carried: Carried,
-    started: Started,
+    started: LaunchConfiguration,
     files: SpringFiles,
     configuration: Configuration,
     defaults: AppSettings,
@@ -249,7 +255,7 @@ def _carry_defaults(carried: Carried, configuration: Configuration, has_both_sch
         )
 
 
-def _carry_properties(carried: Carried, started: Started) -> None:
+def _carry_properties(carried: Carried, started: LaunchConfiguration) -> None:
     variables = started.variables
     for given in (variables, started.arguments):
         for name, value in given.items():
@@ -267,7 +273,7 @@ def _carry_properties(carried: Carried, started: Started) -> None:
                 carried.properties[name] = value
 
 
-def _carry_options(carried: Carried, started: Started, folder: str) -> None:
+def _carry_options(carried: Carried, started: LaunchConfiguration, folder: str) -> None:
     """Copy JVM options to app_java_opts, using an @file for secrets and special characters."""
     plain, private = list[str](), list[str]()
     for option in started.options:

@@ -24,7 +24,7 @@ PUBLIC_DIRECTIVES = re.compile(
 )
 
 
-class SiteFiles:
+class AdoptedFiles:
     """The files to write, by path relative to the inventory's folder.
 
     Each `add_` method returns the settings, or the value, that refer to the added files.

@@ -14,7 +14,7 @@ from session_cluster.adoption.old_site.front import (
     KITS_MARK,
     OWN_SITE_SUFFIX,
     OldNginx,
-    Route,
+    ProxyRoute,
     RunningApp,
 )
 from session_cluster.adoption.old_site.survey import OldHost
@@ -43,8 +43,8 @@ class OldSite:
     `other_ports` holds the routes to other ports of the same JVMs, usually to Actuator.
     """
 
-    routes: dict[OldNginx, list[Route]]
-    other_ports: Sequence[Route] = ()
+    routes: dict[OldNginx, list[ProxyRoute]]
+    other_ports: Sequence[ProxyRoute] = ()
 
     @property
     def front(self) -> OldNginx:
@@ -109,21 +109,21 @@ def find_site(hosts: Sequence[OldHost], domains: Sequence[str], old_app: str = "
     return site
 
 
-def _is_for(route: Route, domains: Sequence[str]) -> bool:
+def _is_for(route: ProxyRoute, domains: Sequence[str]) -> bool:
     return not domains or not set(domains).isdisjoint(route.names)
 
 
-def _is_at(route: Route, old_app: str) -> bool:
+def _is_at(route: ProxyRoute, old_app: str) -> bool:
     return any(old_app in (str(each.port), each.endpoint) for each in route.instances)
 
 
-def _by_app(routes: Sequence[Route]) -> list[list[Route]]:
+def _by_app(routes: Sequence[ProxyRoute]) -> list[list[ProxyRoute]]:
     """Group the routes by app.
 
     Routes belong together if they share a JVM, or if they lead to the same JAR name and loopback
     port: each load balancer may run a local copy of the app.
     """
-    apps: list[tuple[set[object], list[Route]]] = []
+    apps: list[tuple[set[object], list[ProxyRoute]]] = []
     for route in routes:
         marks: set[object] = {(each.host.name, each.process.id) for each in route.instances}
         marks |= {(route.jar, each.port) for each in route.instances if each.is_local}
@@ -134,7 +134,9 @@ def _by_app(routes: Sequence[Route]) -> list[list[Route]]:
     return [own for _, own in apps]
 
 
-def _chosen(apps: Sequence[list[Route]], domains: Sequence[str], old_app: str) -> list[Route]:
+def _chosen(
+    apps: Sequence[list[ProxyRoute]], domains: Sequence[str], old_app: str
+) -> list[ProxyRoute]:
     if old_app:
         chosen = [app for app in apps if any(_is_at(route, old_app) for route in app)]
     elif len(apps) > 1:
@@ -154,10 +156,10 @@ def _chosen(apps: Sequence[list[Route]], domains: Sequence[str], old_app: str) -
     )
 
 
-def _by_port(app: Sequence[Route], old_app: str) -> tuple[set[Directive], list[Route]]:
+def _by_port(app: Sequence[ProxyRoute], old_app: str) -> tuple[set[Directive], list[ProxyRoute]]:
     """Return the proxy_pass directives for the app's main port, and the routes to other ports."""
 
-    def likelihood(route: Route) -> tuple[bool, bool, bool, int]:
+    def likelihood(route: ProxyRoute) -> tuple[bool, bool, bool, int]:
         location = route.directive.around("location") or route.directive
         is_actuator = ACTUATOR.search(" ".join([*location.values, route.directive.value]))
         return _is_at(route, old_app), not is_actuator, route.is_root, -route.instances[0].port
@@ -251,7 +253,7 @@ def _nothing_found(hosts: Sequence[OldHost], domains: Sequence[str]) -> str:
     )
 
 
-def _helpful_edit(route: Route) -> str:
+def _helpful_edit(route: ProxyRoute) -> str:
     """Return why the kit can't take a proxy_pass over, and what to change; "" if it can."""
     endpoint = route.upstream[1].value if route.upstream else route.instances[0].endpoint
     if not route.target:

@@ -10,16 +10,16 @@ from posixpath import basename, dirname
 from roles.engine.errors import RefusedError
 from roles.engine.member import url_address
 from roles.lb.editing import Edit, edited, replacing
-from roles.lb.existing_sites import PLACE, PORT, http_blocks, names_of
+from roles.lb.existing_sites import LISTEN_ADDRESS_PATTERN, PORT, http_blocks, names_of
 from roles.lb.includes import in_configuration, matches, pattern_of
 from roles.lb.inherited import BEFORE_ALL_MAPS
 from roles.lb.old_files import must_exist
-from roles.lb.other_sites import described, other_sites, stating_defaults
+from roles.lb.other_sites import described, explicit_default_edits, other_sites
 from roles.lb.paths import LbPaths
 from roles.lb.syntax import Directive, files_in, parse, word
 from session_cluster.adoption.old_site.as_before import as_before
 from session_cluster.adoption.old_site.survey import OldHost, Process
-from session_cluster.adoption.old_site.targets import URL, Destination, possible_urls, target_of
+from session_cluster.adoption.old_site.targets import URL, ProxyTarget, possible_urls, target_of
 
 MOST_INCLUDES = 5
 KITS_MARK = "Made by the deploy"
@@ -47,7 +47,7 @@ class RunningApp:
 
 
 @dataclass(frozen=True)
-class Route:
+class ProxyRoute:
     """A proxy_pass to Java apps. `strangers` lists upstream servers where no app was found.
 
     `target` is None if the variables in the URL can't be resolved to a fixed destination.
@@ -55,7 +55,7 @@ class Route:
 
     file: str
     directive: Directive
-    target: Destination | None
+    target: ProxyTarget | None
     upstream: tuple[str, Directive] | None
     instances: list[RunningApp]
     strangers: list[str]
@@ -100,7 +100,7 @@ class OldNginx:
         }
         self.routes = [route for route in self._routes() if route.instances]
 
-    def upstream_names(self, routes: Sequence[Route]) -> set[str]:
+    def upstream_names(self, routes: Sequence[ProxyRoute]) -> set[str]:
         """Return the names of the upstreams that stay where they are."""
         gone = {self._leaving(f) for f in self.files_of(routes) if not self._staying(f, routes)}
         return {name for name, (file, _) in self._upstreams.items() if file not in gone}
@@ -134,7 +134,7 @@ class OldNginx:
     def _servers(self, file: str) -> list[Directive]:
         return [each for each in http_blocks(self.trees[file], "server") if not each.file]
 
-    def _routes(self) -> Iterator[Route]:
+    def _routes(self) -> Iterator[ProxyRoute]:
         for file in self.trees:
             for directive in (d for s in self._servers(file) for d in s.below("proxy_pass")):
                 if target := target_of(directive):
@@ -144,16 +144,18 @@ class OldNginx:
                     yield self._route(file, directive, None, url[2])
 
     def _route(
-        self, file: str, directive: Directive, target: Destination | None, host: str
-    ) -> Route:
+        self, file: str, directive: Directive, target: ProxyTarget | None, host: str
+    ) -> ProxyRoute:
         upstream = self._upstreams.get(host)
         servers = upstream[1].named("server") if upstream else []
         places = [each.value for each in servers if "down" not in each.values] or [host]
         found = {place: self._instance_at(place) for place in places}
         strangers = [place for place in places if not found[place]]
-        return Route(file, directive, target, upstream, [*filter(None, found.values())], strangers)
+        return ProxyRoute(
+            file, directive, target, upstream, [*filter(None, found.values())], strangers
+        )
 
-    def routes_in_kits_sites(self) -> Iterator[Route]:
+    def routes_in_kits_sites(self) -> Iterator[ProxyRoute]:
         """Yield the routes to running apps in the nginx_site of an app that the kit deploys."""
         for file, text in self._files.items():
             tree = parse(text if file.endswith(OWN_SITE_SUFFIX) else "")
@@ -164,7 +166,7 @@ class OldNginx:
                     yield route
 
     def _instance(self, place: str) -> RunningApp | None:
-        parts = PLACE.fullmatch(place)
+        parts = LISTEN_ADDRESS_PATTERN.fullmatch(place)
         name, port = (parts["address"] or "", int(parts["at"] or PORT)) if parts else ("", 0)
         if not any(port in p.ports for host in self._hosts for p in host.survey.processes):
             return None
@@ -181,7 +183,7 @@ class OldNginx:
                     return RunningApp(host, process, address, port)
         return None
 
-    def _files_with(self, routes: Sequence[Route]) -> list[str]:
+    def _files_with(self, routes: Sequence[ProxyRoute]) -> list[str]:
         """Return the files that contain the routes, their upstreams or their server names."""
         names = {name for route in routes for name in route.names} - {"_", ""}
         used = {route.file for route in routes}
@@ -196,7 +198,7 @@ class OldNginx:
             if file in used or any(names & {*names_of(each)} for each in self._servers(file))
         ]
 
-    def files_of(self, routes: Sequence[Route]) -> list[str]:
+    def files_of(self, routes: Sequence[ProxyRoute]) -> list[str]:
         """Return the files from which something moves into nginx_site."""
         files = [
             file
@@ -212,7 +214,7 @@ class OldNginx:
                 )
         return files
 
-    def own_file(self, routes: Sequence[Route], app_name: str) -> str:
+    def own_file(self, routes: Sequence[ProxyRoute], app_name: str) -> str:
         """Return the text of nginx_site: the old files, merged and proxying to the kit's app."""
         parts = []
         upstreams = {route.upstream[1].value for route in routes if route.upstream}
@@ -221,18 +223,18 @@ class OldNginx:
             of_app = [each for each in blocks if not each.file and each.value in upstreams]
             edits = list(map(replacing, self._staying(file, routes) or of_app))
             edits += _to_app([route for route in routes if route.file == file], app_name)
-            edits += stating_defaults(self._moving(file, routes), self._configuration)
+            edits += explicit_default_edits(self._moving(file, routes), self._configuration)
             text = edited(self.texts[file], edits)[0].strip()
             parts.append(f"# From {file}. http://{app_name} is the app.\n{text}\n")
         return "\n".join(parts)
 
-    def other_servers(self, routes: Sequence[Route]) -> list[Directive]:
+    def other_servers(self, routes: Sequence[ProxyRoute]) -> list[Directive]:
         """Return the server blocks of other sites that share a file with the app's."""
         servers = [each for file in self._files_with(routes) for each in self._servers(file)]
         of_app = {server for route in routes if (server := route.directive.around("server"))}
         return other_sites(servers, of_app, self._configuration)
 
-    def _staying(self, file: str, routes: Sequence[Route]) -> list[Directive]:
+    def _staying(self, file: str, routes: Sequence[ProxyRoute]) -> list[Directive]:
         """Return a file's directives that don't move into nginx_site."""
         others = [each for each in self.other_servers(routes) if each in self._servers(file)]
         shared = [e for e in self.trees[file].children if not e.file and e.name != "server"]
@@ -247,11 +249,11 @@ class OldNginx:
         )
         return [*others, *shared] if others and not depends_on_order else []
 
-    def _moving(self, file: str, routes: Sequence[Route]) -> list[Directive]:
+    def _moving(self, file: str, routes: Sequence[ProxyRoute]) -> list[Directive]:
         staying = self._staying(file, routes)
         return [each for each in self._servers(file) if each not in staying]
 
-    def notes(self, routes: Sequence[Route]) -> Iterator[str]:
+    def notes(self, routes: Sequence[ProxyRoute]) -> Iterator[str]:
         """Yield notes on what changes with nginx_site, and on the files that it depends on."""
         moving = [each for file in self.files_of(routes) for each in self._moving(file, routes)]
         if along := [each for each in self.other_servers(routes) if each in moving]:
@@ -286,7 +288,7 @@ def _unindented(block: Directive) -> str:
     return block.written.replace(f"\n{line}", "\n") if line.isspace() else block.written
 
 
-def _to_app(routes: Sequence[Route], app_name: str) -> Iterator[Edit]:
+def _to_app(routes: Sequence[ProxyRoute], app_name: str) -> Iterator[Edit]:
     """Yield the edits that point routes at the kit's upstream and preserve their behaviour."""
     locations = {route.directive.around("location"): route for route in routes}
     of_app = set(filter(None, locations))

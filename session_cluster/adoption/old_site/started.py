@@ -26,7 +26,7 @@ USUAL_FOLDER = re.compile(r"(/usr(/local)?)?/(s?bin|games)|/snap/bin")
 
 
 @dataclass
-class Started:
+class LaunchConfiguration:
     """The configuration with which a process has started."""
 
     variables: dict[str, str]
@@ -66,7 +66,7 @@ class Started:
         self.arguments = arguments
 
 
-def read_started(process: Process) -> Started:
+def read_started(process: Process) -> LaunchConfiguration:
     variables = {
         name: value for name, value in process.variables.items() if _matters(process, name, value)
     }
@@ -76,7 +76,7 @@ def read_started(process: Process) -> Started:
         if each.startswith("--"):
             # Spring makes a list of an argument that is repeated.
             arguments[name] = f"{arguments[name]},{value}" if name in arguments else value
-    return Started(variables, list(process.java_command.options), arguments)
+    return LaunchConfiguration(variables, list(process.java_command.options), arguments)
 
 
 def _matters(process: Process, name: str, value: str) -> bool:

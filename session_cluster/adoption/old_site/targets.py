@@ -13,7 +13,7 @@ DEEPEST_VARIABLE = 5
 
 
 @dataclass(frozen=True)
-class Destination:
+class ProxyTarget:
     """A parsed proxy_pass URL; `host` is ADDRESS:PORT or an upstream, and `rest` follows it."""
 
     scheme: str
@@ -21,7 +21,7 @@ class Destination:
     rest: str
 
 
-def target_of(proxy_pass: Directive) -> Destination | None:
+def target_of(proxy_pass: Directive) -> ProxyTarget | None:
     """Return the destination of a proxy_pass.
 
     Returns None if the destination depends on the request, or can't be written without variables.
@@ -29,7 +29,7 @@ def target_of(proxy_pass: Directive) -> Destination | None:
     url = proxy_pass.value
     for _ in range(DEEPEST_VARIABLE):
         if (found := URL.fullmatch(url)) and not found[2].endswith((":", ".", "-", "_")):
-            target = Destination(*found.groups())
+            target = ProxyTarget(*found.groups())
             # If the URL has a variable, its path replaces the whole request path. Without the
             # variable, nginx would replace only the location's prefix.
             has_fixed_path = url != proxy_pass.value and target.rest and "$" not in target.rest

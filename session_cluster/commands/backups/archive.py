@@ -77,7 +77,7 @@ class Readable(Protocol):
         """Return `size` bytes; fewer only at the end."""
 
 
-class Summed:
+class HashingReader:
     """A stream with the checksum of what was read; each read lets other greenlets run."""
 
     def __init__(self, content: Readable) -> None:
@@ -110,7 +110,7 @@ def write_archive(
         for host, copy in certificates.items():
             add(f"{CERTIFICATES}{host}.tar", len(copy), io.BytesIO(copy))
         if manifest.sessions and sessions:
-            summed = Summed(sessions)
+            summed = HashingReader(sessions)
             try:
                 add(SESSIONS, manifest.sessions.bytes, summed)
             except OSError as error:
@@ -128,14 +128,14 @@ def write_archive(
 
 
 @contextmanager
-def _entries(file: Path, private_key: Path | None) -> Iterator[Iterator[tuple[str, Summed]]]:
+def _entries(file: Path, private_key: Path | None) -> Iterator[Iterator[tuple[str, HashingReader]]]:
     """Yield the entries of a backup; raises RefusedError if it is damaged."""
     fault = None
     with opened(file, private_key) as content:
         try:
             with tarfile.open(fileobj=content, mode="r|", bufsize=CHUNK) as archive:
                 yield (
-                    (entry.name, Summed(part))
+                    (entry.name, HashingReader(part))
                     for entry in archive
                     if (part := archive.extractfile(entry))
                 )

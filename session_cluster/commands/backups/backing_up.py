@@ -19,7 +19,7 @@ from pyinfra import logger
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.ssh.streaming import complaint, streaming_script
+from roles.engine.ssh.streaming import stderr_tail, streaming_script
 from roles.engine.steps.once import Once, once
 from session_cluster.commands.backups.archive import (
     Manifest,
@@ -30,7 +30,7 @@ from session_cluster.commands.backups.archive import (
 )
 from session_cluster.commands.backups.encryption import ENCRYPTED, NO_AGE, written
 from session_cluster.commands.backups.stored import (
-    Stored,
+    BackupHosts,
     backed_up,
     certificate_paths,
     second_redis,
@@ -47,7 +47,7 @@ MAY_EXPIRE = 5
 TAKEN = f"{'[0-9]' * 8}T{'[0-9]' * 6}Z"
 
 
-def _certificates(stored: Stored, lb: Member) -> bytes:
+def _certificates(stored: BackupHosts, lb: Member) -> bytes:
     stored.require_root(lb)
     paths = " ".join(certificate_paths(stored.settings, stored.paths))
     result = stored.ask(lb, "give_certificates", {"paths": paths}, SCRIPT_TIMEOUT)
@@ -58,7 +58,7 @@ def _certificates(stored: Stored, lb: Member) -> bytes:
 
 
 @contextmanager
-def _sessions(stored: Stored) -> Iterator[tuple[Snapshot | None, Readable | None]]:
+def _sessions(stored: BackupHosts) -> Iterator[tuple[Snapshot | None, Readable | None]]:
     """Let Redis write a snapshot; yield its description and a stream with its content."""
     if not stored.keeps_sessions:
         yield None, None
@@ -75,7 +75,7 @@ def _sessions(stored: Stored) -> Iterator[tuple[Snapshot | None, Readable | None
         output = channel.makefile("rb")
         try:
             lines, has_snapshot = _head(output)
-            reason = "" if has_snapshot else " / ".join(lines) or complaint(channel)
+            reason = "" if has_snapshot else " / ".join(lines) or stderr_tail(channel)
         except (OSError, SSHException) as error:
             reason = f"no response ({error})"
         if reason:
@@ -111,7 +111,7 @@ def backup_error(cluster: Cluster) -> str | None:
     return NO_AGE if key and not which("age") else None
 
 
-def plan(stored: Stored) -> str:
+def plan(stored: BackupHosts) -> str:
     """Describe the backup in one sentence; raises RefusedError if none can be made."""
     if error := backup_error(stored.cluster):
         raise RefusedError(error)
@@ -127,7 +127,7 @@ def plan(stored: Stored) -> str:
 
 
 @once
-def back_up(stored: Stored) -> str:
+def back_up(stored: BackupHosts) -> str:
     """Make a backup and describe it; raises RefusedError if any part of it is missing."""
     try:
         file, moment, snapshot = _write(stored)
@@ -148,7 +148,7 @@ def back_up(stored: Stored) -> str:
         raise RefusedError(f"{said} {error}") from None
 
 
-def _note(stored: Stored, name: str = "", is_untested: bool = False, error: str = "") -> None:
+def _note(stored: BackupHosts, name: str = "", is_untested: bool = False, error: str = "") -> None:
     """Record the result on the hosts; an unreachable host later reports an overdue backup."""
     variables = {"name": name, "untested": "yes" if is_untested else "", "error": error}
     for member in backed_up(stored.cluster):
@@ -156,7 +156,7 @@ def _note(stored: Stored, name: str = "", is_untested: bool = False, error: str 
             stored.ask(member, "note_backup", variables, SCRIPT_TIMEOUT)
 
 
-def _write(stored: Stored) -> tuple[Path, datetime, Snapshot | None]:
+def _write(stored: BackupHosts) -> tuple[Path, datetime, Snapshot | None]:
     logger.info(f"    {plan(stored)}")
     settings = stored.settings
     copying = {

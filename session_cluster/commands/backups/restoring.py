@@ -13,7 +13,7 @@ from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult, run_script, script_file
-from roles.engine.ssh.streaming import complaint, streaming_script
+from roles.engine.ssh.streaming import stderr_tail, streaming_script
 from roles.engine.steps.changes import Commands, refuse, show, step
 from roles.engine.steps.holding import under_own_lock
 from roles.engine.steps.lock import Lock
@@ -22,7 +22,7 @@ from roles.engine.steps.run import PLAN
 from roles.redis.run import primary_of
 from session_cluster.commands.backups.archive import Manifest, give_sessions, read_archive
 from session_cluster.commands.backups.encryption import ENCRYPTED
-from session_cluster.commands.backups.stored import Stored, certificate_paths, second_redis
+from session_cluster.commands.backups.stored import BackupHosts, certificate_paths, second_redis
 from session_cluster.shared.cluster.settings import Settings
 
 # What receive_sessions.sh prints before and after it receives the snapshot.
@@ -89,7 +89,7 @@ def upload_sessions(host: Host, settings: Settings, backup: Backup) -> dict[str,
                 give_sessions(backup.file, backup.private_key, channel.sendall)
                 channel.shutdown_write()
                 answer = output.readline().strip()
-            answer = answer or complaint(channel)
+            answer = answer or stderr_tail(channel)
     except (OSError, SSHException) as error:
         raise RefusedError(f"The connection to {host.name} was lost: {error}") from None
     if answer != WHOLE:
@@ -102,11 +102,11 @@ def upload_sessions(host: Host, settings: Settings, backup: Backup) -> dict[str,
 
 
 @once
-def _backup_of(stored: Stored) -> Backup:
+def _backup_of(stored: BackupHosts) -> Backup:
     return read_backup(stored.settings)
 
 
-def _redis(stored: Stored, backup: Backup) -> Member | None:
+def _redis(stored: BackupHosts, backup: Backup) -> Member | None:
     """Return the Redis primary, which gets the sessions; None if there are none to restore.
 
     Raises RefusedError if it doesn't respond.
@@ -126,7 +126,7 @@ def _redis(stored: Stored, backup: Backup) -> Member | None:
     return primary
 
 
-def _plan(stored: Stored, backup: Backup) -> list[str]:
+def _plan(stored: BackupHosts, backup: Backup) -> list[str]:
     manifest, redis, said = backup.manifest, _redis(stored, backup), []
     if redis and manifest.sessions:
         taken = f"{manifest.sessions.taken:%Y-%m-%d %H:%M:%S} UTC"
@@ -147,7 +147,7 @@ def _plan(stored: Stored, backup: Backup) -> list[str]:
 
 
 @step("Restore missing certificates")
-def restore_certificates(stored: Stored, member: Member) -> Commands:
+def restore_certificates(stored: BackupHosts, member: Member) -> Commands:
     copy = _backup_of(stored).certificates.get(member.name)
     if member in stored.cluster.lb and copy:
         variables = {
@@ -158,13 +158,13 @@ def restore_certificates(stored: Stored, member: Member) -> Commands:
 
 
 @step("Restore the sessions")
-def restore_sessions(stored: Stored, member: Member) -> Commands:
+def restore_sessions(stored: BackupHosts, member: Member) -> Commands:
     backup = _backup_of(stored)
     if member in stored.cluster.redis and member == _redis(stored, backup):
         yield FunctionCommand(_restore_sessions, (stored, backup), {})
 
 
-def _restore_sessions(state: State, host: Host, stored: Stored, backup: Backup) -> bool:
+def _restore_sessions(state: State, host: Host, stored: BackupHosts, backup: Backup) -> bool:
     try:
         variables = upload_sessions(host, stored.settings, backup)
     except RefusedError as error:
@@ -173,7 +173,7 @@ def _restore_sessions(state: State, host: Host, stored: Stored, backup: Backup) 
 
 
 def _run(
-    state: State, host: Host, stored: Stored, script: str, variables: Mapping[str, str]
+    state: State, host: Host, stored: BackupHosts, script: str, variables: Mapping[str, str]
 ) -> bool:
     def work(lock: Lock) -> ScriptResult:
         locked = {"lock_id": lock.id, "busy_timeout": str(BUSY_TIMEOUT)}
@@ -183,7 +183,7 @@ def _run(
     return show(host, under_own_lock(host, stored.paths, "restore", work))
 
 
-def apply(stored: Stored, member: Member) -> None:
+def apply(stored: BackupHosts, member: Member) -> None:
     """Restore a backup; every host calls this. Raises RefusedError if that is impossible."""
     stored.require_root(member)
     backup = _backup_of(stored)

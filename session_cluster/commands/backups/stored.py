@@ -16,7 +16,7 @@ from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.hosts import ClusterHosts
 
 
-class Stored(ClusterHosts):
+class BackupHosts(ClusterHosts):
     """The hosts of an inventory, with the data that a backup needs."""
 
     @property
@@ -48,9 +48,9 @@ class Stored(ClusterHosts):
 
 
 @cache
-def stored_of(inventory: Inventory) -> Stored:
-    """Return the `Stored` object that all hosts of an inventory share."""
-    return Stored(inventory)
+def stored_of(inventory: Inventory) -> BackupHosts:
+    """Return the `BackupHosts` object that all hosts of an inventory share."""
+    return BackupHosts(inventory)
 
 
 def certificate_paths(settings: Settings, paths: Paths) -> list[str]:

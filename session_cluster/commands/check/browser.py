@@ -7,7 +7,7 @@ from time import perf_counter
 import httpx
 
 from session_cluster.commands.check.processes import LOOPBACK
-from session_cluster.shared.cluster.journey import StartPage
+from session_cluster.shared.cluster.journey import StartPageStep
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
@@ -20,8 +20,8 @@ from session_cluster.shared.visits.walk import StepFailedError
 TAG = "X-Probe-Tag"
 RESPONSE_SECONDS = 30
 # How often to repeat the last step. With round robin, each of the two servers gets it twice.
-LOOKS = 4
-TIMED_LOOKS = 20
+LAST_STEP_REPEATS = 4
+TIMED_REPEATS = 20
 
 
 class Browser(Visitor):
@@ -56,12 +56,14 @@ class Browser(Visitor):
         """Run the journey, and repeat its last step; raises StepFailedError."""
         self.arrive()
         last, session = self.journey[-1], session_cookies(self.settings, self.cookies)
-        for _ in range(LOOKS):
+        for _ in range(LAST_STEP_REPEATS):
             self.look()
-        if isinstance(last, StartPage) and session != session_cookies(self.settings, self.cookies):
-            raise StepFailedError(1, last, "the same session", "a new one", is_passing=False)
+        if isinstance(last, StartPageStep) and session != session_cookies(
+            self.settings, self.cookies
+        ):
+            raise StepFailedError(1, last, "the same session", "a new one", is_retryable=False)
 
-    def visit_for_sure(self) -> None:
+    def visit_and_reject_error_pages(self) -> None:
         """Like visit, but also fail on error pages with status 200."""
         self.visit()
         # Don't record the request for a missing page, so that it causes no findings.
@@ -77,7 +79,7 @@ class Browser(Visitor):
     def milliseconds(self) -> float:
         """Return the median duration of the last step without the probe; raises StepFailedError."""
         self.is_watched, seconds = False, []
-        for _ in range(TIMED_LOOKS):
+        for _ in range(TIMED_REPEATS):
             began = perf_counter()
             self.look()
             seconds.append(perf_counter() - began)

@@ -21,7 +21,7 @@ from session_cluster.commands.check.report import Finding, Report
 from session_cluster.commands.check.scratch import scratch_password
 from session_cluster.commands.check.stages import Stages
 from session_cluster.commands.init.app import description
-from session_cluster.commands.init.database import LOCK_ADVICE, job_sentences
+from session_cluster.commands.init.database import LOCK_ADVICE, unlocked_job_warnings
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.database_urls import address, database_name, password_in
 from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions
@@ -79,7 +79,7 @@ def _findings_before_start(
     artifact: Artifact, settings: Settings, servers: int
 ) -> Iterator[Finding]:
     """Yield the findings that need no running app; `servers` is 0 if their number is unknown."""
-    for problem in job_sentences(artifact, configuration_of(settings), servers):
+    for problem in unlocked_job_warnings(artifact, configuration_of(settings), servers):
         yield Finding("job", problem, LOCK_ADVICE, severity="warning")
     for warning in ddl_warnings(artifact, settings):
         problem, _, fix = warning.partition(". ")

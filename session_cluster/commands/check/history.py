@@ -31,10 +31,10 @@ def applied(
     if not migrations:
         return []
     rows = _read_history(settings, arguments)
-    return [each for each in migrations if any(_is_of(each, row) for row in rows)]
+    return [each for each in migrations if any(_matches_history_row(each, row) for row in rows)]
 
 
-def _is_of(migration: Migration, row: str) -> bool:
+def _matches_history_row(migration: Migration, row: str) -> bool:
     if "::" in row:
         return on_class_path(row) == migration.key
     return f"/{row}".endswith((f"/{migration.name}", f".{migration.name}"))

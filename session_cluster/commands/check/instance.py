@@ -39,7 +39,7 @@ from session_cluster.shared.cluster.secrets import app_secrets
 REPLY_SECONDS = 60
 # JVM options to omit, because they can name files on the real servers, or ports that two local
 # instances can't share.
-FOR_SERVERS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
+SERVER_ONLY_OPTIONS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
 # These exceptions may not name the target address, so `last_error` adds the database's address.
 UNREACHABLE = re.compile(r"java\.net\.(Connect|NoRouteToHost|SocketTimeout|UnknownHost)Exception")
 DRIVER_ERROR = re.compile(r"SQL\w*Exception|SQLServerException|CommunicationsException")
@@ -81,7 +81,7 @@ class LocalApp:
         own = list(map(self._with_own_files, shlex.split(cluster.settings.app_java_opts)))
         command = [
             *(program("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"),
-            *(option for option in own if not option.startswith(FOR_SERVERS)),
+            *(option for option in own if not option.startswith(SERVER_ONLY_OPTIONS)),
             f"-Djava.io.tmpdir={self.disk / 'tmp'}",
             f"-Duser.home={self.disk / 'home'}",
             "-Dprobe.socket=../../socket",

@@ -13,7 +13,9 @@ from session_cluster.shared.cluster.database_urls import EMBEDDED_DATABASE
 LOCAL_CACHE = re.compile(r"ConcurrentMap|SimpleCacheManager|caffeine|ehcache|cache2k")
 # Files to ignore: logs, the check's flight recording, compiled pages, native libraries, temporary
 # uploads, and H2's files (an embedded database is reported separately).
-NO_STATE = re.compile(r"(^|/)logs?/|\.(log|jfr|class|java|so|mv\.db|trace\.db)$|/upload_\w+\.tmp$")
+IGNORED_FILES = re.compile(
+    r"(^|/)logs?/|\.(log|jfr|class|java|so|mv\.db|trace\.db)$|/upload_\w+\.tmp$"
+)
 # Maps each local folder to the name by which the app knows it, for use in findings.
 FOLDERS = {"state": ".", "tmp": "/tmp", "cache": "$CACHE_DIRECTORY", "home": "~"}
 
@@ -54,7 +56,7 @@ class LocalState:
             if file.is_relative_to(disk):
                 first, *rest = file.relative_to(disk).parts
                 name = "/".join([FOLDERS.get(first, first), *rest])
-            if file.is_file() and not NO_STATE.search(name):
+            if file.is_file() and not IGNORED_FILES.search(name):
                 folders[dirname(name)] = place or folders.get(dirname(name), "")
         return folders
 

@@ -38,7 +38,7 @@ http {
 }
 """
 # A minimal feature set, so that every nginx version accepts the rendered files.
-ANY_NGINX = HostNginx(ipv6=False, says_http2=False, connections=512, open_files=1024)
+ANY_NGINX = HostNginx(ipv6=False, has_http2_directive=False, connections=512, open_files=1024)
 TICKET_KEY_BYTES = 80
 
 

@@ -65,7 +65,7 @@ def try_previous(previous: Settings, stages: Stages) -> bool:
         trial = Trial(stages, stack)
         if error := trial.start_previous(previous):
             report.add([Finding("migration", f"Before any new migration, {jar} {error}", UNFIT)])
-            report.previous = _answer(jar, None, changes)
+            report.previous = _previous_result(jar, None, changes)
             return False
         has_started = trial.start_new()
         # Visit in any case: the new release may have run migrations before it failed to start.
@@ -76,7 +76,7 @@ def try_previous(previous: Settings, stages: Stages) -> bool:
     elif has_started and not is_migrated:
         problem = f"The new release has started, but the scratch database lacks {names(new)}."
         report.add([Finding("migration", problem, "Check that the app migrates when it starts.")])
-    report.previous = _answer(jar, False if failure else is_migrated or None, changes)
+    report.previous = _previous_result(jar, False if failure else is_migrated or None, changes)
     return has_started
 
 
@@ -102,7 +102,7 @@ class Trial:
         self._early, self._late = (Browser(local, url, local.visitor_port) for _ in range(2))
         for browser in (self._early, self._late):
             self.stack.callback(browser.leave)
-        failure = self._failure(self._early.visit_for_sure)
+        failure = self._failure(self._early.visit_and_reject_error_pages)
         return failure and f"fails: {failure}"
 
     def start_new(self) -> bool:
@@ -118,7 +118,7 @@ class Trial:
         """Test the existing visitor, then a new visitor; return the first failure, or ""."""
         failure = self._failure(self._early.look)
         self._early.leave()
-        return failure or self._failure(self._late.visit_for_sure)
+        return failure or self._failure(self._late.visit_and_reject_error_pages)
 
     def _cluster(self, settings: Settings) -> Cluster:
         is_clustered = settings.session_profile.in_redis
@@ -153,7 +153,7 @@ def _changes_between(previous: Settings, settings: Settings) -> Changes:
     return for_new_release(changes, configuration_of(settings), settings.migrations)
 
 
-def _answer(jar: str, survives: bool | None, changes: Changes) -> Previous:
+def _previous_result(jar: str, survives: bool | None, changes: Changes) -> Previous:
     migrations = [
         {"name": each.migration.name, "risk": each.risk, "reason": each.reason}
         for each in changes.new

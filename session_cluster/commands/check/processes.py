@@ -18,11 +18,11 @@ LOOPBACK = "127.0.0.1"
 # Below the ephemeral range, so the kernel can't assign a chosen port to another program.
 PORTS = range(20_000, 32_000)
 # How many ports stay reserved: enough for one check, and far below the limit of open files.
-MOST_MARKS = 64
+MAX_RESERVED_PORTS = 64
 START_SECONDS = 20
 PROGRAMS = ("java", "javac", "nginx", "redis-server", "redis-cli")
 
-_marks: list[int] = []
+_port_locks: list[int] = []
 
 
 def find_program(name: str) -> str | None:
@@ -49,9 +49,9 @@ def reserve(port: int) -> bool:
     with suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as mark:
         mark.bind((LOOPBACK, port))
         socket.create_server((LOOPBACK, port)).close()
-        _marks.append(mark.detach())
-        if len(_marks) > MOST_MARKS:
-            os.close(_marks.pop(0))
+        _port_locks.append(mark.detach())
+        if len(_port_locks) > MAX_RESERVED_PORTS:
+            os.close(_port_locks.pop(0))
         return True
     return False
 

@@ -95,7 +95,7 @@ def _with_scratch(settings: Settings) -> tuple[Settings, set[str]]:
         if names == LOGINS[0] or before.entries.keys() & map(canonical, names)
         for name, value in zip(names, (*login, scratch_password(settings)), strict=True)
     }
-    values = _with_parts(values, before, settings)
+    values = _with_referenced_variables(values, before, settings)
     replaced = set(map(canonical, values))
     kept = {n: v for n, v in settings.app_environment.items() if canonical(n) not in replaced}
     variables = {re.sub("[.-]", "_", name).upper(): value for name, value in values.items()}
@@ -112,7 +112,7 @@ def _with_scratch(settings: Settings) -> tuple[Settings, set[str]]:
     return safe, replaced | {name for name, url in databases(after).items() if url == login[0]}
 
 
-def _with_parts(
+def _with_referenced_variables(
     values: Mapping[str, str], configuration: Configuration, settings: Settings
 ) -> dict[str, str]:
     """Return `values` plus overrides for variables (such as DB_HOST) that only they refer to."""

@@ -14,7 +14,7 @@ from roles.engine.member import Member
 from roles.profile import Profile
 from session_cluster.commands.check.processes import LOOPBACK, reserve, unused_port
 from session_cluster.commands.check.scratch import safe_settings
-from session_cluster.commands.init.app import is_fixed, own_places, own_profiles
+from session_cluster.commands.init.app import is_fixed, own_profiles, packaged_url_properties
 from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
 from session_cluster.shared.cluster.settings import Settings
 
@@ -50,7 +50,9 @@ def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
         return build_cluster(read_inventory(inventory, data))
     artifact = _artifact(jar or "")
     profiles = own_profiles(artifact)
-    places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
+    places = {
+        name: value for name, value in packaged_url_properties(artifact).items() if is_fixed(value)
+    }
     own = {
         "spring_profiles": profiles if profiles and is_fixed(profiles) else None,
         "spring_properties": places,

@@ -75,7 +75,7 @@ class Stages:
                 for browser in browsers:
                     stack.callback(browser.leave)
                 if not profile.in_redis:
-                    self._alone(instances[0])
+                    self._visit_without_nginx(instances[0])
                 self._behind_nginx(profile, browsers, instances)
         except AppError as error:
             self.report.add([_start_finding(self.settings, profile, error)])
@@ -96,7 +96,7 @@ class Stages:
             # Without nginx, only warn: the app may need the site's host name instead of localhost.
             self.report.add([replace(finding, severity="warning") if stage == ALONE else finding])
 
-    def _alone(self, instance: LocalApp) -> None:
+    def _visit_without_nginx(self, instance: LocalApp) -> None:
         """Run the journey against one server at localhost, without nginx."""
         url = f"http://localhost:{self.settings.app_port}"
         browser = Browser(self.settings, url, instance.port)
@@ -114,7 +114,7 @@ class Stages:
         add, (*first, last) = self.report.add, browsers
         with self._journey(profile, instances):
             for browser in first:
-                browser.visit_for_sure()
+                browser.visit_and_reject_error_pages()
                 browser.leave()
             for state in states:
                 state.note_fields()

@@ -13,7 +13,7 @@ from roles.baseline import steps as baseline
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import InstalledFile, compared, plain, plain_files
 from roles.engine.member import Member
-from roles.engine.steps.holding import render_rotation
+from roles.engine.steps.holding import render_audit_logrotate
 from roles.firewall import steps as firewall
 from roles.lb import steps as lb
 from roles.lb.paths import LbPaths
@@ -65,7 +65,7 @@ def _differences(run: Run, member: Member, routing: lb.Routing) -> list[tuple[st
 
 
 def _installed_files(run: Run, member: Member, routing: lb.Routing) -> list[InstalledFile]:
-    files = [InstalledFile(run.paths.rotation_file, render_rotation(run.paths), plain)]
+    files = [InstalledFile(run.paths.rotation_file, render_audit_logrotate(run.paths), plain)]
     if member in run.cluster.lb:
         files += lb.installed_files(run, member, routing)
     # Only `deploy` renders the remaining files. A rollback restores copies that the host has kept.

@@ -1,6 +1,7 @@
 """Calls the firewall role with the connections that each host's roles need.
 
-`let_in` allows new connections before the rollout, and `shut_out` blocks all others afterwards.
+`allow_new_hosts` allows new connections before the rollout, and `block_other_hosts` blocks all
+other connections afterwards.
 """
 
 from contextlib import suppress
@@ -19,7 +20,7 @@ def announced_firewall(run: Run) -> list[str]:
     return firewall.announced_firewall(run, {m: services(run.cluster, m) for m in run.members})
 
 
-def let_in(run: Run, member: Member) -> None:
+def allow_new_hosts(run: Run, member: Member) -> None:
     cluster = run.cluster
     # Ignore the error of a rollback without a target, because the preflight checks report it.
     with suppress(RefusedError):
@@ -28,14 +29,14 @@ def let_in(run: Run, member: Member) -> None:
             # may specify `sticky`, and the change to that profile has closed Redis's port.
             restored = cluster.settings.model_copy(update={"session_profile": run.decision.profile})
             cluster = replace(cluster, settings=restored)
-    firewall.let_in(run, member, services(cluster, member))
+    firewall.allow_new_hosts(run, member, services(cluster, member))
 
 
-def shut_out(run: Run, member: Member) -> None:
+def block_other_hosts(run: Run, member: Member) -> None:
     def is_postponed() -> bool:
         return _draining_slot_needs_redis(run, member) or _still_needs_second_port(run, member)
 
-    firewall.shut_out(run, member, services(run.cluster, member), is_postponed)
+    firewall.block_other_hosts(run, member, services(run.cluster, member), is_postponed)
 
 
 def _still_needs_second_port(run: Run, member: Member) -> bool:

@@ -52,7 +52,7 @@ def _forwarding_error(server: tuple[Run, Member]) -> str | None:
     return forwarding_refusal(transport_of(run.host(member)), member.address, run.settings.app_port)
 
 
-def _obstacles(run: Run, member: Member) -> list[str]:
+def _host_errors(run: Run, member: Member) -> list[str]:
     """Return all reasons why the run can't work on a host."""
     cluster, facts = run.cluster, run.facts(member)
     if member == run.members[0] and (error := destruction_error(run)):
@@ -87,7 +87,7 @@ def preflight_refusal(run: Run) -> str:
     The first RefusedError ends the planning, so the user would otherwise see only one host's
     errors.
     """
-    lines = (f"{each.name}: {reason}" for each in run.members for reason in _obstacles(run, each))
+    lines = (f"{each.name}: {reason}" for each in run.members for reason in _host_errors(run, each))
     return "\n".join(lines)
 
 
@@ -95,7 +95,7 @@ def preflight_refusal(run: Run) -> str:
 def check_host(run: Run, member: Member) -> Commands:
     if run.facts(member).lacks_sftp:
         send_files_by_scp(run.host(member))
-    reasons = _obstacles(run, member)
+    reasons = _host_errors(run, member)
     if reasons and host.state.current_stage != StateStage.Execute:
         raise RefusedError(preflight_refusal(run))
     if reasons:
@@ -129,7 +129,7 @@ def check(run: Run, member: Member) -> None:
     # With -y, check_host runs only after the deploy lock has left its files on the host. So a host
     # that the kit has never deployed is refused here. Other hosts are left to check_host, because
     # only a run that has taken the lock writes a report and an audit entry.
-    if not has_run(run.paths, facts.entries) and _obstacles(run, member):
+    if not has_run(run.paths, facts.entries) and _host_errors(run, member):
         raise RefusedError(preflight_refusal(run))
     check_host(run, member)
 

@@ -10,9 +10,9 @@ from pyinfra.api.state import StateStage
 
 from roles.engine.member import Member, url_address
 from roles.engine.pyinfra_internals import Stage, replace_stages
-from roles.engine.ssh.route import Route, read_route
+from roles.engine.ssh.route import SshRoute, read_route
 from roles.engine.steps.changes import Commands, refuse, step
-from session_cluster.commands.deploy.preflight import lacks_role
+from session_cluster.commands.deploy.preflight import has_undeployed_role
 from session_cluster.shared.cluster.connections import blocked_from, opening_advice
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.site import (
@@ -29,7 +29,7 @@ def _ask(run: Run, member: Member, script: str, variables: Mapping[str, str]) ->
     return run.ask(member, script, variables, SCRIPT_SECONDS).lines
 
 
-def _route(run: Run, member: Member) -> Route:
+def _route(run: Run, member: Member) -> SshRoute:
     return read_route(member.name, run.host(member).data.dict())
 
 
@@ -38,7 +38,7 @@ def check_connections(run: Run, member: Member) -> Commands:
     """Test the connections of hosts with a new role, once the kit's firewall allows them."""
     if run.stage != StateStage.Execute:
         return
-    new = [each for each in run.members if lacks_role(run.cluster, each, run.facts(each))]
+    new = [each for each in run.members if has_undeployed_role(run.cluster, each, run.facts(each))]
     targets = run.members if member in new else new
     errors = []
     for blocked in blocked_from(partial(_ask, run), run.cluster, member, targets):

@@ -55,7 +55,7 @@ def preflight_errors(
         *_taken_ports(cluster, member, facts).values(),
         *(_lb_errors(cluster, member, facts) if member in cluster.lb else ()),
         *redis_errors(cluster.redis_group, member, facts),
-        disk_error(facts, lacks_role(cluster, member, facts), release_mb),
+        disk_error(facts, has_undeployed_role(cluster, member, facts), release_mb),
     )
     return list(dict.fromkeys(filter(None, errors)))
 
@@ -199,7 +199,7 @@ def _port_in_use(listener: Listener, setting: str, advice: str) -> str:
     return f"{problem}: {advice}."
 
 
-def lacks_role(cluster: Cluster, member: Member, facts: HostFacts) -> bool:
+def has_undeployed_role(cluster: Cluster, member: Member, facts: HostFacts) -> bool:
     """Return whether a host has a role that was never deployed there."""
     deployed = {"lb": facts.lb_installed, "app": facts.healthy, "redis": facts.redis}
     return any(deployed[role] is None for role in cluster.roles(member))

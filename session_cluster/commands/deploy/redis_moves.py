@@ -75,7 +75,7 @@ def rollback_move_error(
     )
 
 
-def replaced_at_once(cluster: Cluster, all_facts: Mapping[Member, HostFacts]) -> list[str]:
+def full_replacement_warnings(cluster: Cluster, all_facts: Mapping[Member, HostFacts]) -> list[str]:
     """Return a warning if all app servers are new, and won't find the existing sessions in Redis.
 
     This is not an error, because the old hosts may no longer exist.

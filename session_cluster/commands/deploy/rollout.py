@@ -16,11 +16,11 @@ from pyinfra.api.state import State, StateStage
 from roles.app.steps import install_slots
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.steps.changes import Commands, lost_lock, refuse, step
+from roles.engine.steps.changes import Commands, lost_lock_message, refuse, step
 from roles.engine.steps.locking import has_waited
 from roles.engine.steps.once import Once
 from roles.engine.steps.run import PLAN, Failure
-from roles.redis.password_rotation import announced_renewal
+from roles.redis.password_rotation import rotation_messages
 from roles.redis.steps import announced_restart, announced_versions
 from roles.system.steps import mark_format
 from session_cluster.adoption.runner import AdoptingRunner, runner_of
@@ -29,11 +29,11 @@ from session_cluster.adoption.switch import announced_adoption, announced_files
 from session_cluster.commands.deploy.differences import show_differences
 from session_cluster.commands.deploy.firewall import announced_firewall
 from session_cluster.commands.deploy.hosts import preflight_refusal
-from session_cluster.commands.deploy.redis_moves import replaced_at_once
+from session_cluster.commands.deploy.redis_moves import full_replacement_warnings
 from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.deploy.surroundings import announced_surroundings
 from session_cluster.commands.deploy.warnings import (
-    announced_doubts,
+    announced_app_warnings,
     announced_edits,
     announced_old_revision,
     announced_warnings,
@@ -62,7 +62,7 @@ def _other_sections(run: Run) -> list[Section]:
         return [(Topic.WARNING, announced_edits(run))]
     is_deploy = run.command.installs_jar
     warnings = [
-        *announced_doubts(run),
+        *announced_app_warnings(run),
         *announced_warnings(run.cluster, run.facts),
         *(
             announced_old_revision(run.cluster, run.facts, run.decision.revision)
@@ -75,7 +75,7 @@ def _other_sections(run: Run) -> list[Section]:
         *announced_surroundings(run),
         *(announced_restart(run.redis) if is_deploy else []),
         *announced_versions(run.redis),
-        *announced_renewal(run.redis),
+        *rotation_messages(run.redis),
         *(announced_firewall(run) if is_deploy else []),
         *announced_command(run),
     ]
@@ -85,7 +85,9 @@ def _other_sections(run: Run) -> list[Section]:
 def _other_losses(run: Run) -> list[str]:
     if run.command is DRAIN:
         return list(lost_with_old_apps(run))
-    return list(replaced_at_once(run.cluster, {each: run.facts(each) for each in run.members}))
+    return list(
+        full_replacement_warnings(run.cluster, {each: run.facts(each) for each in run.members})
+    )
 
 
 @cache
@@ -145,7 +147,7 @@ def _recover(run: Run, runner: Runner, error: StepError) -> Iterable[str]:
     if isinstance(runner, AdoptingRunner):
         return runner.recover(error)
     if run.lease.lost_on:
-        return [lost_lock(run.lease.lost_on)]
+        return [lost_lock_message(run.lease.lost_on)]
     return Recovery(run, partial(runner_of, run, is_recovery=True)).recover(runner, error)
 
 
@@ -189,7 +191,7 @@ def _roll_out(run: Run, runner: Runner) -> None:
         raise RefusedError(
             "\n".join([what, *(f"    {line}" for line in details), advice])
         ) from None
-    if run.command.installs_jar and replaced_at_once(run.cluster, run.first_facts):
+    if run.command.installs_jar and full_replacement_warnings(run.cluster, run.first_facts):
         record_of(run).lost_sessions.append(None)
     if not runner.start_pages:
         record_start_pages(start_pages_of(run), runner.progress)

@@ -32,7 +32,7 @@ def _visitors_of(run: Run) -> "ReturningVisitors":
     return returning_visitors_of(run)
 
 
-def get_sessions(run: Run) -> None:
+def create_test_sessions(run: Run) -> None:
     """Create the test sessions before a change that happens outside a rollout."""
     _visitors_of(run).arrive(Observer(run).site(), Plan())
 
@@ -58,9 +58,9 @@ def begin_before_redis(run: Run, member: Member) -> Commands:
         # Any change to Redis counts, because a changed ACL can end sessions even without a restart.
         changes = planned_changes(run.redis) if run.command.installs_jar else []
         if changes or run.command.renews_passwords:
-            get_sessions(run)
-        if any(restart and restart.leaves_data for restart in changes):
-            _visitors_of(run).excuse_loss_in_redis()
+            create_test_sessions(run)
+        if any(restart and restart.starts_empty for restart in changes):
+            _visitors_of(run).tolerate_loss_in_redis()
     yield from ()
 
 

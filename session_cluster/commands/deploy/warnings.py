@@ -17,7 +17,7 @@ from roles.engine.errors import RefusedError
 from roles.lb.conflicts import displaced_defaults
 from roles.lb.old_files import adopted_files, remaining_files
 from roles.lb.own_routes import visitors_path
-from roles.lb.own_site import among_files
+from roles.lb.own_site import with_host_files
 from session_cluster.adoption.known_differences import (
     FORWARDED_HEADERS,
     actuator_difference,
@@ -28,7 +28,7 @@ from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import bypass_errors
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
 from session_cluster.shared.cluster.jar_checks import other_profiles
-from session_cluster.shared.cluster.journey import StartPage, may_have_session
+from session_cluster.shared.cluster.journey import StartPageStep, may_have_session
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.cluster.redis_use import (
     data_without_redis,
@@ -45,7 +45,7 @@ from session_cluster.shared.run.run import Run
 SAMPLE_PAGE = "/image/raw"
 
 
-def announced_doubts(run: Run) -> list[str]:
+def announced_app_warnings(run: Run) -> list[str]:
     """Return the warnings about the JAR and the settings.
 
     Raises RefusedError if a first deploy or a swap (a change of session profile) would fail. The
@@ -56,7 +56,7 @@ def announced_doubts(run: Run) -> list[str]:
         return []
     all_facts = [run.facts(server) for server in run.cluster.app]
     is_new = not any(facts.healthy or facts.answered == 200 for facts in all_facts)
-    if is_new and (reason := _error(artifact, settings)):
+    if is_new and (reason := _first_deploy_error(artifact, settings)):
         raise RefusedError(reason)
     bypasses = bypass_errors(artifact, settings, run.decision.secrets)
     if is_new and bypasses:
@@ -75,21 +75,21 @@ def announced_doubts(run: Run) -> list[str]:
         *(_journey(artifact, settings) if is_new else []),
         *_two_stores(artifact),
         *_smoke_settings(run),
-        *_chain(settings),
+        *_certificate_chain_warnings(settings),
         *_unrouted_steps(settings),
     ]
     return [
         *map(ToDo, to_do),
         *redis_warnings(artifact, settings),
-        *_limits(run),
-        *_kernel(run),
+        *_nginx_upgrade_warnings(run),
+        *_tcp_timeout_warnings(run),
         *filter(None, [newer_build_warning(artifact.path)]),
         *_other_sites(run),
         *_adopted_nginx(run, artifact),
     ]
 
 
-def _error(artifact: Artifact, settings: Settings) -> str | None:
+def _first_deploy_error(artifact: Artifact, settings: Settings) -> str | None:
     if profiles := ",".join(other_profiles(artifact, settings)):
         return (
             f"app_jar has spring.profiles.active={profiles}, but the kit would start it with "
@@ -142,7 +142,7 @@ def _smoke_settings(run: Run) -> list[str]:
     return [f"Set journey = {json.dumps(journey)} instead of {names}: it means the same."]
 
 
-def _chain(settings: Settings) -> list[str]:
+def _certificate_chain_warnings(settings: Settings) -> list[str]:
     issuer = missing_issuer(supplied_certificate(settings) or b"")
     if not issuer:
         return []
@@ -152,7 +152,7 @@ def _chain(settings: Settings) -> list[str]:
     ]
 
 
-def _limits(run: Run) -> list[str]:
+def _nginx_upgrade_warnings(run: Run) -> list[str]:
     """Warn of changes in nginx's behaviour that come with an upgrade of the kit."""
     settings, all_facts = run.settings, [run.facts(lb) for lb in run.cluster.lb]
     warnings = []
@@ -174,7 +174,7 @@ def _limits(run: Run) -> list[str]:
     return warnings
 
 
-def _kernel(run: Run) -> Iterator[str]:
+def _tcp_timeout_warnings(run: Run) -> Iterator[str]:
     for server in run.cluster.app:
         facts = run.facts(server)
         if not facts.has_short_tcp_timeout:
@@ -200,7 +200,7 @@ def _adopted_nginx(run: Run, artifact: Artifact) -> Iterator[str]:
     for facts in map(run.facts, run.cluster.lb):
         if not (settings.own_site and adopted_files(settings, facts)):
             continue
-        own = among_files(settings.own_site, remaining_files(settings, facts))
+        own = with_host_files(settings.own_site, remaining_files(settings, facts))
         yield from actuator_difference(artifact, settings.public_endpoints)
         yield from replaced_directives(own)
         if may_be_behind_proxy(own) and not settings.trusted_proxies:
@@ -212,7 +212,7 @@ def _unrouted_steps(settings: Settings) -> list[str]:
     paths = [step.path for step in settings.journey if own and not visitors_path(own, step.path)]
     if not paths:
         return []
-    if isinstance(settings.journey[-1], StartPage):
+    if isinstance(settings.journey[-1], StartPageStep):
         return [
             f"{settings.nginx_site} doesn't pass {paths[0]} to the app, so `verify` can check no "
             "session: set a `journey` with a page that it does pass."
@@ -239,7 +239,7 @@ def announced_edits(run: Run) -> list[str]:
 
 def _journey(artifact: Artifact, settings: Settings) -> list[str]:
     last = settings.journey[-1]
-    if isinstance(last, StartPage):
+    if isinstance(last, StartPageStep):
         return [
             "The health checks only request the start page. With a `journey`, they would also log "
             "in and check that what a visitor enters is kept: docs/journey.md."

@@ -50,12 +50,16 @@ def exercises(run: Run) -> list[Exercise]:
         Exercise(
             "Fail Redis over", _kill_primary, "" if has_spare_redis else "no spare Redis host"
         ),
-        Exercise("Move the virtual address", _move, "" if has_spare_lb else "no shared virtual_ip"),
+        Exercise(
+            "Move the virtual address",
+            _move_virtual_ip,
+            "" if has_spare_lb else "no shared virtual_ip",
+        ),
         Exercise("Restore the last backup", _restore, "" if has_sessions else "no sessions in one"),
     ]
 
 
-def _recover(run: Run) -> None:
+def _wait_for_recovery(run: Run) -> None:
     if found := lasting_problems(run, run.members):
         limit = f"{run.settings.readiness_timeout} s (readiness_timeout)"
         raise RefusedError(f"The site has not recovered within {limit}: {'; '.join(found)}.")
@@ -67,7 +71,7 @@ def _kill_server(run: Run, visitors: Sequence[Visitor]) -> str:
     slots = {each: run.facts(each).slot("active") for each in cluster.app}
     server = max(cluster.app, key=lambda each: cookies.count(slots[each].id))
     command(run, server, f"kill -KILL {slots[server].process or ''}")
-    _recover(run)
+    _wait_for_recovery(run)
     return f"{server.name} was killed, and has restarted"
 
 
@@ -76,7 +80,7 @@ def _kill_primary(run: Run, visitors: Sequence[Visitor]) -> str:
     timeout_ms = failover_timeout_ms(run.cluster.redis_group)
     seconds = TILT_SECONDS + ELECTION_TIMEOUTS * timeout_ms // 1000
     required(run, old, "kill_primary", {"election_seconds": str(seconds)})
-    _recover(run)
+    _wait_for_recovery(run)
     if (new := run.redis.primary()) == old:
         raise RefusedError(
             f"No replica took over from {old.name} within {seconds} s: see Sentinel's log there."
@@ -91,11 +95,11 @@ def _holder(run: Run) -> str:
     return found[0]
 
 
-def _move(run: Run, visitors: Sequence[Visitor]) -> str:
+def _move_virtual_ip(run: Run, visitors: Sequence[Visitor]) -> str:
     old = _holder(run)
     pause = f"systemctl stop keepalived; sleep {STOPPED_SECONDS}; systemctl start keepalived"
     command(run, run.cluster.member(old), pause)
-    _recover(run)
+    _wait_for_recovery(run)
     if (new := _holder(run)) == old:
         raise RefusedError(f"No load balancer took over from {old}: see keepalived's log.")
     return f"the address has moved from {old} to {new}"

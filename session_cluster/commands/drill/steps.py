@@ -11,7 +11,7 @@ from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse
 from roles.engine.steps.run import PLAN
 from session_cluster.commands.drill.exercises import Exercise, exercises
-from session_cluster.commands.drill.visitors import Noticed, visitors_with_sessions, watching
+from session_cluster.commands.drill.visitors import VisitorImpact, visitors_with_sessions, watching
 from session_cluster.commands.status.health import refuse_unhealthy
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
@@ -31,7 +31,7 @@ def refuse_unconfirmed(run: Run) -> None:
 
 
 def _practise(state: State, host: Host, run: Run, exercise: Exercise) -> bool:
-    noticed, began, passed = Noticed(), monotonic(), True
+    noticed, began, passed = VisitorImpact(), monotonic(), True
     try:
         with visitors_with_sessions(run) as visitors, watching(run.settings, visitors) as noticed:
             result = f"{exercise.act(run, visitors)}."

@@ -16,7 +16,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import url_address
 from roles.engine.ssh.route import read_route
 from roles.engine.steps.joining import join_within
-from session_cluster.shared.cluster.journey import StartPage
+from session_cluster.shared.cluster.journey import StartPageStep
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
@@ -35,7 +35,7 @@ PAUSE_SECONDS, RESPONSE_SECONDS = 0.2, 15
 
 
 @dataclass
-class Noticed:
+class VisitorImpact:
     """Totals of all visitors; the longest wait is from a request until the next correct page."""
 
     requests: int = 0
@@ -86,7 +86,7 @@ def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
         try:
             visitor.arrive()
         except StepFailedError as error:
-            if error.is_passing or not arrived or not visitor.walk.login_url:
+            if error.is_retryable or not arrived or not visitor.walk.login_url:
                 raise
             # Further failed logins might lock the user.
             break
@@ -105,10 +105,10 @@ def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
 
 
 @contextmanager
-def watching(settings: Settings, visitors: list[Visitor]) -> Iterator[Noticed]:
+def watching(settings: Settings, visitors: list[Visitor]) -> Iterator[VisitorImpact]:
     """Make the visitors reload their last page during the block, then wait for them to recover."""
-    noticed, is_over = Noticed(), Event()
-    jobs = [spawn(_keep_looking, settings, each, noticed, is_over) for each in visitors]
+    noticed, is_over = VisitorImpact(), Event()
+    jobs = [spawn(_keep_reloading, settings, each, noticed, is_over) for each in visitors]
     try:
         yield noticed
     finally:
@@ -117,7 +117,7 @@ def watching(settings: Settings, visitors: list[Visitor]) -> Iterator[Noticed]:
         killall(jobs)
 
 
-def _look(visitor: Visitor) -> None:
+def _reload_page(visitor: Visitor) -> None:
     """Repeat the last request, and retry once if the connection was closed, as a browser does."""
     try:
         visitor.look()
@@ -127,18 +127,20 @@ def _look(visitor: Visitor) -> None:
         visitor.look()
 
 
-def _keep_looking(settings: Settings, visitor: Visitor, noticed: Noticed, is_over: Event) -> None:
+def _keep_reloading(
+    settings: Settings, visitor: Visitor, noticed: VisitorImpact, is_over: Event
+) -> None:
     session, since = session_cookies(settings, visitor.cookies), None
     while True:
         is_last, since = is_over.is_set(), since or monotonic()
         noticed.requests += 1
         try:
-            _look(visitor)
+            _reload_page(visitor)
             # A start page also loads without the session, so only a new cookie reveals the loss.
             is_new = session != session_cookies(settings, visitor.cookies)
-            has_failed, is_lost = False, is_new and isinstance(settings.journey[-1], StartPage)
+            has_failed, is_lost = False, is_new and isinstance(settings.journey[-1], StartPageStep)
         except StepFailedError as error:
-            has_failed, is_lost = error.is_passing, not error.is_passing
+            has_failed, is_lost = error.is_retryable, not error.is_retryable
         if has_failed:
             noticed.failed += 1
         if is_lost:

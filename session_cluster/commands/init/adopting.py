@@ -15,7 +15,7 @@ from roles.app.artifact import Artifact, read_artifact
 from roles.engine.errors import RefusedError
 from session_cluster.adoption.known_differences import FORWARDED_HEADERS, actuator_difference
 from session_cluster.adoption.old_site.carrying import carry_over, free_ports
-from session_cluster.adoption.old_site.files import SiteFiles
+from session_cluster.adoption.old_site.files import AdoptedFiles
 from session_cluster.adoption.old_site.finding import OldSite, find_site
 from session_cluster.adoption.old_site.front import RunningApp
 from session_cluster.adoption.old_site.started import differences
@@ -56,7 +56,7 @@ class Adopted:
     """The adopted site's settings and files, with notes and required actions for the operator."""
 
     site: NewSite
-    files: SiteFiles
+    files: AdoptedFiles
     notes: list[str]
     to_do: list[str]
 
@@ -64,7 +64,7 @@ class Adopted:
 def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool) -> Adopted:
     """Return the site that runs on the hosts of a draft; raises RefusedError."""
     sudo = {"sudo_password_from": SUDO_PASSWORD} if os.environ.get(SUDO_PASSWORD) else {}
-    files = SiteFiles(inventory)
+    files = AdoptedFiles(inventory)
     with _logged_in(replace(draft, more=sudo), inventory, adds_keys) as target:
         hosts = [OldHost(target, member) for member in target.cluster.members]
         old = find_site(hosts, draft.domains, answers.given("old_app"))
@@ -108,7 +108,7 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
     return Adopted(site, files, notes, [*carried.to_do, *old.nginx_to_do()])
 
 
-def _artifact(answers: Answers, running: RunningApp, files: SiteFiles) -> tuple[Artifact, str]:
+def _artifact(answers: Answers, running: RunningApp, files: AdoptedFiles) -> tuple[Artifact, str]:
     """Return the JAR from --jar, or else a copy of the running JAR, and the value for app_jar."""
     if answers.is_given("jar"):
         artifact = ask_artifact(answers)

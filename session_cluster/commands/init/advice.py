@@ -18,9 +18,13 @@ from roles.engine.errors import RefusedError
 from roles.profile import Profile
 from session_cluster.commands.init.app import (
     missing_libraries,
-    open_properties,
+    placeholder_advice,
 )
-from session_cluster.commands.init.database import LOCK_ADVICE, job_sentences, missing_database
+from session_cluster.commands.init.database import (
+    LOCK_ADVICE,
+    missing_database,
+    unlocked_job_warnings,
+)
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions
@@ -61,14 +65,14 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     yield from missing_database(artifact, settings)
     yield from ddl_warnings(artifact, settings)
     configuration = Configuration(artifact, settings, {})
-    if jobs := list(job_sentences(artifact, configuration, len(cluster.app))):
+    if jobs := list(unlocked_job_warnings(artifact, configuration, len(cluster.app))):
         yield "\n".join([*jobs, LOCK_ADVICE])
 
 
 def app_errors(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     """Yield what to change in the app, in its settings and in this machine's environment."""
     yield from missing_libraries(artifact, session_starters(artifact) if cluster.redis else ())
-    yield from open_properties(artifact)
+    yield from placeholder_advice(artifact)
     try:
         refuse_packaged_contradictions(artifact, cluster.settings)
     except RefusedError as error:

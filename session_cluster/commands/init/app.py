@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from roles.app.actuator import PLACES
+from roles.app.actuator import HEALTH_URL_PROPERTIES
 from roles.app.artifact import Artifact
 from roles.app.dependencies import boot_version, build_lines, has_library
 from roles.app.jar_properties import active_properties, effective, list_elements
@@ -25,10 +25,10 @@ def own_profiles(artifact: Artifact) -> str:
     return ",".join(list_elements(effective(active_properties(artifact.documents, ""), ACTIVE)))
 
 
-def own_places(artifact: Artifact) -> dict[str, str]:
+def packaged_url_properties(artifact: Artifact) -> dict[str, str]:
     """Return the JAR's properties that determine the URLs of the site and of Actuator."""
     properties = active_properties(artifact.documents, own_profiles(artifact) or "prod")
-    found = {name: effective(properties, name) for name in PLACES}
+    found = {name: effective(properties, name) for name in HEALTH_URL_PROPERTIES}
     return {name: str(entries[-1].value) for name, entries in found.items() if entries}
 
 
@@ -37,9 +37,12 @@ def is_fixed(value: str) -> bool:
     return "${" not in value
 
 
-def open_properties(artifact: Artifact) -> Iterator[str]:
+def placeholder_advice(artifact: Artifact) -> Iterator[str]:
     """Yield advice for each profile or URL property in the JAR that contains a placeholder."""
-    for name, value in {ACTIVE: own_profiles(artifact), **own_places(artifact)}.items():
+    for name, value in {
+        ACTIVE: own_profiles(artifact),
+        **packaged_url_properties(artifact),
+    }.items():
         if not is_fixed(value):
             setting = "spring_profiles" if name == ACTIVE else f"{name} in spring_properties"
             yield f"The JAR has {name}={shortened(value)}: set {setting} in group_data/."

@@ -21,7 +21,7 @@ from roles.engine.ssh.prompts import ssh_folder
 from roles.system.addresses import candidates
 from roles.system.facts import SystemFacts
 from session_cluster.commands.init.files import NewSite, write_files
-from session_cluster.commands.init.other_sites import apart_from_others
+from session_cluster.commands.init.other_sites import avoid_site_conflicts
 from session_cluster.commands.init.readiness import deploy_error, host_errors
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.verify.host_keys import compare
@@ -58,7 +58,7 @@ def check_hosts(
         # chosen, and its session namespace must not change.
         if not site.more:
             write_files(
-                apart_from_others(site, inventory, settings, asks_hosts=not errors), inventory
+                avoid_site_conflicts(site, inventory, settings, asks_hosts=not errors), inventory
             )
         errors = errors or list(host_errors(inventory, artifact))
     except RefusedError as error:

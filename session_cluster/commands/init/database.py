@@ -132,7 +132,9 @@ def missing_database(artifact: Artifact, settings: Settings) -> Iterator[str]:
         )
 
 
-def job_sentences(artifact: Artifact, configuration: Configuration, servers: int) -> Iterator[str]:
+def unlocked_job_warnings(
+    artifact: Artifact, configuration: Configuration, servers: int
+) -> Iterator[str]:
     """Yield a warning for each job without a lock; `servers` is 0 if their number is unknown."""
     where = {0: "each server", 1: "the server"}.get(servers, f"each of the {servers} servers")
     for job in unlocked_jobs(artifact, configuration):

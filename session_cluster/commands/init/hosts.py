@@ -125,7 +125,7 @@ def _address(destination: str, port: int | None) -> str:
     is_direct = not route.proxy_command
     try:
         found = socket.getaddrinfo(route.address, None, type=socket.SOCK_STREAM)
-        return address_of(min((str(entry[4][0]) for entry in found), key=_version))
+        return address_of(min((str(entry[4][0]) for entry in found), key=_ip_version))
     except (OSError, UnicodeError):
         if is_direct:
             raise RefusedError(
@@ -141,5 +141,5 @@ def _address(destination: str, port: int | None) -> str:
     return ""
 
 
-def _version(address: str) -> int:
+def _ip_version(address: str) -> int:
     return ip_address(address.partition("%")[0]).version

@@ -35,7 +35,7 @@ class Taken:
         self.ports.update(each for port in ports for each in (port, second_port_of(port)))
 
 
-def apart_from_others(
+def avoid_site_conflicts(
     site: NewSite, inventory: Path, settings: Settings, asks_hosts: bool
 ) -> NewSite:
     """Return `site` with a name, ports and session namespace that avoid other sites on its hosts.

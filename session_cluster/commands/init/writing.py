@@ -33,8 +33,8 @@ from session_cluster.commands.init.answers import (
 from session_cluster.commands.init.app import (
     description,
     is_fixed,
-    own_places,
     own_profiles,
+    packaged_url_properties,
     public_endpoints,
     suggested_name,
 )
@@ -165,7 +165,9 @@ def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
         )
     site = NewSite(name, str(jar), hosts.by_name, hosts.groups, "", domains=domains, tls=tls)
     site, profiles = _ask_login(answers, site), own_profiles(artifact)
-    places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
+    places = {
+        name: value for name, value in packaged_url_properties(artifact).items() if is_fixed(value)
+    }
     journey = ask_journey(answers, places)
     return replace(
         site,

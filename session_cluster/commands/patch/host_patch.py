@@ -17,7 +17,7 @@ from roles.engine.steps.changes import command, required
 from roles.system.steps import FETCH_TIMEOUT
 from roles.virtual_ip.moving import move_address
 from session_cluster.adoption.runner import runner_of
-from session_cluster.commands.deploy.session_check import get_sessions, require_sessions
+from session_cluster.commands.deploy.session_check import create_test_sessions, require_sessions
 from session_cluster.commands.patch.facts import Updates, read_updates
 from session_cluster.commands.patch.plan import is_primary, restart_error, shares_address
 from session_cluster.commands.status.health import lasting_problems, peers
@@ -82,7 +82,7 @@ class HostPatch:
     def _update_and_return(self) -> None:
         run, member, is_resumed = self.run, self.member, self.updates.unfinished
         Observer(run).read_again()
-        get_sessions(run)
+        create_test_sessions(run)
         command(run, member, f"touch {run.paths.state}/patching")
         self._update(self.updates)
         has_app_left = "app" in self._left or ("app" in self.roles and is_resumed)
@@ -97,7 +97,7 @@ class HostPatch:
         require_sessions(run)
 
     def _update(self, updates: Updates) -> None:
-        self._leave(filter(updates.replaces, self.roles))
+        self._take_out_of_service(filter(updates.replaces, self.roles))
         variables = {
             "packages": " ".join(updates.packages),
             "lock_timeout": str(self.run.settings.apt_lock_timeout),
@@ -108,7 +108,7 @@ class HostPatch:
         self._errors = needs.install_errors
         if needs.unsafe_to_reboot:
             needs = replace(needs, needs_reboot=False)
-        self._leave(filter(needs.restarts, self.roles))
+        self._take_out_of_service(filter(needs.restarts, self.roles))
         if needs.needs_reboot:
             self._reboot()
         elif roles := [role for role in self.roles if role in self._left or updates.unfinished]:
@@ -135,7 +135,7 @@ class HostPatch:
                 f"{self.run.settings.readiness_timeout} s (readiness_timeout)."
             )
 
-    def _leave(self, roles: Iterable[str]) -> None:
+    def _take_out_of_service(self, roles: Iterable[str]) -> None:
         """Take these roles of the host out of service, failing over where possible."""
         run, member, cluster = self.run, self.member, self.run.cluster
         for role in roles:

@@ -53,7 +53,7 @@ def obstacles(host: str, found: Updates) -> Iterator[str]:
         )
 
 
-def undone(host: str, found: Updates) -> Iterator[str]:
+def pending_work_errors(host: str, found: Updates) -> Iterator[str]:
     """Yield an error if updates or restarts are still pending after a host was patched."""
     work = {
         f"updating {_names(found.packages)}": found.packages,

@@ -69,7 +69,7 @@ def restart_error(
     return None
 
 
-def _cost(cluster: Cluster, facts: HostFacts, role: str) -> str | None:
+def _visitor_impact(cluster: Cluster, facts: HostFacts, role: str) -> str | None:
     if role == "lb" and not shares_address(cluster):
         who = "the site is down" if len(cluster.lb) == 1 else "visitors who use it get errors"
         return f"{who} until nginx is back (no second load balancer shares a virtual_ip)"
@@ -106,7 +106,7 @@ def sentences(
     event = "reboots, often for a minute" if updates.will_reboot else "restarts"
     when = f"While {member.name} {event}" if restarts else f"If {member.name} needs a restart"
     for role in roles:
-        if cost := _cost(cluster, facts, role):
+        if cost := _visitor_impact(cluster, facts, role):
             yield f"{when}, {cost}."
     if others := sorted({each.app for each in facts.neighbours}):
         yield f"{when}, visitors of {' and '.join(others)} may notice it."

@@ -15,7 +15,7 @@ from roles.engine.steps.run import PLAN
 from roles.profile import Profile
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.host_patch import HostPatch, find_updates
-from session_cluster.commands.patch.left import notes, obstacles, undone
+from session_cluster.commands.patch.left import notes, obstacles, pending_work_errors
 from session_cluster.commands.patch.plan import patch_order, restart_error, sentences
 from session_cluster.commands.status.health import refuse_unhealthy
 from session_cluster.shared.run.run import Run
@@ -68,7 +68,7 @@ def _plan(run: Run) -> dict[Member, Updates]:
     return {each: updates[each] for each in order}
 
 
-def _configure(state: State, host: Host, run: Run, member: Member) -> bool:
+def _patch_member(state: State, host: Host, run: Run, member: Member) -> bool:
     plan = _plan(run)
     try:
         if closed := run.settings.window_error(datetime.now(UTC)):
@@ -82,7 +82,10 @@ def _configure(state: State, host: Host, run: Run, member: Member) -> bool:
         left = ", ".join(names[names.index(member.name) :])
         stop = f"{error} Left to patch: {left}. The same command continues."
         return refuse(state, host, "\n".join([*chain(*_failures(run).values()), stop]))
-    _failures(run)[member] = [*obstacles(member.name, after), *undone(member.name, after)]
+    _failures(run)[member] = [
+        *obstacles(member.name, after),
+        *pending_work_errors(member.name, after),
+    ]
     if after.is_up_to_date:
         host.log(f"is {_up_to_date(run)}")
     for line in notes(member.name, after):
@@ -93,7 +96,7 @@ def _configure(state: State, host: Host, run: Run, member: Member) -> bool:
 @operation()
 def patch_host(run: Run, member: Member, due: Member) -> Commands:
     if member == due:
-        yield FunctionCommand(_configure, (run, member), {})
+        yield FunctionCommand(_patch_member, (run, member), {})
 
 
 @step("Check that no update is missing")

@@ -15,7 +15,7 @@ from roles.app.ownership import foreign_files
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.scripts import ScriptResult, run_script
-from roles.engine.steps.changes import Commands, refuse, show, trial_place
+from roles.engine.steps.changes import Commands, refuse, show, trial_folder
 from roles.engine.steps.holding import under_own_lock
 from roles.engine.steps.lock import new_id
 from roles.engine.steps.run import PLAN
@@ -37,7 +37,7 @@ STOP_TIMEOUT = 180
 
 
 @dataclass(frozen=True)
-class Look:
+class AppTraces:
     """An app's traces on a host, as retire.sh has found them."""
 
     user: str
@@ -105,7 +105,7 @@ def _run(
         "action": action,
         "roles": " ".join(role for role in ROLES if role not in spared),
         "data_folders": " ".join([paths.app_state, paths.app_logs, paths.app_cache]),
-        "trial": trial_place("firewall"),
+        "trial": trial_folder("firewall"),
         "busy_timeout": str(BUSY_TIMEOUT),
         "lock_id": lock_id,
         "other_sites_file": site.kept_file if site else "",
@@ -120,13 +120,13 @@ def _lines(host: Host, result: ScriptResult) -> list[str]:
     return result.lines
 
 
-def _look(host: Host, paths: Paths) -> Look:
+def _find_traces(host: Host, paths: Paths) -> AppTraces:
     listed = run_script(host, "entries", paths.variables, timeout=LOOK_TIMEOUT)
     entries = read_entries(facts_in(_lines(host, listed)))
     found = {"lb": list(foreign_to_lb(paths, entries)), "app": list(foreign_files(paths, entries))}
     foreign = {role: files for role, files in found.items() if files}
     lines = _lines(host, _run(host, paths, RetireAction.LOOK, new_id(), foreign))
-    return Look(
+    return AppTraces(
         user=next(iter(lines_after(USER, lines)), "unknown"),
         serves=tuple(lines_after(SERVES, lines)),
         deletes=tuple(lines_after(DELETE, lines)),
@@ -137,7 +137,7 @@ def _look(host: Host, paths: Paths) -> Look:
     )
 
 
-def _take(state: State, host: Host, paths: Paths, look: Look) -> bool:
+def _remove_app(state: State, host: Host, paths: Paths, look: AppTraces) -> bool:
     result = under_own_lock(
         host,
         paths,
@@ -154,7 +154,7 @@ def _take(state: State, host: Host, paths: Paths, look: Look) -> bool:
 
 def announce(retirement: Retirement) -> None:
     """Report what will be removed; raises RefusedError if that isn't possible."""
-    look = _look(host, Paths(retirement.app_name))
+    look = _find_traces(host, Paths(retirement.app_name))
     if reason := look.refusal(retirement.app_name):
         raise RefusedError(f"Nothing was changed. {host.name}: {reason}")
     logger.info(f"    {look.plan(host.name, retirement.app_name)}", extra={PLAN: True})
@@ -164,11 +164,11 @@ def announce(retirement: Retirement) -> None:
 def retire(retirement: Retirement) -> Commands:
     """Stop an app's services on a host and delete its secrets; its data stays."""
     paths = Paths(retirement.app_name)
-    look = _look(host, paths)
+    look = _find_traces(host, paths)
     if reason := look.refusal(retirement.app_name):
         yield FunctionCommand(refuse, (reason,), {})
     elif look.deletes:
-        yield FunctionCommand(_take, (paths, look), {})
+        yield FunctionCommand(_remove_app, (paths, look), {})
 
 
 def apply(retirement: Retirement) -> None:

@@ -4,7 +4,7 @@ from collections.abc import Collection
 
 from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
-from roles.app.revisions import revision_to_stay_with
+from roles.app.revisions import require_running_revision
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from session_cluster.shared.cluster.facts import role_health
@@ -30,7 +30,7 @@ def problems(run: Run, members: Collection[Member]) -> list[str]:
 
 def refuse_unhealthy(run: Run, members: Collection[Member]) -> None:
     """Raise RefusedError if one of the hosts is unhealthy, or a restart would change the app."""
-    revision_to_stay_with(
+    require_running_revision(
         {each.name: run.facts(each) for each in run.cluster.app}, run.settings.session_profile
     )
     for server in run.cluster.app:

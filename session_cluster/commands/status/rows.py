@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 from roles.app.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
-from roles.certificates.plan import certificate_warnings, shown_or_found
+from roles.certificates.plan import certificate_warnings, served_or_installed_certificate
 from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
@@ -135,7 +135,7 @@ def _lb_row(
         health = "does not serve the site"
     if not facts.nginx_active:
         health = "nginx does not run"
-    certificate = shown_or_found(facts)
+    certificate = served_or_installed_certificate(facts)
     return StatusRow(
         member.name,
         "lb",

@@ -17,7 +17,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.steps.lock import read_lock
 from roles.engine.version import VERSION
 from session_cluster.commands.backups.backing_up import back_up, plan
-from session_cluster.commands.backups.stored import Stored
+from session_cluster.commands.backups.stored import BackupHosts
 from session_cluster.commands.deploy.network import closed_to_this_machine
 from session_cluster.commands.status.rows import Found, StatusRow, status_rows
 from session_cluster.commands.status.states import backup_warning, health_of_row, with_states
@@ -83,7 +83,7 @@ def _with_reachability(run: Run, row: StatusRow, found: Found) -> StatusRow:
     return replace(row, state=state, problems=[*row.problems, problem], is_blocked=True)
 
 
-def show_backup(stored: Stored) -> NoReturn:
+def show_backup(stored: BackupHosts) -> NoReturn:
     """Make a backup, print a description and end the run; with --dry, only print the plan."""
     # Read sys.argv, because click's options exist only in the main greenlet.
     result = plan(stored) if "--dry" in sys.argv else back_up(stored)

@@ -25,7 +25,7 @@ from roles.app.migrations.migration import (
     pending,
 )
 from roles.app.migrations.reading import schema_mode
-from roles.app.revisions import has_kept
+from roles.app.revisions import has_stored_revision
 from roles.engine.member import Member
 from roles.engine.steps.once import Once
 from session_cluster.rollout.migrations.stored import (
@@ -138,7 +138,8 @@ def _replaced(run: Run) -> dict[str, Member]:
     return {
         revision: server
         for server in run.cluster.app
-        if (revision := run.facts(server).revision) and has_kept(run.facts(server), revision)
+        if (revision := run.facts(server).revision)
+        and has_stored_revision(run.facts(server), revision)
         if revision != run.decision.revision and run.needs_update(server)
     }
 
@@ -170,7 +171,9 @@ def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:
     if not applied:
         return Changes()
     revision = run.decision.revision
-    source = next(each for each in run.cluster.app if has_kept(run.facts(each), revision))
+    source = next(
+        each for each in run.cluster.app if has_stored_revision(run.facts(each), revision)
+    )
     known = read_list(run, source, revision, list(applied.values())).checksums
     missing = (each for key, each in applied.items() if key not in known)
     return Changes(left=[each for each in missing if not each.is_callback])

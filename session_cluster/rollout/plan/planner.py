@@ -37,7 +37,7 @@ from session_cluster.rollout.plan.model import (
 
 # A session takes more memory in Redis than the size of its serialized attributes.
 REDIS_OVERHEAD = 1.25
-WAY_THROUGH = (
+SWAP_WITHOUT_MOVE_ADVICE = (
     "To swap without moving them, add `--data handover=false`: they then drain, or end if the "
     "server restarts in place."
 )
@@ -48,11 +48,16 @@ RELEASE_FIX_FIRST = (
 
 
 def unfit_for_redis(slot: Slot, reason: str) -> str:
-    return f"The sessions on {slot} can't move into Redis, because {reason}. {WAY_THROUGH}"
+    return (
+        f"The sessions on {slot} can't move into Redis, because {reason}. "
+        f"{SWAP_WITHOUT_MOVE_ADVICE}"
+    )
 
 
 def unfit_for_memory(slot: Slot, reason: str) -> str:
-    return f"The sessions in Redis can't move to {slot}, because {reason}. {WAY_THROUGH}"
+    return (
+        f"The sessions in Redis can't move to {slot}, because {reason}. {SWAP_WITHOUT_MOVE_ADVICE}"
+    )
 
 
 def plan_rollout(site: Site, goal: Goal) -> Plan:
@@ -81,10 +86,10 @@ class Planner:
         # For each slot that restarts in place to leave Redis, by key: the state after the restart.
         # nginx gets that state in advance; see `_announce_exports`.
         self.successors: dict[str, Slot] = {}
-        for slot in self._having("active"):
+        for slot in self._slots_in_state("active"):
             if slot.server in goal.failing:
                 self._note(replace(slot, answers=False))
-        for slot in self._having("draining"):
+        for slot in self._slots_in_state("draining"):
             if slot.is_shared:
                 self._note_sharing(slot)
 
@@ -98,21 +103,21 @@ class Planner:
         if self.goal.suspends:
             # A reboot during a handover (the move of in-memory sessions to the active JVM) would
             # lose sessions. Stopping the draining slot completes the handover first.
-            draining = self._having("draining", self.goal.suspends)
+            draining = self._slots_in_state("draining", self.goal.suspends)
             self._stop([slot for slot in draining if slot.is_shared])
         # If the active JVM has crashed and the draining JVM serves its visitors, free the crashed
         # slot instead.
-        for slot in filter(self._stands_in, self._in_the_way()):
+        for slot in filter(self._serves_as_fallback, self._blocking_slots()):
             crashed = self._other(slot)
             self._add("accept", [replace(slot, state="active", until=0)])
             self._stop([crashed])
-        for slot in filter(self._is_vacant, self._in_the_way()):
+        for slot in filter(self._is_vacant, self._blocking_slots()):
             self._note(replace(slot, sessions=0, can_share=False))
-        self._share(filter(self._must_hand_over, self._in_the_way()))
-        self._move(slot for slot in self._in_the_way() if self._has_other_profile(slot))
-        if any(s.profile.in_redis and self._has_other_profile(s) for s in self._in_the_way()):
+        self._share(filter(self._must_hand_over, self._blocking_slots()))
+        self._move(slot for slot in self._blocking_slots() if self._has_other_profile(slot))
+        if any(s.profile.in_redis and self._has_other_profile(s) for s in self._blocking_slots()):
             self._move_out_of_redis()
-        self._stop(list(filter(self._can_make_way, self._in_the_way())))
+        self._stop(list(filter(self._can_be_freed, self._blocking_slots())))
 
     def suspend_for_patch(self) -> None:
         slots = self._in_use(self.goal.suspends)
@@ -147,10 +152,10 @@ class Planner:
     def finish_draining(self) -> None:
         """Move the draining slots' sessions, cut over, watch for errors, and stop unused slots."""
         if self.goal.draining != "keep":
-            self._share(self._having("draining"))
+            self._share(self._slots_in_state("draining"))
         elif not self.goal.lingers:
             # If `until` is set, an earlier run has already left the slot to drain. Don't retry.
-            self._share(slot for slot in self._having("draining") if not slot.until)
+            self._share(slot for slot in self._slots_in_state("draining") if not slot.until)
         is_forced = self.goal.draining == "force" or bool(self.paused)
         restarting, stopping = self._to_restart_and_to_stop(is_forced)
         watched = self._watched()
@@ -180,7 +185,7 @@ class Planner:
         active, other = sorted(slots, key=lambda slot: slot.state != "active")
         in_place, blue_green = self._updated(active, other), self._updated(other, active)
         in_place = replace(
-            in_place, takes_saved=self._will_give(active) and not active.redis_obstacle
+            in_place, takes_saved=self._will_move_to_redis(active) and not active.redis_obstacle
         )
         if self._runs_as(in_place):
             return None
@@ -279,7 +284,7 @@ class Planner:
         def serves(slot: Slot) -> bool:
             return self.slots[slot.key] in self._serving()
 
-        if targets and (self.goal.migrates or not self._having("active")):
+        if targets and (self.goal.migrates or not self._slots_in_state("active")):
             # Start one server first, so that no two migrate or initialise the database at once.
             targets.sort(key=serves)
             yield [targets.pop(0)]
@@ -295,12 +300,12 @@ class Planner:
         self.plan.methods.setdefault(self._method(new), []).append(new)
         self.plan.replaced += [
             replace(old, runs=old.runs and old.key not in self.paused)
-            for old in self._having("active", new.server)
+            for old in self._slots_in_state("active", new.server)
             if old.revision not in ("", new.revision)
         ]
 
     def _method(self, new: Slot) -> Method:
-        if not self._having("active", new.server):
+        if not self._slots_in_state("active", new.server):
             return "first"
         if self._runs_as(new):
             return "running"
@@ -329,11 +334,15 @@ class Planner:
     def _to_restart_and_to_stop(self, is_forced: bool) -> tuple[list[Slot], list[Slot]]:
         """Return the draining slots to restart with the active revision, and the slots to stop."""
         restarting, stopping = [], []
-        for slot in self._having("draining"):
-            if self._stands_in(slot) or self._can_move(slot) or self._can_move_out(slot):
+        for slot in self._slots_in_state("draining"):
+            if (
+                self._serves_as_fallback(slot)
+                or self._can_move_to_redis(slot)
+                or self._can_move_out(slot)
+            ):
                 continue
             # A server has no active slot if its first deploy was interrupted just before "accept".
-            revision = (self._having("active", slot.server) or [slot])[0].revision
+            revision = (self._slots_in_state("active", slot.server) or [slot])[0].revision
             must_move = self.goal.draining in ("move", "force") or slot.key in self.paused
             moves = must_move and slot.revision != revision
             is_lost = moves and slot.profile.saves_sessions and slot.unsaveable is None
@@ -352,7 +361,7 @@ class Planner:
 
     def _cut_over(self, stopping: Sequence[Slot]) -> None:
         """Load the final routing, stop `stopping`, and set when `linger` ends for other slots."""
-        untimed = [s for s in self._having("draining") if not s.until and s not in stopping]
+        untimed = [s for s in self._slots_in_state("draining") if not s.until and s not in stopping]
         for slot in untimed:
             self._note(replace(slot, until=AFTER_LINGER))
         self._stop(stopping, is_final=True)
@@ -364,7 +373,7 @@ class Planner:
         """Return the slots to watch, including any whose watch an earlier run didn't finish."""
         if not self.goal.watches:
             return []
-        active = self._having("active")
+        active = self._slots_in_state("active")
         others = [self._other(slot) for slot in active if slot.unwatched_since]
         self.plan.replaced += [slot for slot in others if slot.answers]
         accepted = keys_of(self.plan.slots("accept")) if self.plan.replaced else set()
@@ -378,10 +387,10 @@ class Planner:
             self._route(is_final=True)
         self._add("stop", emptied, is_optional=True)
 
-    def _in_the_way(self) -> list[Slot]:
-        return list(filter(self._is_in_the_way, self._having("draining")))
+    def _blocking_slots(self) -> list[Slot]:
+        return list(filter(self._blocks_rollout, self._slots_in_state("draining")))
 
-    def _is_in_the_way(self, slot: Slot) -> bool:
+    def _blocks_rollout(self, slot: Slot) -> bool:
         """Return whether a draining slot blocks the rollout.
 
         That is the case if the server must start a new JVM, or may run only one JVM.
@@ -393,7 +402,7 @@ class Planner:
         starts = not (is_reused or self._runs_as(self._updated(active, slot)))
         return len(self.goal.ports) == 1 or (starts and active.state == "active")
 
-    def _stands_in(self, slot: Slot) -> bool:
+    def _serves_as_fallback(self, slot: Slot) -> bool:
         """Return whether a draining slot serves the visitors of an active slot that is down."""
         return slot.is_shared and slot.answers and not self._other(slot).answers
 
@@ -401,7 +410,7 @@ class Planner:
         """Return whether a draining slot has no real visitors, and will get no new visitors."""
         if not slot.profile.in_redis:
             return slot.is_vacant and not slot.is_shared
-        is_left = not any(each.profile.in_redis for each in self._having("active"))
+        is_left = not any(each.profile.in_redis for each in self._slots_in_state("active"))
         is_empty = bool(slot.until) and self.site.sessions_in_redis == 0
         return is_left and (slot.is_vacant or is_empty)
 
@@ -426,7 +435,7 @@ class Planner:
             for each in (slot, other)
         )
 
-    def _can_make_way(self, slot: Slot) -> bool:
+    def _can_be_freed(self, slot: Slot) -> bool:
         if slot.is_shared or self._is_vacant(slot):
             return True
         active = self._other(slot)
@@ -443,7 +452,7 @@ class Planner:
         """Whether a swap moves the sessions. With `linger`, a deploy lets them drain instead."""
         return self.goal.hands_over and not (self.goal.lingers and self.goal.draining == "keep")
 
-    def _will_give(self, slot: Slot) -> bool:
+    def _will_move_to_redis(self, slot: Slot) -> bool:
         """Return whether an active slot's sessions are meant to move into Redis."""
         if slot.state != "active" or slot.server not in self.goal.revisions:
             return False
@@ -457,14 +466,14 @@ class Planner:
         """
         if self.goal.draining != "keep":
             return
-        active = [slot for new in targets for slot in self._having("active", new.server)]
-        givers = list(filter(self._will_give, active))
+        active = [slot for new in targets for slot in self._slots_in_state("active", new.server)]
+        givers = list(filter(self._will_move_to_redis, active))
         needed, room = sum(slot.kilobytes for slot in givers), self.site.redis_room_kb
         if room is not None and needed * REDIS_OVERHEAD > room:
             self.plan.refusal = (
                 f"Redis has room for {room // 1024} MB, and the sessions need about "
                 f"{ceil(needed * REDIS_OVERHEAD / 1024)} MB. Raise redis_memory_percent. "
-                f"{WAY_THROUGH}"
+                f"{SWAP_WITHOUT_MOVE_ADVICE}"
             )
         for slot in givers:
             if slot.redis_obstacle:
@@ -478,10 +487,11 @@ class Planner:
         """
         if self.goal.draining == "keep":
             self._add(
-                "try_move", [s for s in slots if self._will_give(s) and s.key not in self.paused]
+                "try_move",
+                [s for s in slots if self._will_move_to_redis(s) and s.key not in self.paused],
             )
 
-    def _can_move(self, slot: Slot) -> bool:
+    def _can_move_to_redis(self, slot: Slot) -> bool:
         """Return whether a draining slot's sessions are expected to be movable into Redis."""
         if not (self._moves_sessions and slot.can_give) or slot.redis_obstacle or slot.is_shared:
             return False
@@ -495,12 +505,12 @@ class Planner:
         # it would miss the sessions that a newer JVM has stored.
         return all(
             each.profile.in_redis and each.can_take and (each.can_export or not pair[1].can_export)
-            for each in self._having("active")
+            for each in self._slots_in_state("active")
         )
 
     def _move(self, slots: Iterable[Slot]) -> list[Slot]:
         """Move sessions into Redis where possible; return the slots that are empty afterwards."""
-        able = [s for s in slots if self._can_move(s) and s.key not in self.goal.staying]
+        able = [s for s in slots if self._can_move_to_redis(s) and s.key not in self.goal.staying]
         self._add("move", able)
         for slot in able:
             self._note(replace(slot, sessions=0, is_vacant=True))
@@ -512,13 +522,13 @@ class Planner:
         This follows the watch, so that a rollback during the watch has few sessions to move back.
         """
         self._move_out_of_redis()
-        draining = self._having("draining")
+        draining = self._slots_in_state("draining")
         stopping = self._move(draining) + [
             s for s in draining if s.profile.in_redis and s.is_vacant
         ]
         if self.goal.draining == "stop":
-            draining = self._having("draining")
-            stopping = [s for s in draining if self._can_move(s) or self._can_move_out(s)]
+            draining = self._slots_in_state("draining")
+            stopping = [s for s in draining if self._can_move_to_redis(s) or self._can_move_out(s)]
         if stopping:
             self._stop(stopping, is_final=True)
 
@@ -541,7 +551,7 @@ class Planner:
             return is_able and slot.state == "draining" and slot.key not in self.paused
 
         slots = self._redis_slots()
-        has_left = all(slot.profile.saves_sessions for slot in self._having("active"))
+        has_left = all(slot.profile.saves_sessions for slot in self._slots_in_state("active"))
         return slots if has_left and all(map(is_ready, slots)) else []
 
     def _can_move_out(self, slot: Slot) -> bool:
@@ -749,8 +759,8 @@ class Planner:
         """
         backends = [each for server in self.site.servers for each in self._backends(server, held)]
         routed = (*backends, *self._removed_backends(is_final))
-        if self._having("active") and (is_final or self.loaded != {routed}):
-            revisions = tuple(slot.revision for slot in self._having("active"))
+        if self._slots_in_state("active") and (is_final or self.loaded != {routed}):
+            revisions = tuple(slot.revision for slot in self._slots_in_state("active"))
             self.plan.steps.append(Step("route", (), routed, drains, is_final, revisions))
             self.loaded = {routed}
 
@@ -787,7 +797,9 @@ class Planner:
             if each.state != "removed":
                 self._count_loss(f"on {each.host} when linger ends", None)
                 each = replace(each, state="removed", until=AFTER_LINGER)
-            if each.prefixes and any(slot.profile.in_redis for slot in self._having("active")):
+            if each.prefixes and any(
+                slot.profile.in_redis for slot in self._slots_in_state("active")
+            ):
                 # The removed server's prefixes would also match sessions that are in Redis now.
                 self._count_loss(f"on {each.host}", None)
                 each = replace(each, prefixes="")
@@ -826,18 +838,18 @@ class Planner:
     def _other(self, slot: Slot) -> Slot:
         return self.slots[Slot(slot.server, other_slot(slot.name)).key]
 
-    def _having(self, state: State, server: str = "") -> list[Slot]:
+    def _slots_in_state(self, state: State, server: str = "") -> list[Slot]:
         """Return the slots that are in `state`, on `server` or else on all servers."""
         return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]
 
     def _in_use(self, server: str) -> list[Slot]:
         """Return a server's active slot, plus its draining slot if sessions still depend on it."""
-        active = self._having("active", server)
-        draining = self._having("draining", server)
+        active = self._slots_in_state("active", server)
+        draining = self._slots_in_state("draining", server)
         return active + [slot for slot in draining if active and _is_needed(slot, active[0])]
 
     def _serving(self) -> list[Slot]:
-        return [s for s in self._having("active") if s.answers and s.key not in self.paused]
+        return [s for s in self._slots_in_state("active") if s.answers and s.key not in self.paused]
 
     def _runs_as(self, new: Slot) -> bool:
         old = self.slots[new.key]

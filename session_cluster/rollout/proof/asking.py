@@ -3,8 +3,8 @@
 import json
 from collections.abc import Callable, Iterable, Sequence
 
-from roles.agent.entrance.requests import Patience, Request
-from roles.agent.machine.network import Response
+from roles.agent.entrance.requests import ProbeRequest, ProbeTimeouts
+from roles.agent.machine.network import ProbeResponse
 from roles.agent.queries import ask_site as query
 from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
@@ -18,12 +18,12 @@ from session_cluster.shared.visits.sessions import session_cookie_names, session
 # Extra time for connecting to the host and starting the kit's Python code on it.
 MARGIN_SECONDS = 30
 # The type of `ask_site` with its first argument bound.
-Ask = Callable[[Member, Sequence[Request], Patience], dict[Request, Response]]
+Ask = Callable[[Member, Sequence[ProbeRequest], ProbeTimeouts], dict[ProbeRequest, ProbeResponse]]
 
 
 def ask_site(
-    run: Run, lb: Member, requests: Sequence[Request], patience: Patience
-) -> dict[Request, Response]:
+    run: Run, lb: Member, requests: Sequence[ProbeRequest], patience: ProbeTimeouts
+) -> dict[ProbeRequest, ProbeResponse]:
     """Send requests from `lb`; return a response for each request sent. Raises RefusedError."""
     if not requests:
         return {}
@@ -34,12 +34,12 @@ def ask_site(
         errors = [line for line in result.lines if not line.startswith("response ")]
         raise RefusedError(f"{lb.name}: it could not request the site ({''.join(errors[-1:])})")
     rows = map(json.loads, lines_after("response ", result.lines))
-    found = {requests[number]: Response(*fields) for number, fields in rows}
+    found = {requests[number]: ProbeResponse(*fields) for number, fields in rows}
     forget(run, _keys_in_redis(run, found.values()))
     return found
 
 
-def _keys_in_redis(run: Run, responses: Iterable[Response]) -> set[str]:
+def _keys_in_redis(run: Run, responses: Iterable[ProbeResponse]) -> set[str]:
     """Return the Redis keys of any sessions that the test requests have created.
 
     An app saves such sessions if it lacks the kit's current Java library, or doesn't use Tomcat.

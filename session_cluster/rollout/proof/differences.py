@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from hashlib import sha256
 from urllib.parse import unquote
 
-from roles.agent.entrance.requests import DEFAULT_PORTS, Request
-from roles.agent.machine.network import Response
+from roles.agent.entrance.requests import DEFAULT_PORTS, ProbeRequest
+from roles.agent.machine.network import ProbeResponse
 
 ID_LENGTH = 6
 VARIES, HIDDEN = "*", "…"
@@ -54,7 +54,7 @@ def accepting_advice(differences: Iterable[Difference]) -> str:
     return f"If that is intended, add --data accept_differences={ids}"
 
 
-def described(request: Request) -> str:
+def described(request: ProbeRequest) -> str:
     entrance = request.entrance
     at = "" if entrance.address in ("127.0.0.1", entrance.host) else f" at {entrance.address}"
     path, mark, _ = request.path.partition("?")
@@ -62,7 +62,7 @@ def described(request: Request) -> str:
     return f"{request.method} {entrance.origin}{path}{query}{at}"
 
 
-def parts_of(response: Response) -> dict[str, str]:
+def parts_of(response: ProbeResponse) -> dict[str, str]:
     content_type = re.sub(r'[\s"]', "", response.content_type).lower()
     parts = {"status": response.shown_status, "type": content_type}
     url = URL.fullmatch(response.location)
@@ -81,7 +81,7 @@ def parts_of(response: Response) -> dict[str, str]:
     return parts
 
 
-def common_parts(responses: Sequence[Response]) -> dict[str, str]:
+def common_parts(responses: Sequence[ProbeResponse]) -> dict[str, str]:
     """Merge the parts of several responses to one request. A part that differs becomes VARIES."""
     all_parts = [parts_of(each) for each in responses]
     values = {name: {each.get(name) for each in all_parts} for each in all_parts for name in each}
@@ -97,7 +97,7 @@ def changed_parts(before: Parts, after: Parts) -> list[str]:
     ]
 
 
-def difference(request: Request, before: Parts, after: Parts) -> Difference:
+def difference(request: ProbeRequest, before: Parts, after: Parts) -> Difference:
     changed = changed_parts(before, after)
     # Mask every part that varied before the change. The part may be a secret, and the new responses
     # may agree on it only by chance.

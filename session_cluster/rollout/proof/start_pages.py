@@ -4,11 +4,11 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
-from roles.agent.entrance.requests import Entrance, Patience, Request
+from roles.agent.entrance.requests import Entrance, ProbeRequest, ProbeTimeouts
 from roles.agent.entrance.start_pages import (
     Condition,
-    Excuses,
-    StartPage,
+    IgnoredStatuses,
+    ProbedStartPage,
     condition_of,
     has_failed,
     record_text,
@@ -16,7 +16,7 @@ from roles.agent.entrance.start_pages import (
     shown,
     status_of,
 )
-from roles.agent.machine.network import Response
+from roles.agent.machine.network import ProbeResponse
 from roles.agent.steps import record_start_pages
 from roles.engine.agent import call_of
 from roles.engine.member import Member
@@ -32,11 +32,11 @@ from session_cluster.shared.run.run import Run
 
 MOST_PAGES = 10
 # The timeouts before and after the cutover. A new JVM is still cold, so it gets more time.
-BEFORE, AFTER = Patience(4, 8), Patience(15, 30)
+BEFORE, AFTER = ProbeTimeouts(4, 8), ProbeTimeouts(15, 30)
 NOT_FOUND = 404
 
 
-def start_pages(settings: Settings, lb: Member) -> list[StartPage]:
+def start_pages(settings: Settings, lb: Member) -> list[ProbedStartPage]:
     """Return the pages to request.
 
     They are the app's start page and the first GET of the journey (a test visitor's scripted
@@ -49,10 +49,10 @@ def start_pages(settings: Settings, lb: Member) -> list[StartPage]:
     journey = [s.path for s in settings.journey if s.method == "GET" and "{" not in s.path]
     of_app = map(settings.public_path, (f"{settings.actuator.site}/", *journey[:1]))
     paths = dict.fromkeys(["/", *of_app] if settings.nginx_site else of_app)
-    pages = {path: Request(main, path) for path in paths}
+    pages = {path: ProbeRequest(main, path) for path in paths}
     for entrance in _other_entrances(settings):
-        pages.setdefault(f"{entrance.origin}/", Request(entrance, "/"))
-    return [StartPage(name, request) for name, request in pages.items()][:MOST_PAGES]
+        pages.setdefault(f"{entrance.origin}/", ProbeRequest(entrance, "/"))
+    return [ProbedStartPage(name, request) for name, request in pages.items()][:MOST_PAGES]
 
 
 def _other_entrances(settings: Settings) -> Iterator[Entrance]:
@@ -71,7 +71,7 @@ def _other_entrances(settings: Settings) -> Iterator[Entrance]:
 class FailedPage:
     """A start page that fails now."""
 
-    page: StartPage
+    page: ProbedStartPage
     difference: Difference
     is_broken: bool
 
@@ -90,12 +90,12 @@ class StartPages:
     write_record: Callable[[Member, str], object]
     # By page name: the status before the rollout, and the latest response.
     _before: dict[str, int] = field(default_factory=dict)
-    _now: dict[str, Response] = field(default_factory=dict)
+    _now: dict[str, ProbeResponse] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         self._pages = start_pages(self.settings, self.lb)
         self._recorded = {each.name: each for each in recorded_pages(self.facts.start_pages)}
-        self._excuses = Excuses(self.settings.maintenance, self.settings.removed_pages)
+        self._excuses = IgnoredStatuses(self.settings.maintenance, self.settings.removed_pages)
 
     def look_before(self) -> None:
         pages = self._running_pages()
@@ -110,7 +110,7 @@ class StartPages:
         """Use the recorded statuses as the baseline, instead of requesting the pages."""
         self._before = {name: page.status for name, page in self._recorded.items()}
 
-    def _running_pages(self) -> list[StartPage]:
+    def _running_pages(self) -> list[ProbedStartPage]:
         """Return the start pages that the site serves before the rollout.
 
         Newly configured pages are omitted, because something other than this site would respond.
@@ -124,7 +124,7 @@ class StartPages:
         is_same = running_front(self.settings.paths, facts) == desired_front(self.settings)
         return self._pages if is_same else []
 
-    def look(self, pages: Sequence[StartPage] | None = None) -> list[FailedPage]:
+    def look(self, pages: Sequence[ProbedStartPage] | None = None) -> list[FailedPage]:
         """Request `pages`, by default all; return every page that worked before and fails now."""
         asked = self._pages if pages is None else pages
         found = self.ask(self.lb, [each.request for each in asked], AFTER)
@@ -135,12 +135,12 @@ class StartPages:
             if self._fails(page, self._before.get(page.name))
         ]
 
-    def _fails(self, page: StartPage, earlier: int | None) -> bool:
+    def _fails(self, page: ProbedStartPage, earlier: int | None) -> bool:
         if earlier is None or page.name not in self._now:
             return False
         return has_failed(page._replace(status=earlier), self._now[page.name], self._excuses)
 
-    def _failure(self, page: StartPage, earlier: int) -> FailedPage:
+    def _failure(self, page: ProbedStartPage, earlier: int) -> FailedPage:
         request, response = page.request, self._now[page.name]
         difference = Difference(described(request), str(earlier), shown(request, response))
         is_broken = condition_of(status_of(request, response)) == Condition.BROKEN
@@ -167,7 +167,7 @@ class StartPages:
             self.write_record(self.lb, text)
         return warnings
 
-    def _expected(self, page: StartPage) -> int:
+    def _expected(self, page: ProbedStartPage) -> int:
         """Return the status to expect of a page, which is normally the recorded status.
 
         Many apps always respond to / with a server error. For a static front end, however, 500 is

@@ -7,21 +7,21 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from session_cluster.rollout.rehearsal.copies import Copy, count_classes
-from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
-from session_cluster.rollout.rehearsal.plan import Reading, Response, is_worse
+from session_cluster.rollout.rehearsal.pages import AppAddress, PageRequester
+from session_cluster.rollout.rehearsal.plan import ReadabilityResult, RehearsalResponse, is_worse
 
 
 class Rehearsal:
     """Tests the copies on the new release, then on the old release; raises RehearsalError."""
 
-    def __init__(self, pages: Pages, new: AppAddress, old: AppAddress | None) -> None:
+    def __init__(self, pages: PageRequester, new: AppAddress, old: AppAddress | None) -> None:
         self.pages, self.new, self.old = pages, new, old
         # The running release's response to each control copy.
-        self._usual: dict[str, Response] = {}
+        self._control_responses: dict[str, RehearsalResponse] = {}
         self._readable: list[Copy] = []
         self._unreadable_versions: set[tuple[str, str]] = set()
 
-    def forward(self, copies: Sequence[Copy], own_session: str) -> Reading:
+    def forward(self, copies: Sequence[Copy], own_session: str) -> ReadabilityResult:
         """Test the copies on the new release, which has itself created `own_session`."""
         responses, classes = self._read(self.new, copies)
         versions = self.pages.stored_versions
@@ -29,16 +29,22 @@ class Rehearsal:
         may_have_moved = any(not responses[copy].is_error for copy in worse)
         if may_have_moved and (moved := self._page_change(own_session)):
             worse = [
-                copy for copy in worse if (self._usual.get(copy.control), responses[copy]) != moved
+                copy
+                for copy in worse
+                if (self._control_responses.get(copy.control), responses[copy]) != moved
             ]
         self._readable = [
             copy
             for copy, response in responses.items()
             if response.is_fine
-            or (copy.control in self._usual and copy not in worse and not response.is_error)
+            or (
+                copy.control in self._control_responses
+                and copy not in worse
+                and not response.is_error
+            )
         ]
         tested = len(self._readable) + len(worse)
-        return Reading(
+        return ReadabilityResult(
             tested,
             Counter(responses[copy].symptom for copy in worse),
             count_classes(self.pages.run, [copy.control for copy in worse], classes),
@@ -47,13 +53,13 @@ class Rehearsal:
             stored_versions=[each for each in versions if each not in self._unreadable_versions],
         )
 
-    def back(self) -> Reading:
+    def back(self) -> ReadabilityResult:
         """Test the old release with the sessions that the new release has read and saved."""
         if self.old is None:
-            return Reading()
+            return ReadabilityResult()
         responses, classes = self._read(self.old, self._readable)
         worse = self._worse(responses, has_cause=bool(classes))
-        return Reading(
+        return ReadabilityResult(
             len(responses),
             Counter(responses[copy].symptom for copy in worse),
             count_classes(self.pages.run, [copy.trial for copy in worse], classes),
@@ -61,7 +67,7 @@ class Rehearsal:
 
     def _read(
         self, instance: AppAddress, copies: Sequence[Copy]
-    ) -> tuple[dict[Copy, Response], set[str]]:
+    ) -> tuple[dict[Copy, RehearsalResponse], set[str]]:
         found = self.pages.request(instance, [copy.trial for copy in copies])
         if not self.pages.classes:
             # The log shows no deserialization error, so retry: a cold JVM may have timed out.
@@ -70,7 +76,7 @@ class Rehearsal:
         responses = {copy: found[copy.trial] for copy in copies if copy.trial in found}
         return responses, self.pages.classes
 
-    def _worse(self, responses: Mapping[Copy, Response], has_cause: bool) -> list[Copy]:
+    def _worse(self, responses: Mapping[Copy, RehearsalResponse], has_cause: bool) -> list[Copy]:
         """Return the copies whose response is worse than the response to their control copy.
 
         Without a control response, an error counts only if the log shows a deserialization failure
@@ -78,19 +84,23 @@ class Rehearsal:
         """
         doubtful = [copy for copy, response in responses.items() if not response.is_fine]
         if self.old:
-            unknown = [copy.control for copy in doubtful if copy.control not in self._usual]
-            self._usual |= self.pages.request(self.old, unknown)
+            unknown = [
+                copy.control for copy in doubtful if copy.control not in self._control_responses
+            ]
+            self._control_responses |= self.pages.request(self.old, unknown)
             if unknown:
                 self._unreadable_versions.update(self.pages.stored_versions)
 
         def is_unreadable(copy: Copy) -> bool:
-            if usual := self._usual.get(copy.control):
+            if usual := self._control_responses.get(copy.control):
                 return is_worse(responses[copy], usual)
             return has_cause and responses[copy].is_error
 
         return list(filter(is_unreadable, doubtful))
 
-    def _page_change(self, session: str) -> tuple[Response | None, Response] | None:
+    def _page_change(
+        self, session: str
+    ) -> tuple[RehearsalResponse | None, RehearsalResponse] | None:
         """Return the old and the new release's responses for a session that is known to be valid.
 
         If the responses differ, the page itself may have moved, which is no fault of the sessions.

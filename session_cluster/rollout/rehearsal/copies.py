@@ -13,7 +13,7 @@ from gevent.pool import Group
 
 from roles.engine.scripts import ScriptResult, script_file, script_text
 from roles.engine.steps.changes import change, step_variables
-from roles.redis.access import RedisAccess, redis_listing
+from roles.redis.access import RedisAccess, redis_listing_access
 from session_cluster.shared.run.run import Run
 
 # The hosts delete the copies after this time, which exceeds the timeouts of all test requests.
@@ -112,7 +112,7 @@ def _run(run: Run, script: str, variables: Mapping[str, str]) -> list[str]:
 
 def _on_redis_hosts(run: Run, action: Callable[[RedisAccess], ScriptResult]) -> list[str]:
     """Return the output of all hosts; raises RehearsalError if one fails."""
-    login = redis_listing(run.redis.group)
+    login = redis_listing_access(run.redis.group)
     hosts = [replace(login, member=member) for member in run.cluster.redis] or [login]
     results = Group().map(action, hosts)
     for access, result in zip(hosts, results, strict=True):

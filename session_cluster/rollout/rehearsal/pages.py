@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from roles.agent.machine.network import PROBE, TEST_HEADER
 from roles.engine.member import Member
 from session_cluster.rollout.rehearsal.copies import RehearsalError, printed
-from session_cluster.rollout.rehearsal.plan import Response
+from session_cluster.rollout.rehearsal.plan import RehearsalResponse
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import forwarded_headers
 from session_cluster.shared.visits.sessions import session_cookie_names, session_keys
@@ -27,7 +27,7 @@ class AppAddress:
     port: int
 
 
-class Pages:
+class PageRequester:
     """Requests one page of the app with different sessions.
 
     `classes` holds the classes that the app could not deserialize in the last round of requests.
@@ -42,7 +42,9 @@ class Pages:
         self.classes, self.issued = set[str](), set[str]()
         self.stored_versions: list[tuple[str, str]] = []
 
-    def request(self, instance: AppAddress, sessions: Sequence[str]) -> dict[str, Response]:
+    def request(
+        self, instance: AppAddress, sessions: Sequence[str]
+    ) -> dict[str, RehearsalResponse]:
         """Return the response for each session ID; raises RehearsalError."""
         if not sessions:
             return {}
@@ -65,7 +67,7 @@ class Pages:
                 ended.add(number)
                 self.issued.update(session_keys(self.run.settings, {name: value}))
         return {
-            sessions[int(number)]: Response(int(status), ends_session=number in ended)
+            sessions[int(number)]: RehearsalResponse(int(status), ends_session=number in ended)
             for number, status in printed(result.lines, "status")
         }
 

@@ -8,7 +8,7 @@ NO_RESPONSE = 0
 
 
 @dataclass(frozen=True)
-class Response:
+class RehearsalResponse:
     """The status of a page, and whether the app has replaced or ended the session."""
 
     status: int
@@ -31,7 +31,7 @@ class Response:
         return "a new session" if is_replaced else f"status {self.status}"
 
 
-def is_worse(response: Response, usual: Response) -> bool:
+def is_worse(response: RehearsalResponse, usual: RehearsalResponse) -> bool:
     """Return whether `response` is worse than `usual`, the running release's response.
 
     A redirect or a 404 alone is no failure: many visitors aren't logged in, or have no such page.
@@ -42,7 +42,7 @@ def is_worse(response: Response, usual: Response) -> bool:
 
 
 @dataclass(frozen=True)
-class Reading:
+class ReadabilityResult:
     """A release's results for the `tested` sessions.
 
     `symptoms` counts the unreadable sessions by what their visitors would get. `classes` counts
@@ -78,7 +78,7 @@ def _counted(count: int, verb: str) -> str:
 
 
 @dataclass(frozen=True)
-class Verdict:
+class RehearsalVerdict:
     """The result of a rehearsal, with the `lines` to print.
 
     An `error` stops the rollout. `tolerates` means that the rollout continues despite unreadable
@@ -91,7 +91,7 @@ class Verdict:
     tolerates: bool = False
 
 
-def verdict(reading: Reading, tolerated: int, notes: tuple[str, ...]) -> Verdict:
+def verdict(reading: ReadabilityResult, tolerated: int, notes: tuple[str, ...]) -> RehearsalVerdict:
     """Decide whether the rollout continues, given the number of `tolerated` unreadable sessions."""
     if reading.unreadable > tolerated:
         advice = "".join(
@@ -104,16 +104,16 @@ def verdict(reading: Reading, tolerated: int, notes: tuple[str, ...]) -> Verdict
             "Keep the classes in sessions compatible (docs/sessions.md), or accept the loss with "
             f"--data rehearsal_tolerance={reading.unreadable}."
         )
-        return Verdict(notes, f"{reading.sentence}.", advice)
+        return RehearsalVerdict(notes, f"{reading.sentence}.", advice)
     if not reading.tested:
         reason = "no copy got a page that proves its session. Set rehearsal_path"
-        return Verdict((f"No rehearsal: {reason}.", *notes))
+        return RehearsalVerdict((f"No rehearsal: {reason}.", *notes))
     lines = [f"Rehearsal: {reading.sentence}."]
     if reading.unreadable:
         lines.append("The run continues, and visitors with such sessions will notice it.")
-    return Verdict((*lines, *notes), tolerates=bool(reading.unreadable))
+    return RehearsalVerdict((*lines, *notes), tolerates=bool(reading.unreadable))
 
 
-def without_veto(found: Verdict) -> Verdict:
+def without_veto(found: RehearsalVerdict) -> RehearsalVerdict:
     """Turn a verdict's error into a printed line, because a rollback is too urgent to stop."""
-    return Verdict((f"Rehearsal: {found.error}", *found.lines)) if found.error else found
+    return RehearsalVerdict((f"Rehearsal: {found.error}", *found.lines)) if found.error else found

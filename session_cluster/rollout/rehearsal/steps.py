@@ -13,8 +13,13 @@ from session_cluster.rollout.rehearsal.copies import (
     delete_copies,
     make_copies,
 )
-from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
-from session_cluster.rollout.rehearsal.plan import Reading, Verdict, verdict, without_veto
+from session_cluster.rollout.rehearsal.pages import AppAddress, PageRequester
+from session_cluster.rollout.rehearsal.plan import (
+    ReadabilityResult,
+    RehearsalVerdict,
+    verdict,
+    without_veto,
+)
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.health_checks import Visits
@@ -22,10 +27,10 @@ from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.sessions import session_cookies, session_keys
 
 UUID = re.compile("[0-9a-f-]{36}")
-WAY_BACK = "A rollback would break sessions"
+ROLLBACK_BREAKS_SESSIONS = "A rollback would break sessions"
 
 
-def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> Verdict:
+def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> RehearsalVerdict:
     """Test whether the new release can read the live sessions.
 
     Also warn if the old release can't read the new release's sessions, as a rollback would require.
@@ -34,16 +39,16 @@ def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> Verdict:
     visitor, tried = visits.new_session()
     try:
         if visitor is None:
-            return Verdict(error=tried.failed)
+            return RehearsalVerdict(error=tried.failed)
         cookie, session = _session_of(settings, visitor.cookies)
         path = settings.rehearsal_path or visitor.walk.last_path
-        pages = Pages(run, path, cookie, is_encoded=session not in visitor.cookies.values())
+        pages = PageRequester(run, path, cookie, is_encoded=session not in visitor.cookies.values())
         result = rehearse_with_copies(Rehearsal(pages, new, old), session)
         forget(run, pages.issued)
         if run.command.goes_back:
             return without_veto(result)
         if old and (error := Visits(run, old.member, old.port).unreadable(visitor)):
-            line = f"{WAY_BACK}: the running release can't read a new visitor's ({error})."
+            line = f"{ROLLBACK_BREAKS_SESSIONS}: the running release can't read a new visitor's ({error})."
             return replace(result, lines=(*result.lines, line))
         return result
     finally:
@@ -71,19 +76,21 @@ def _session_of(settings: Settings, cookies: Mapping[str, str]) -> tuple[str | N
     return found[-1] if found else (None, str(uuid4()))
 
 
-def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> Verdict:
+def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVerdict:
     """Copy sessions, compare the releases, and always delete the copies."""
     run, notes, used = comparison.pages.run, list[str](), None
     copies: list[Copy] = []
     try:
         copies, live = make_copies(run, own_session)
         forward = comparison.forward(copies, own_session)
-        back = comparison.back() if run.command.installs_jar else Reading()
+        back = comparison.back() if run.command.installs_jar else ReadabilityResult()
     except RehearsalError as error:
         # An external Redis may deny the app's user the commands for copying, so skip the rehearsal.
         if run.settings.redis_address and not copies:
-            return Verdict((f"No rehearsal (docs/sessions.md): {error}",))
-        return Verdict(error=f"{error}.", advice="To skip it, set rehearsal_sessions to 0.")
+            return RehearsalVerdict((f"No rehearsal (docs/sessions.md): {error}",))
+        return RehearsalVerdict(
+            error=f"{error}.", advice="To skip it, set rehearsal_sessions to 0."
+        )
     finally:
         try:
             used = delete_copies(run)
@@ -91,12 +98,12 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> Verdict:
             notes.append(f"The hosts delete the copies within {COPY_SECONDS} s ({error}).")
     if not copies:
         reason = "too little free memory for copies" if live else "no live sessions"
-        return Verdict((f"No rehearsal: Redis has {reason}.",))
+        return RehearsalVerdict((f"No rehearsal: Redis has {reason}.",))
     if used == 0 and not forward.unreadable:
         reason = "the page doesn't use the session. Set rehearsal_path, or session_cookie"
-        return Verdict((f"No rehearsal: {reason}.",))
+        return RehearsalVerdict((f"No rehearsal: {reason}.",))
     if partial := sum(copy.is_partial for copy in copies):
         notes.append(f"Not rehearsed: attributes with a refresh token, in {partial} of the copies.")
     if back.unreadable:
-        notes.append(f"{WAY_BACK} that the new release has saved: {back.sentence}.")
+        notes.append(f"{ROLLBACK_BREAKS_SESSIONS} that the new release has saved: {back.sentence}.")
     return verdict(forward, run.settings.tolerated_sessions(forward.tested), tuple(notes))

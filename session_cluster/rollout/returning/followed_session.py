@@ -28,7 +28,7 @@ CHECKED_ACTIONS = ("route", "move", "move_out", "stop")
 # The most requests per load balancer in one check, and the most logins to diagnose a lost session.
 MOST_REPEATS = 5
 # The statuses with which nginx itself rejects clients: auth_basic, deny, no location, limit_req.
-TURNED_AWAY = (401, 403, 404, 429)
+NGINX_REJECTION_STATUSES = (401, 403, 404, 429)
 NO_SESSION = (
     "the journey creates no session, or passes without one. Set a journey that logs in or fills a "
     "cart: `session-cluster docs journey`"
@@ -204,8 +204,8 @@ class FollowedSession:
             # Except for 429, count a rejection only at the journey's first step. A later step may
             # be rejected because nginx or the app loses every session.
             needs_no_session = error.number == 1 or error.status == httpx.codes.TOO_MANY_REQUESTS
-            is_turned_away = needs_no_session and error.status in TURNED_AWAY
-            return error.is_passing or (is_turned_away and REFUSED_USER not in error.found)
+            is_turned_away = needs_no_session and error.status in NGINX_REJECTION_STATUSES
+            return error.is_retryable or (is_turned_away and REFUSED_USER not in error.found)
         finally:
             visits.forget()
         return False

@@ -34,7 +34,7 @@ def keeps_sessions_of(slot: Slot, site: Site, plan: Plan) -> bool:
     return is_saved and not acts_on(plan.steps, ("stop",), [slot])
 
 
-def excuse_in_memory(
+def reason_to_tolerate_loss(
     slot: Slot, site: Site, plan: Plan, done: Sequence[Step], is_carried: bool
 ) -> str:
     """Return why a test session in a slot's memory may be lost, or "" if it must survive.

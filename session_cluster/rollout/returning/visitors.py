@@ -33,8 +33,8 @@ from session_cluster.rollout.returning.followed_session import (
 from session_cluster.rollout.returning.promises import (
     ANNOUNCED,
     NO_REAL_SESSIONS,
-    excuse_in_memory,
     keeps_sessions_of,
+    reason_to_tolerate_loss,
 )
 from session_cluster.rollout.returning.visitor_routes import Routes
 from session_cluster.shared.reports.record import record_of
@@ -109,7 +109,7 @@ class ReturningVisitors:
             if has_stayed and not keeps_sessions_of(session.slot, site, plan):
                 session.excuse = ANNOUNCED
 
-    def excuse_loss_in_redis(self) -> None:
+    def tolerate_loss_in_redis(self) -> None:
         """Accept the loss of the test session in Redis, after the run has announced such losses."""
         for session in self._sessions:
             if session.slot.profile.in_redis:
@@ -131,10 +131,10 @@ class ReturningVisitors:
         for each in self._sessions:
             each.steps.append(step)
             if step.action == "start" and step.owners and not each.excuse:
-                each.excuse = self._excuse_after_export(step)
+                each.excuse = self._loss_reason_after_export(step)
             if each.excuse or each.slot.profile.in_redis:
                 continue
-            each.excuse = excuse_in_memory(
+            each.excuse = reason_to_tolerate_loss(
                 each.slot, self._site, self._plan, self._done, each.is_carried
             )
             # The host has counted sessions that the restarted release could not load.
@@ -165,7 +165,7 @@ class ReturningVisitors:
         self._results.gaps |= {each.place: ENDED_EARLY for each in sessions}
         Group().map(FollowedSession.log_out, sessions)
 
-    def make_way(self) -> bool:
+    def free_test_user(self) -> bool:
         """End the sessions after another test visitor's login failed; return whether any ended.
 
         The app may allow only one session per user.
@@ -185,7 +185,7 @@ class ReturningVisitors:
 
     @contextmanager
     def _visiting(self) -> Iterator[None]:
-        """Disable `make_way` while this class logs in, to create a session or diagnose a loss."""
+        """Disable `free_test_user` during a login that creates a session or diagnoses a loss."""
         self._is_visiting = True
         try:
             yield
@@ -238,7 +238,7 @@ class ReturningVisitors:
 
     # Deciding whether a failed session counts as lost.
 
-    def _excuse_after_export(self, start: Step) -> str:
+    def _loss_reason_after_export(self, start: Step) -> str:
         """Return why a test session may be lost in a restart that leaves Redis, or else "".
 
         Such a restart leaves a test session behind in Redis if the session can't move.
@@ -271,7 +271,7 @@ class ReturningVisitors:
         """Use a session; return a problem if it is lost although the plan promised to keep it."""
         began, logins = monotonic(), session.other_logins
         error = self._own_error(session, is_last)
-        is_lost = error is not None and not self._is_excused(session, error, logins)
+        is_lost = error is not None and not self._abandon_if_explained(session, error, logins)
         if is_lost or (is_last and session in self._sessions):
             self._record.note_check(session.slot.server, RETURNING, began, not is_lost)
         if not is_lost:
@@ -298,25 +298,27 @@ class ReturningVisitors:
             return error
         if session.is_untouched and not is_last:
             # Ignore a transient error of the old release if the session is safe in Redis.
-            return None if error.is_passing and session.slot.profile.in_redis else error
+            return None if error.is_retryable and session.slot.profile.in_redis else error
         is_general = session.new_visitor_fails_too()
         if is_general and not is_last:
             return None
         if is_general and (self._run.failure or error.status < SERVER_FAULT):
             self._give_up(session, f"a new test visitor fails like the returning one, at {error}")
             return None
-        if not error.is_passing:
+        if not error.is_retryable:
             return error
         # After a restart of Redis, the app may take half a minute to connect again.
         error = session.failed_retries(
             "readiness_timeout" if is_general else "session_gate_timeout"
         )
-        if error and error.is_passing and not error.status:
+        if error and error.is_retryable and not error.status:
             # The SSH connection or one load balancer may be down.
             session.excuse = f"the test visitor got no response from nginx, at {error}"
         return error
 
-    def _is_excused(self, session: FollowedSession, error: StepFailedError, logins: int) -> bool:
+    def _abandon_if_explained(
+        self, session: FollowedSession, error: StepFailedError, logins: int
+    ) -> bool:
         """Abandon a failed session if the rollout isn't to blame; return whether that is so."""
         if session.excuse:
             self._give_up(session, session.excuse)
@@ -328,7 +330,7 @@ class ReturningVisitors:
         elif session.is_explained_by_crash():
             self._record.lost_sessions.append(None)
             self._give_up(session, f"the JVM {session.place} has crashed")
-        elif error.is_passing:
+        elif error.is_retryable:
             return False
         elif session.is_explained_by_logins(logins):
             self._renew_later(session, ONE_LOGIN)
@@ -340,7 +342,7 @@ class ReturningVisitors:
 @cache
 def returning_visitors_of(run: Run) -> ReturningVisitors:
     visitors = ReturningVisitors(run)
-    shared_user_of(run).free_sessions = visitors.make_way
+    shared_user_of(run).free_sessions = visitors.free_test_user
     at_interruption(visitors.log_out)
     # Before the report, which counts the sessions.
     run.at_end.insert(0, lambda outcome: visitors.log_out())

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from math import exp, inf, lgamma
 from operator import attrgetter
 
-from roles.agent.access_log.pages import SLOW_SHARE, Requests
+from roles.agent.access_log.pages import SLOW_SHARE, RequestGroup
 from roles.lb.access_log import UNKNOWN_PAGE
 
 # The p-value threshold. It is low because the test is repeated many times after a cutover.
@@ -28,12 +28,12 @@ class Tally:
     requests: Counter[str] = field(default_factory=Counter)
     errors: Counter[tuple[str, str]] = field(default_factory=Counter)
     slow: Counter[str] = field(default_factory=Counter)
-    is_error: Callable[[Requests], bool] = attrgetter("has_failed")
+    is_error: Callable[[RequestGroup], bool] = attrgetter("has_failed")
     # The times of the first and the last request.
     first: float = inf
     last: float = -inf
 
-    def add(self, seen: Iterable[Requests]) -> None:
+    def add(self, seen: Iterable[RequestGroup]) -> None:
         for each in seen:
             self.requests[each.page] += each.count
             self.first, self.last = min(self.first, each.time), max(self.last, each.time)

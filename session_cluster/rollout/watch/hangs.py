@@ -3,10 +3,10 @@
 from collections.abc import Sequence
 from operator import attrgetter
 
-from roles.agent.access_log.pages import Pages, Requests
+from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import ABANDONED
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
-from session_cluster.rollout.watch.verdict import Verdict, Witness
+from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
 # After a first suspected hang, requests are ignored for GRACE_SECONDS so that a cold JVM can warm
 # up. Monitoring continues for DECISION_SECONDS, to confirm the hang.
@@ -17,34 +17,34 @@ MISSED_REQUESTS, MISSED_SHARE = 5, 0.2
 
 
 def _tally() -> Tally:
-    return Tally(is_error=attrgetter("is_given_up"))
+    return Tally(is_error=attrgetter("is_abandoned_after_wait"))
 
 
 class Hangs:
     """Compares how often visitors abandon a slow request now and in the `earlier` requests."""
 
-    def __init__(self, witness: Witness, earlier: Sequence[Requests]) -> None:
+    def __init__(self, witness: Witness, earlier: Sequence[RequestGroup]) -> None:
         self.witness, self.old, self._fresh = witness, _tally(), _tally()
-        pages = Pages()
+        pages = PageHistories()
         pages.add(earlier)
         self.old.add(earlier)
         self._quick = {page for page, each in pages.items() if each.is_quick}
         # The pages to ignore, because they were already slow or have never been served.
-        self._excused = self.old.requests.keys() - self._quick
+        self._ignored_pages = self.old.requests.keys() - self._quick
         self._examples, self._answered = dict[str, str](), set[str]()
         self._suspected_at: float | None = None
 
-    def add(self, requests: Sequence[Requests]) -> None:
+    def add(self, requests: Sequence[RequestGroup]) -> None:
         self._answered.update(each.page for each in requests if each.status < ABANDONED)
         for each in requests:
-            if each.page in self._excused:
+            if each.page in self._ignored_pages:
                 continue
             if self._suspected_at is None or each.time > self._suspected_at + GRACE_SECONDS:
                 self._fresh.add([each])
-            if each.is_given_up and each.method == "GET":
+            if each.is_abandoned_after_wait and each.method == "GET":
                 self._examples[each.page] = each.example
 
-    def verdict(self) -> Verdict | None:
+    def verdict(self) -> WatchVerdict | None:
         fresh = self._fresh
         if not (pages := failing_pages(fresh, self.old, self._examples.keys() - self._quick)):
             return None
@@ -52,7 +52,7 @@ class Hangs:
         if self.witness.outage():
             self._suspected_at = None
             return None
-        found = Verdict(
+        found = WatchVerdict(
             f"{page} has worked, and now hangs",
             [f"{fresh.errors_by_page()[page]} of {fresh.requests[page]} requests were given up."],
         )
@@ -61,7 +61,7 @@ class Hangs:
         if hangs and not also_before:
             return found
         if also_before or page not in self._quick:
-            self._excused.add(page)
+            self._ignored_pages.add(page)
             return None
         was_suspected, self._suspected_at = self._suspected_at is not None, fresh.last
         return found if was_suspected else None
@@ -74,7 +74,7 @@ class Hangs:
         old = self.old
         return sorted(
             page
-            for page in self._quick - self._answered - self._excused
+            for page in self._quick - self._answered - self._ignored_pages
             if old.usual(page, seconds) >= MISSED_REQUESTS
             or old.requests[page] >= max(MISSED_REQUESTS, MISSED_SHARE * old.requests.total())
         )

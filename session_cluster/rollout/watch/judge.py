@@ -6,10 +6,10 @@ The evidence is crashes, server errors, and failures of the journey (scripted te
 from collections import Counter
 from collections.abc import Sequence
 
-from roles.agent.access_log.pages import Requests
+from roles.agent.access_log.pages import RequestGroup
 from roles.lb.access_log import UNKNOWN_PAGE
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
-from session_cluster.rollout.watch.verdict import Verdict, Witness
+from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
 # With fewer requests, even a page that always fails would go unnoticed.
 LEAST_REQUESTS = 30
@@ -30,30 +30,34 @@ class Judge:
         self.shared = set[str]()
         self._is_suspected = False
         # The last suspected fault, if an outage explained it.
-        self.excused: Verdict | None = None
+        self.excused: WatchVerdict | None = None
 
-    def add(self, requests: Sequence[Requests]) -> None:
+    def add(self, requests: Sequence[RequestGroup]) -> None:
         self.new.add(requests)
         self._fresh.add(each for each in requests if each.page not in self.shared)
         failed = (each for each in requests if each.has_failed and each.method == "GET")
         self._examples |= {each.page: each.example for each in failed if each.page != UNKNOWN_PAGE}
 
-    def of_crash(self, fault: str) -> Verdict | None:
-        return None if self._excuses(Verdict(fault)) else Verdict(fault, self._failed_pages())
+    def of_crash(self, fault: str) -> WatchVerdict | None:
+        return (
+            None
+            if self._is_explained_by_outage(WatchVerdict(fault))
+            else WatchVerdict(fault, self._failed_pages())
+        )
 
-    def of_journey(self, fault: str) -> Verdict | None:
-        verdict = Verdict(fault, self._failed_pages())
-        return None if self._excuses(verdict) else self._repeated(verdict)
+    def of_journey(self, fault: str) -> WatchVerdict | None:
+        verdict = WatchVerdict(fault, self._failed_pages())
+        return None if self._is_explained_by_outage(verdict) else self._repeated(verdict)
 
-    def of_errors(self) -> Verdict | None:
+    def of_errors(self) -> WatchVerdict | None:
         untried = self._examples.keys() - self._tried - self.old.requests.keys()
         pages, fresh = failing_pages(self._fresh, self.old, untried), self._fresh
         if not pages:
             return None
         self._fresh = Tally()
         fault = f"{_rate(fresh)} failed; with the previous release, {_rate(self.old)}"
-        verdict = Verdict(fault, self._failed_pages(pages))
-        if self._excuses(verdict):
+        verdict = WatchVerdict(fault, self._failed_pages(pages))
+        if self._is_explained_by_outage(verdict):
             return None
         # Test only three pages. That is enough, and more would delay a rollback.
         tried = [page for page in pages[:3] if page in self._examples]
@@ -65,13 +69,13 @@ class Judge:
         self.shared |= shared
         return None if shared else self._repeated(verdict)
 
-    def _excuses(self, verdict: Verdict) -> bool:
+    def _is_explained_by_outage(self, verdict: WatchVerdict) -> bool:
         outage = self.witness.outage()
-        self.excused = Verdict(verdict.fault, verdict.pages, outage) if outage else None
+        self.excused = WatchVerdict(verdict.fault, verdict.pages, outage) if outage else None
         self._is_suspected &= not outage
         return bool(outage)
 
-    def _repeated(self, verdict: Verdict) -> Verdict | None:
+    def _repeated(self, verdict: WatchVerdict) -> WatchVerdict | None:
         """Return `verdict` only if a fault was already suspected once.
 
         A single suspicion may come from a short outage that ended before `witness` could detect it.

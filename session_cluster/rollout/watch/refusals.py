@@ -5,13 +5,13 @@ from collections import defaultdict
 from collections.abc import Sequence
 from urllib.parse import unquote
 
-from roles.agent.access_log.pages import Pages, Requests
+from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import REDIRECTS
-from session_cluster.rollout.watch.verdict import Verdict, Witness
+from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
 LEAST_CLIENTS = 2
 # Limits for the test requests, because scanners request thousands of previously unseen pages.
-MOST_UNKNOWN_PAGES, TRIES_PER_LOOK = 20, 3
+MOST_UNKNOWN_PAGES, PROBES_PER_POLL = 20, 3
 
 
 class Refusals:
@@ -21,23 +21,25 @@ class Refusals:
     rollout `has_ended_sessions`, refusals in the log are expected, so only test requests count.
     """
 
-    def __init__(self, witness: Witness, pages: Pages, has_ended_sessions: bool = False) -> None:
+    def __init__(
+        self, witness: Witness, pages: PageHistories, has_ended_sessions: bool = False
+    ) -> None:
         self.witness, self.pages, self._has_ended_sessions = witness, pages, has_ended_sessions
         self._worked = {page for page, each in pages.items() if each.is_quick}
         self._known = set(pages)
         # The pages to ignore, because the previous release refuses them too.
-        self._excused = {each.page for each in pages.refusing()}
+        self._ignored_pages = {each.page for each in pages.refusing()}
         self._clients = defaultdict[str, set[str]](set)
-        self._suspects, self._tried = dict[str, Requests](), set[str]()
+        self._suspects, self._tried = dict[str, RequestGroup](), set[str]()
 
-    def add(self, requests: Sequence[Requests]) -> None:
+    def add(self, requests: Sequence[RequestGroup]) -> None:
         self.pages.add(requests)
         for each in filter(self._is_worth_a_test, requests):
             self._clients[each.page].add(each.client)
             if len(self._clients[each.page]) >= LEAST_CLIENTS:
                 self._suspects[each.page] = each
 
-    def _is_worth_a_test(self, each: Requests) -> bool:
+    def _is_worth_a_test(self, each: RequestGroup) -> bool:
         if each.method != "GET" or each.page in self._tried or each.is_among(self.pages.removed):
             return False
         if each.page in self._worked:
@@ -48,26 +50,26 @@ class Refusals:
             each.is_refused and each.page not in self._known and len(unknown) < MOST_UNKNOWN_PAGES
         )
 
-    def verdict(self) -> Verdict | None:
-        for page in sorted(self._suspects, key=lambda p: p not in self._worked)[:TRIES_PER_LOOK]:
+    def verdict(self) -> WatchVerdict | None:
+        for page in sorted(self._suspects, key=lambda p: p not in self._worked)[:PROBES_PER_POLL]:
             suspect = self._suspects.pop(page)
             self._tried.add(page)
             if self.witness.refuses(suspect.example) == (True, False):
                 return _verdict(suspect)
         refusing = [] if self._has_ended_sessions else self.pages.refusing()
         for each in refusing:
-            if each.page not in self._worked - self._excused:
+            if each.page not in self._worked - self._ignored_pages:
                 continue
             if each.method == "GET" and self.witness.refuses(each.example)[1]:
-                self._excused.add(each.page)
+                self._ignored_pages.add(each.page)
             elif not self.witness.outage():
                 return _verdict(each)
         return None
 
 
-def _verdict(refused: Requests) -> Verdict:
+def _verdict(refused: RequestGroup) -> WatchVerdict:
     setting = f"removed_pages = {json.dumps([unquote(refused.path)])}"
-    return Verdict(
+    return WatchVerdict(
         f"{refused.page} has worked, and now refuses its visitors with {refused.status}",
         [f"If that is intended, set {setting}, or let the app answer 410 or 301."],
         refusing=[refused.page],

@@ -25,7 +25,7 @@ class Witness(Protocol):
 
 
 @dataclass(frozen=True)
-class Verdict:
+class WatchVerdict:
     """A fault of the new release. `stays` is set to the reason if a rollback would not help."""
 
     fault: str

@@ -12,7 +12,7 @@ import gevent
 from gevent.pool import Group
 from pyinfra import logger
 
-from roles.agent.access_log.pages import Pages, Requests
+from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import ABANDONED
 from roles.agent.limits import MANY_CRASHES
 from roles.lb.access_log import BASELINE_BYTES, AccessLog
@@ -20,13 +20,13 @@ from session_cluster.rollout.watch.error_rates import Tally
 from session_cluster.rollout.watch.hangs import Hangs
 from session_cluster.rollout.watch.judge import Judge
 from session_cluster.rollout.watch.refusals import Refusals
-from session_cluster.rollout.watch.verdict import Verdict, Witness
-from session_cluster.rollout.watch.witness import Slots, Watched, look_at
+from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
+from session_cluster.rollout.watch.witness import SlotWitness, Watched, look_at
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
-LOOK_SECONDS, JOURNEY_SECONDS = 1, 10
+WATCH_POLL_SECONDS, JOURNEY_SECONDS = 1, 10
 # The maximum age of the previous release's requests that serve as the baseline.
 BASELINE_SECONDS = 3600
 # A watch can be extended if STUCK_REQUESTS requests have each been open for STUCK_SECONDS. The
@@ -34,34 +34,34 @@ BASELINE_SECONDS = 3600
 STUCK_REQUESTS, STUCK_SECONDS, MOST_EXTRA_SECONDS = 3, 5, 300
 
 
-def _answered(requests: Iterable[Requests]) -> list[Requests]:
+def _answered(requests: Iterable[RequestGroup]) -> list[RequestGroup]:
     return [each for each in requests if each.status != ABANDONED]
 
 
-class Comparison:
+class TrafficComparison:
     """Compares two releases' requests: server errors, refusals, and visitors who give up."""
 
     def __init__(
         self,
         witness: Witness,
-        earlier: Sequence[Requests],
+        earlier: Sequence[RequestGroup],
         removed_pages: Iterable[str] = (),
         has_ended_sessions: bool = False,
     ) -> None:
-        pages = Pages(removed_pages)
+        pages = PageHistories(removed_pages)
         pages.add(earlier)
         self.judge = Judge(witness, Tally())
         self.refusals = Refusals(witness, pages, has_ended_sessions)
         self.hangs = Hangs(witness, earlier)
         self.judge.old.add(_answered(earlier))
 
-    def add(self, new: Sequence[Requests], old: Sequence[Requests] = ()) -> None:
+    def add(self, new: Sequence[RequestGroup], old: Sequence[RequestGroup] = ()) -> None:
         self.judge.old.add(_answered(old))
         self.judge.add(_answered(new))
         self.refusals.add(new)
         self.hangs.add(new)
 
-    def verdict(self) -> Verdict | None:
+    def verdict(self) -> WatchVerdict | None:
         return self.judge.of_errors() or self.refusals.verdict() or self.hangs.verdict()
 
 
@@ -76,7 +76,7 @@ class Watch:
         self, run: Run, new: Sequence[Watched], previous: Sequence[Watched], cutover: int = 0
     ) -> None:
         self.run, self.new, self.previous = run, new, previous
-        self.slots = Slots(run, new, previous)
+        self.slots = SlotWitness(run, new, previous)
         self.began = time()
         self.before = {lb: run.first_facts.get(lb, HostFacts()) for lb in run.cluster.lb}
         self.logs = [AccessLog(run, lb, facts.log_end) for lb, facts in self.before.items()]
@@ -86,13 +86,13 @@ class Watch:
         self._crash: str | None = None
         self._is_prolonged = False
         has_ended_sessions = any(count != 0 for count in record_of(run).lost_sessions)
-        self.requests = Comparison(
+        self.requests = TrafficComparison(
             self.slots, self._baseline(cutover), run.settings.removed_pages, has_ended_sessions
         )
         self.judge = self.requests.judge
 
-    def _read(self, back: int = 0, until: int = 0) -> list[Requests]:
-        def read(log: AccessLog) -> list[Requests]:
+    def _read(self, back: int = 0, until: int = 0) -> list[RequestGroup]:
+        def read(log: AccessLog) -> list[RequestGroup]:
             # Skip requests from before the last cutover: their errors may come from a release that
             # was rolled back.
             since = until - BASELINE_SECONDS if until else self.before[log.lb].last_cutover
@@ -103,7 +103,7 @@ class Watch:
             each for part in Group().map(read, self.logs) for each in part if each.upstream != "-"
         ]
 
-    def _baseline(self, cutover: int) -> list[Requests]:
+    def _baseline(self, cutover: int) -> list[RequestGroup]:
         if cutover:
             return self._read(BASELINE_BYTES, cutover)
         addresses = {each.address for each in self.previous or self.new}
@@ -121,7 +121,7 @@ class Watch:
         # Filter by time too: after a restart in place, the previous release had the same address.
         own = [each for each in requests if each.upstream in new and each.time >= self.began - 1]
         self.requests.add(own, [each for each in requests if each.upstream in old])
-        failing = {each.upstream for each in own if each.has_failed or each.is_given_up}
+        failing = {each.upstream for each in own if each.has_failed or each.is_abandoned_after_wait}
         if not self._crash:
             self.suspect = next((s for s in self.new if s.address in failing), self.suspect)
 
@@ -145,14 +145,14 @@ class Watch:
                 return f"the journey fails on {instance}: {error}"
         return None
 
-    def _of_crash(self) -> Verdict | None:
+    def _of_crash(self) -> WatchVerdict | None:
         if not self._crash:
             return None
         if self.slots.at_first.crashes >= MANY_CRASHES:
-            return Verdict(self._crash, stays="the previous release has kept crashing too")
+            return WatchVerdict(self._crash, stays="the previous release has kept crashing too")
         return self.judge.of_crash(self._crash)
 
-    def _with_cause(self, found: Verdict) -> Verdict:
+    def _prefer_crash_verdict(self, found: WatchVerdict) -> WatchVerdict:
         """Check for a crash once more, and return the crash's verdict or else `found`.
 
         The errors from a crash can appear in the log before the crash itself has been detected.
@@ -162,28 +162,28 @@ class Watch:
         Group().map(self._find_crash, self.new)
         return self._of_crash() or found
 
-    def verdict(self, seconds: int) -> Verdict | None:
+    def verdict(self, seconds: int) -> WatchVerdict | None:
         """Watch for `seconds`, or until the release is clearly worse; None if nothing is wrong."""
         end = monotonic() + seconds
         journey = gevent.spawn(self._failed_journey, min(JOURNEY_SECONDS, seconds))
         try:
             while not self.run.lease.lost_on:
-                gevent.wait([journey], LOOK_SECONDS)
+                gevent.wait([journey], WATCH_POLL_SECONDS)
                 counting = gevent.spawn(self._count_requests)
                 Group().map(self._find_crash, self.new)
                 counting.get()
                 if found := self._of_crash() or self.requests.verdict():
-                    return self._with_cause(found)
+                    return self._prefer_crash_verdict(found)
                 if not journey.ready():
                     continue
                 error, left = journey.get(), end - monotonic()
                 if error and (found := self.judge.of_journey(error)):
-                    return self._with_cause(found)
+                    return self._prefer_crash_verdict(found)
                 if left <= 0 and not error and self._may_hang(seconds, -left):
                     left = JOURNEY_SECONDS
                 # Repeat a failed journey even after the time is up, unless an outage explains it.
                 if left <= 0 and (not error or self.judge.excused):
-                    return self._last_word(error)
+                    return self._final_verdict(error)
                 wait = 0 if error else min(JOURNEY_SECONDS, left)
                 journey = gevent.spawn(self._failed_journey, wait)
         finally:
@@ -209,7 +209,7 @@ class Watch:
                 logger.warning(f"Watching longer: requests are waiting, and {missed[0]} is silent.")
         return self._is_prolonged
 
-    def _last_word(self, journey_error: str | None) -> Verdict | None:
+    def _final_verdict(self, journey_error: str | None) -> WatchVerdict | None:
         excused = self.judge.excused
         if excused and (journey_error or self._crash):
             return excused

@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from roles.agent.facts import facts_in
-from roles.agent.machine.network import Response
+from roles.agent.machine.network import ProbeResponse
 from roles.agent.queries import look_at_slot
 from roles.engine.agent import call_of
 from roles.engine.facts import number, read_facts
@@ -43,7 +43,7 @@ class Watched:
 
 
 @dataclass(frozen=True)
-class Look:
+class SlotSnapshot:
     """The output of the query `look_at_slot`. `process` is None if the host doesn't respond."""
 
     process: int | None = number()
@@ -52,23 +52,23 @@ class Look:
     health: int = number(0)
 
 
-def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> Look:
+def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> SlotSnapshot:
     address = instance.member.url_address
-    order = look_at_slot.LookOrder(instance.name, is_thorough, address, run.decision.actuator)
+    order = look_at_slot.SlotStatusQuery(instance.name, is_thorough, address, run.decision.actuator)
     call = call_of(look_at_slot.main, run.paths.layout, order)
     result = run.ask(instance.member, *call, LOOK_SECONDS)
-    return read_facts(Look, facts_in(result.lines))
+    return read_facts(SlotSnapshot, facts_in(result.lines))
 
 
-def _needs_login(answer: Response) -> bool:
+def _needs_login(answer: ProbeResponse) -> bool:
     return answer.status in (401, 403) or bool(LOGIN.search(answer.location))
 
 
-def _is_refusal(answer: Response) -> bool:
+def _is_refusal(answer: ProbeResponse) -> bool:
     return 400 <= answer.status < 500 or _needs_login(answer)
 
 
-class Slots:
+class SlotWitness:
     """Implements `Witness` by probing slots of the new and of the previous release."""
 
     def __init__(self, run: Run, new: Sequence[Watched], previous: Sequence[Watched]) -> None:
@@ -100,7 +100,9 @@ class Slots:
             return False, False
         return new, _is_refusal(old)
 
-    def _try(self, path: str, is_bad: Callable[[Response], bool]) -> tuple[bool, Response | None]:
+    def _try(
+        self, path: str, is_bad: Callable[[ProbeResponse], bool]
+    ) -> tuple[bool, ProbeResponse | None]:
         """Return whether the new release's response is bad, and the previous release's response."""
         if self.old is None:
             return False, None

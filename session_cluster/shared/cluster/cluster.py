@@ -12,7 +12,7 @@ from roles.lb.contradictions import challenges_error
 from roles.redis.group import RedisGroup
 from roles.redis.settings import redis_hosts_error
 from roles.virtual_ip.settings import virtual_ip_error
-from session_cluster.shared.cluster.contradictions import left_behind_error, shared_port_error
+from session_cluster.shared.cluster.contradictions import shared_port_error, skipped_hosts_error
 from session_cluster.shared.cluster.host_data import data_error
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import (
@@ -124,7 +124,7 @@ def build_cluster(hosts: Iterable[InventoryHost]) -> Cluster:
     errors = (
         redis_hosts_error(settings, names["redis"]),
         challenges_error(settings, len(names["lb"])),
-        left_behind_error(settings, names),
+        skipped_hosts_error(settings, names),
         virtual_ip_error(
             settings.virtual_ip,
             {name: member.address for name, member in members.items()},

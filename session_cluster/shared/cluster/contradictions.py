@@ -5,8 +5,13 @@ from difflib import get_close_matches
 from itertools import combinations
 
 from roles.app.own_files import read_env_file
-from roles.app.spring import application_json, owned_property, properties_error, shutdown_error
-from roles.lb.contradictions import edge_contradiction
+from roles.app.spring import (
+    application_json,
+    properties_error,
+    reserved_property_error,
+    shutdown_error,
+)
+from roles.lb.contradictions import lb_settings_contradiction
 from roles.profile import Profile
 from roles.redis.settings import external_redis_error, overlap
 from session_cluster.shared.cluster.settings import Settings
@@ -23,7 +28,7 @@ def contradiction(settings: Settings) -> str | None:
         or _overlapping_keys(settings)
         or external_redis_error(settings)
         or _redis_certificate(settings)
-        or edge_contradiction(settings)
+        or lb_settings_contradiction(settings)
         or _session_loss(settings)
     )
 
@@ -36,7 +41,9 @@ def _owned_property(settings: Settings) -> str | None:
         "app_env_file": settings.env_file_variables,
         "SPRING_APPLICATION_JSON of app_environment": application_json(settings.app_environment),
     }
-    errors = (owned_property(properties, setting) for setting, properties in supplied.items())
+    errors = (
+        reserved_property_error(properties, setting) for setting, properties in supplied.items()
+    )
     return next(filter(None, errors), None)
 
 
@@ -119,7 +126,7 @@ def shared_port_error(name: str, ports: Mapping[str, int]) -> str | None:
     return None
 
 
-def left_behind_error(settings: Settings, groups: Mapping[str, Sequence[str]]) -> str | None:
+def skipped_hosts_error(settings: Settings, groups: Mapping[str, Sequence[str]]) -> str | None:
     """Return why the hosts in the `without` setting can't be skipped; None if they can.
 
     `groups` maps each inventory group to the names of its hosts.

@@ -67,7 +67,7 @@ def password_in(url: str) -> str:
     return "".join(found.groups("")) if found else ""
 
 
-def _place(url: str) -> tuple[str, str]:
+def _server_and_path(url: str) -> tuple[str, str]:
     """Return a URL's server and path, without its login and options."""
     plain = re.split("[?;]", LOGIN.sub("//", url))[0]
     if "//" not in plain:
@@ -81,12 +81,12 @@ def _place(url: str) -> tuple[str, str]:
 def database_name(url: str) -> str:
     """Return the name of a URL's database in lower case; "" if it has none."""
     option = NAME_OPTION.search(url)
-    return unquote(option[1] if option else _place(url)[1]).strip("/").lower()
+    return unquote(option[1] if option else _server_and_path(url)[1]).strip("/").lower()
 
 
 def address(url: str) -> str:
     """Return the host and the port of a database server's URL."""
-    server = _place(url)[0] or "localhost"
+    server = _server_and_path(url)[0] or "localhost"
     port = next((port for kind, port in PORTS.items() if f":{kind}:" in f":{url}"), None)
     return f"{server}:{port}" if port and not re.search(r":\d+$", server) else server
 

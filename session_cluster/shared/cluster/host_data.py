@@ -7,7 +7,7 @@ from typing import Any, get_args
 from roles.engine.local_paths import IS_FILE, IS_FOLDER, path_of_known_user
 from roles.engine.pyinfra_data import PLAIN_DATA, SSH_FILES, SSH_NAMES, SSH_PASSWORDS
 from roles.engine.short_messages import shown
-from roles.engine.spelling import spelled
+from roles.engine.spelling import normalized_text
 from roles.engine.text_files import is_one_line
 from roles.engine.value_limits import beyond_limits
 from session_cluster.shared.cluster.journey import size_error
@@ -67,7 +67,7 @@ def _expected(key: str, value: object) -> str | None:
 
 
 def _is_port(value: object) -> bool:
-    text = spelled(value)
+    text = normalized_text(value)
     return re.fullmatch("[0-9]+", text) is not None and int(text) <= 65_535
 
 

@@ -19,7 +19,7 @@ from pydantic import (
     model_validator,
 )
 
-from roles.app.limits import JOURNEY_SIZE, MOST_STEPS, Allowance, LimitError
+from roles.app.limits import JOURNEY_SIZE, MOST_STEPS, LimitError, SizeBudget
 from roles.engine.short_messages import shortened, shown
 from roles.engine.spelling import percent_encoded
 
@@ -70,7 +70,7 @@ HeaderValue = Annotated[str, StringConstraints(pattern=r"^[!-~]([ -~]*[!-~])?$")
 Taken = Annotated[str, StringConstraints(pattern=r"^[a-z][a-z0-9_]*$")]
 
 
-class Step(BaseModel):
+class JourneyStep(BaseModel):
     """One request of a journey and the expected response; docs/journey.md explains every field."""
 
     model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
@@ -138,7 +138,7 @@ class Step(BaseModel):
         yield from _texts_in(self.json_body)
 
 
-class StartPage(Step):
+class StartPageStep(JourneyStep):
     """The default step for an app without a configured journey: a GET of the start page.
 
     Any status below 500 passes, because the page may require a login, redirect to another site, or
@@ -175,24 +175,24 @@ def substitute(value: Any, values: Mapping[str, Any]) -> Any:
     return value
 
 
-def variables(steps: Iterable[Step]) -> list[str]:
+def variables(steps: Iterable[JourneyStep]) -> list[str]:
     """Return the variable names in the steps' {env:NAME} placeholders, without duplicates."""
     tokens = (TOKEN.finditer(text) for step in steps for text in step.texts())
     return list(dict.fromkeys(token[2] for found in tokens for token in found if token[1]))
 
 
-def proves_sessions(steps: Iterable[Step]) -> bool:
+def proves_sessions(steps: Iterable[JourneyStep]) -> bool:
     """Return whether the last step checks the content, and so can detect a lost session."""
     *_, last = steps
     return last.shows is not None or last.gives is not None
 
 
-def may_have_session(steps: Sequence[Step]) -> bool:
+def may_have_session(steps: Sequence[JourneyStep]) -> bool:
     """Return whether the steps may create a session that a deploy must then preserve."""
-    return isinstance(steps[-1], StartPage) or proves_sessions(steps)
+    return isinstance(steps[-1], StartPageStep) or proves_sessions(steps)
 
 
-def _check(steps: list[Step]) -> list[Step]:
+def _check(steps: list[JourneyStep]) -> list[JourneyStep]:
     if not steps:
         return steps
     known = {UNIQUE}
@@ -226,16 +226,16 @@ def size_error(supplied: Any) -> str | None:
     if isinstance(steps, list | tuple) and len(steps) > MOST_STEPS:
         return f"journey is too large: expected at most {MOST_STEPS:,} steps, not {len(steps):,}."
     try:
-        Allowance(JOURNEY_SIZE).measure(steps)
+        SizeBudget(JOURNEY_SIZE).measure(steps)
     except LimitError as error:
         return f"journey is too large: expected {error}."
     return None
 
 
-Journey = Annotated[list[Step], BeforeValidator(_steps), AfterValidator(_check)]
+Journey = Annotated[list[JourneyStep], BeforeValidator(_steps), AfterValidator(_check)]
 
 
-def read_journey(supplied: Any) -> list[Step]:
+def read_journey(supplied: Any) -> list[JourneyStep]:
     return TypeAdapter(Journey).validate_python(supplied)
 
 

@@ -10,7 +10,7 @@ from session_cluster.shared.cluster.cluster import Cluster
 
 
 @dataclass(frozen=True)
-class OldApp:
+class OldAppEndpoint:
     """A hand-started app on one of the cluster's hosts. nginx connects to the app at `address`."""
 
     member: Member
@@ -31,15 +31,15 @@ def found_apps(found: Found) -> dict[int, FoundApp]:
     return {int(port): FoundApp(int(mb), *unit) for port, mb, *unit in rows}
 
 
-def _apps(cluster: Cluster, endpoint: str) -> Iterator[OldApp]:
+def _apps(cluster: Cluster, endpoint: str) -> Iterator[OldAppEndpoint]:
     host, _, port = endpoint.rpartition(":")
     address = host.strip("[]")
     for member in cluster.members:
         if member in cluster.lb if ip_address(address).is_loopback else member.address == address:
-            yield OldApp(member, address, int(port))
+            yield OldAppEndpoint(member, address, int(port))
 
 
-def old_apps(cluster: Cluster) -> list[OldApp]:
+def old_apps(cluster: Cluster) -> list[OldAppEndpoint]:
     """Return the apps in `adopt_apps` that are on the cluster's hosts.
 
     A loopback address stands for one app on each load balancer.

@@ -18,7 +18,7 @@ MOST_NAMED = 3
 
 
 @dataclass(frozen=True)
-class Change:
+class RequiredAppChange:
     """A problem in the app, and instructions for fixing it."""
 
     problem: str
@@ -28,12 +28,12 @@ class Change:
         return f"{self.problem} {self.fix}"
 
 
-def factory_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
+def factory_changes(artifact: Artifact, settings: Settings) -> Iterator[RequiredAppChange]:
     """Yield a problem for each class that connects to Redis without the app's user name."""
     if artifact.redis_code.sets_user or (settings.redis_address and not settings.redis_user):
         return
     for name in artifact.redis_code.factories:
-        yield Change(
+        yield RequiredAppChange(
             f"{name} creates its own Redis connection factory without a user name, so Redis "
             "would refuse its login.",
             "Delete that @Bean method: Spring Boot then creates one with the kit's login, "
@@ -44,7 +44,7 @@ def factory_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
         )
 
 
-def cache_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
+def cache_changes(artifact: Artifact, settings: Settings) -> Iterator[RequiredAppChange]:
     """Yield a problem if the app would store caches under Redis keys that its ACL denies."""
     code, configuration = artifact.redis_code, Configuration(artifact, settings, {})
     start = "" if code.has_cache_manager else configuration.value("spring.cache.redis.key-prefix")
@@ -63,7 +63,7 @@ def cache_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
         fix += (
             f' Or keep them in memory: add "spring.cache.type": "{provider}" to spring_properties.'
         )
-    yield Change(
+    yield RequiredAppChange(
         f"With the Redis starter, the app's caches ({', '.join(denied)}) are in Redis, which would "
         "deny access to them (NOPERM).",
         fix,

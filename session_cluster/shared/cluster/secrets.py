@@ -11,16 +11,16 @@ from urllib.parse import unquote
 from roles.app.own_files import missing_file_error, read_app_files
 from roles.app.passwords import SECRET_NAME, secrets_in_text
 from roles.app.settings import AppSettings
-from roles.app.spring import application_json, flattened, owned_property
+from roles.app.spring import application_json, flattened, reserved_property_error
 from roles.engine.errors import RefusedError
 from roles.engine.text_files import is_one_line
 from roles.lb.static_files import StaticFolder
-from session_cluster.shared.cluster.journey import Step, variables
+from session_cluster.shared.cluster.journey import JourneyStep, variables
 from session_cluster.shared.cluster.settings import Settings
 
 # The length from which every value in app_env_file is masked. Masking shorter values, such as
 # "prod" or "1", would make a log unreadable.
-LONG = 8
+MIN_MASKED_LENGTH = 8
 # Matches values that aren't secrets although their name suggests it: booleans, as for
 # "password-policy.enabled", and very short texts, such as the start of a placeholder.
 NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
@@ -44,7 +44,7 @@ def read_secrets(names: Iterable[str], setting: str) -> dict[str, str]:
     return {name: os.environ[name] for name in wanted}
 
 
-def journey_secrets(journey: Sequence[Step]) -> dict[str, str]:
+def journey_secrets(journey: Sequence[JourneyStep]) -> dict[str, str]:
     return read_secrets(variables(journey), "journey")
 
 
@@ -63,7 +63,9 @@ def app_secrets(settings: AppSettings) -> dict[str, str]:
                 "contains a control character, such as a carriage return: remove it, or put the "
                 "secret into one of app_files."
             )
-        if error := owned_property(application_json({name: value}), f"the value of {name}"):
+        if error := reserved_property_error(
+            application_json({name: value}), f"the value of {name}"
+        ):
             raise RefusedError(error)
     return exported | in_file
 
@@ -73,7 +75,7 @@ def secrets_in_settings(settings: AppSettings) -> list[str]:
     in_env_file = settings.env_file_variables
     private = settings.file_properties | in_env_file
     secrets = [str(value) for name, value in private.items() if SECRET_NAME.search(name)]
-    secrets += [value for value in in_env_file.values() if len(value) >= LONG]
+    secrets += [value for value in in_env_file.values() if len(value) >= MIN_MASKED_LENGTH]
     properties = [pair for each in settings.given_properties for pair in flattened(each)]
     texts = [
         settings.app_java_opts,

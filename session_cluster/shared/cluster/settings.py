@@ -19,7 +19,7 @@ from roles.lb.settings import LbSettings
 from roles.monitoring.settings import MonitoringSettings
 from roles.redis.settings import RedisSettings
 from roles.system.settings import SystemSettings
-from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.cluster.workflow_settings import (
     AdoptionSettings,
@@ -80,14 +80,14 @@ class Settings(
         return {**self.env_file_variables, **super().local_secrets}
 
     @property
-    def public_journey(self) -> list[Step]:
+    def public_journey(self) -> list[JourneyStep]:
         """The journey (a test visitor's requests) with the paths that nginx publishes.
 
         nginx_site may publish the app's paths under a different prefix.
         """
         return self.with_public_paths(self.journey)
 
-    def with_public_paths(self, steps: Iterable[Step]) -> list[Step]:
+    def with_public_paths(self, steps: Iterable[JourneyStep]) -> list[JourneyStep]:
         return [step.model_copy(update={"path": self.public_path(step.path)}) for step in steps]
 
     @property

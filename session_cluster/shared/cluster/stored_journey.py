@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from urllib.parse import unquote
 
 from roles.app.passwords import SECRET_NAME
-from session_cluster.shared.cluster.journey import TOKEN, StartPage, Step, read_journey
+from session_cluster.shared.cluster.journey import TOKEN, JourneyStep, StartPageStep, read_journey
 
 WITHHELD = "<withheld>"
 LOGIN_NAME = re.compile(r"(?i)auth(?!or$)|session|signature|jwt|captcha|(\b|_)(pw|pin|t?otp|code)$")
@@ -25,7 +25,7 @@ PLAIN_HEADER = re.compile(
 SCHEME = re.compile(r"(?i)(bearer |basic |token )?")
 
 # A step in the notation of the settings, such as {"get": "/"}.
-Written = dict[str, Any]
+StepNotation = dict[str, Any]
 
 
 class Field(NamedTuple):
@@ -41,7 +41,7 @@ class UnusableJourneyError(Exception):
     """A stored journey can't be used. The message never quotes the journey's values."""
 
 
-def stored_text(journey: Sequence[Step]) -> str:
+def stored_text(journey: Sequence[JourneyStep]) -> str:
     steps = list(map(_written, journey))
     secrets = [field.value for field in _fields(steps) if field.value and _is_secret(field)]
 
@@ -50,10 +50,12 @@ def stored_text(journey: Sequence[Step]) -> str:
         return WITHHELD if _is_secret(field) or field.value in secrets else field.value
 
     kept = [_with_fields(step, withhold) for step in steps]
-    return json.dumps({"steps": kept, "is_start_page": isinstance(journey[-1], StartPage)}) + "\n"
+    return (
+        json.dumps({"steps": kept, "is_start_page": isinstance(journey[-1], StartPageStep)}) + "\n"
+    )
 
 
-def restored(text: str, today: Sequence[Step]) -> list[Step]:
+def restored(text: str, today: Sequence[JourneyStep]) -> list[JourneyStep]:
     """Parse a stored journey, and fill in its secrets from the configured journey, `today`.
 
     Raises UnusableJourneyError.
@@ -64,13 +66,17 @@ def restored(text: str, today: Sequence[Step]) -> list[Step]:
     def fill(field: Field) -> Any:
         turn = seen.count((field.request, field.name))
         seen.append((field.request, field.name))
-        return _todays_value(field, turn, known) if field.value == WITHHELD else field.value
+        return (
+            _value_from_configured_journey(field, turn, known)
+            if field.value == WITHHELD
+            else field.value
+        )
 
     try:
         stored = json.loads(text)
         steps = [_with_fields(step, fill) for step in stored["steps"]]
         if stored["is_start_page"]:
-            return [StartPage.model_validate(steps[0])]
+            return [StartPageStep.model_validate(steps[0])]
         if journey := read_journey(steps):
             return journey
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
@@ -79,7 +85,7 @@ def restored(text: str, today: Sequence[Step]) -> list[Step]:
     raise UnusableJourneyError("it is not a valid journey")
 
 
-def _todays_value(field: Field, turn: int, known: Sequence[Field]) -> Any:
+def _value_from_configured_journey(field: Field, turn: int, known: Sequence[Field]) -> Any:
     """Return the value that the configured journey has for a withheld field.
 
     Prefers the value from the same request, because a journey may log in as several users. `turn`
@@ -103,12 +109,12 @@ def _is_secret(field: Field) -> bool:
     return not is_flag and bool(SECRET_NAME.search(field.name) or LOGIN_NAME.search(field.name))
 
 
-def _written(step: Step) -> Written:
+def _written(step: JourneyStep) -> StepNotation:
     rest = step.model_dump(by_alias=True, exclude_defaults=True, exclude={"method", "path"})
     return {step.method.lower(): step.path, **rest}
 
 
-def _fields(steps: Sequence[Written]) -> list[Field]:
+def _fields(steps: Sequence[StepNotation]) -> list[Field]:
     found: list[Field] = []
 
     def note(field: Field) -> Any:
@@ -120,7 +126,7 @@ def _fields(steps: Sequence[Written]) -> list[Field]:
     return found
 
 
-def _with_fields(step: Written, change: Callable[[Field], Any]) -> Written:
+def _with_fields(step: StepNotation, change: Callable[[Field], Any]) -> StepNotation:
     """Return a copy of a step, with `change` applied to the values that the step sends."""
     method, *_ = step
     path, _, query = step[method].partition("?")

@@ -7,13 +7,18 @@ from pydantic import ValidationError
 
 from roles.app.artifact import is_sample
 from roles.engine.errors import RefusedError
-from roles.engine.pyinfra_data import CONNECTION_KEYS, STEERING_KEYS, shell_error, steering_sentence
+from roles.engine.pyinfra_data import (
+    CONNECTION_KEYS,
+    EXECUTION_CONTROL_KEYS,
+    execution_control_error,
+    shell_error,
+)
 from roles.engine.short_messages import may_be_secret, short_refusals, shown
 from roles.engine.version import refuse_newer_inventory
 from roles.lb.own_settings import implied_settings
 from session_cluster.shared.cluster.contradictions import contradiction
 from session_cluster.shared.cluster.host_data import data_error
-from session_cluster.shared.cluster.journey import Journey, StartPage, read_journey
+from session_cluster.shared.cluster.journey import Journey, StartPageStep, read_journey
 from session_cluster.shared.cluster.setting_errors import setting_sentence, unknown_setting_sentence
 from session_cluster.shared.cluster.settings import Settings
 
@@ -38,8 +43,8 @@ def refuse_other_keys(data: Iterable[str]) -> None:
     for key in data:
         if key in SMOKE_DEFAULTS:
             continue
-        if key in STEERING_KEYS:
-            raise RefusedError(steering_sentence(key))
+        if key in EXECUTION_CONTROL_KEYS:
+            raise RefusedError(execution_control_error(key))
         if key not in Settings.model_fields:
             known = [*Settings.model_fields, *HOST_KEYS, *CONNECTION_KEYS]
             raise RefusedError(unknown_setting_sentence(key, known))
@@ -134,4 +139,4 @@ def default_journey(settings: Settings) -> Journey:
     """Return the default journey: the sample app's picture upload, or a GET of the start page."""
     if is_sample(settings.jar):
         return read_journey(smoke_journey(SMOKE_DEFAULTS))
-    return [StartPage.model_validate({"get": f"{settings.actuator.site}/"})]
+    return [StartPageStep.model_validate({"get": f"{settings.actuator.site}/"})]

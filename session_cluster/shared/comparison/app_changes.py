@@ -30,10 +30,10 @@ IN_UNIT = {
 LONGEST_VALUE = 40
 # The variables that depend on the session profile. They aren't listed when the profile changes,
 # because the plan reports that change separately.
-OF_THE_PROFILE = re.compile(f"{ANY_REDIS}|{EXCLUDE}")
+PROFILE_DEPENDENT_VARIABLES = re.compile(f"{ANY_REDIS}|{EXCLUDE}")
 # The variables that depend on the cluster's hosts. They aren't listed for a rollback, which sets
 # them to their current values instead of restoring the stored values.
-OF_THE_HOSTS = re.compile(
+HOST_DEPENDENT_VARIABLES = re.compile(
     r"SPRING_(DATA_)?REDIS_(HOST|PORT|PASSWORD|SENTINEL|SSL)|SPRING_SSL_BUNDLE_PEM_SESSIONCLUSTER"
     f"|SERVER_ADDRESS|{PROXIES}"
 )
@@ -127,8 +127,8 @@ class AppChange:
         return {
             name: value
             for name, value in setup.variables.items()
-            if not (is_switch and OF_THE_PROFILE.match(name))
-            if not (self.is_rollback and OF_THE_HOSTS.match(name))
+            if not (is_switch and PROFILE_DEPENDENT_VARIABLES.match(name))
+            if not (self.is_rollback and HOST_DEPENDENT_VARIABLES.match(name))
         }
 
     def _values(self, name: str) -> str:
@@ -145,7 +145,8 @@ class AppChange:
         return {
             name: value
             for name, value in setup.variables.items()
-            if canonical(name) not in self.plain_names and not OF_THE_PROFILE.match(name)
+            if canonical(name) not in self.plain_names
+            and not PROFILE_DEPENDENT_VARIABLES.match(name)
             # Also skip the JVM's options, and the aliases that the kit sets for Spring Boot 2.
             if name != "JAVA_OPTS" and not value.startswith("${SERVER_")
         }
@@ -187,7 +188,7 @@ class AppChange:
             is_emptied = is_secret and old.strip() and not value.strip()
             # Ignore the kit's Redis variables: at planning time, the password of a Redis that isn't
             # set up yet is still empty.
-            is_the_kits = name not in declared and OF_THE_PROFILE.match(name)
+            is_the_kits = name not in declared and PROFILE_DEPENDENT_VARIABLES.match(name)
             if (is_emptied or _loses_url_password(old, value)) and not is_the_kits:
                 yield name
         for name, content in after.files.items():

@@ -22,7 +22,7 @@ def destruction_error(run: Run) -> str:
 @cache
 def _decided(run: Run, stage: StateStage) -> Once[str]:
     def decide() -> str:
-        if _is_way_back(run):
+        if _undoes_adoption(run):
             # This rollback restores the hand-made site that the kit took over. That site's app has
             # no stored settings to compare, and gets none of the running app's settings.
             return _another_site(run, has_other_configuration=True)
@@ -33,7 +33,7 @@ def _decided(run: Run, stage: StateStage) -> Once[str]:
     return Once(decide)
 
 
-def _is_way_back(run: Run) -> bool:
+def _undoes_adoption(run: Run) -> bool:
     return run.command.goes_back and run.settings.release == ORIGINAL
 
 
@@ -44,7 +44,7 @@ def _another_site(run: Run, has_other_configuration: bool) -> str:
     desired = desired_front(settings)
     effect = (
         "stop it, and bring back the site from before its adoption"
-        if _is_way_back(run)
+        if _undoes_adoption(run)
         else f"replace it with its own settings, for {desired}"
     )
     for member in run.members:

@@ -72,7 +72,7 @@ def _read(run: Run, server: Member, revision: str, fingerprint: str | None) -> A
 
     `fingerprint` is only a cache key, so that a server is read again after it has changed.
     """
-    call = call_of(read_settings.main, run.paths.layout, read_settings.Revision(revision))
+    call = call_of(read_settings.main, run.paths.layout, read_settings.SettingsQuery(revision))
     result = run.ask(server, *call, READING_TIMEOUT)
     if not result.succeeded:
         errors = [line for line in result.lines if not line.startswith("file ")]

@@ -41,7 +41,11 @@ def announced_changes(run: Run, routing: lb.Routing) -> list[str]:
     sentences = [
         *_other_inventory(run),
         *(sentence for each in changes for sentence in each.sentences()),
-        *(sentence for each in run.cluster.lb for sentence in _of_nginx(run, each, routing)),
+        *(
+            sentence
+            for each in run.cluster.lb
+            for sentence in _nginx_change_sentences(run, each, routing)
+        ),
         *_doubtful_secrets(run, changes),
         *_new_overrides(run),
     ]
@@ -55,7 +59,7 @@ def _other_inventory(run: Run) -> Iterator[str]:
             yield f"The site was last deployed from another inventory, {name}."
 
 
-def _of_nginx(run: Run, member: Member, routing: lb.Routing) -> Iterator[str]:
+def _nginx_change_sentences(run: Run, member: Member, routing: lb.Routing) -> Iterator[str]:
     facts, paths = run.facts(member), run.paths
     if not (running := running_front(paths, facts)):
         return

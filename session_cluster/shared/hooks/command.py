@@ -18,7 +18,7 @@ from pyinfra import logger
 # The number of final output lines that an error message quotes.
 LAST_LINES = 5
 # How many seconds to wait for a process to exit after a signal, and for its remaining output.
-PATIENCE = 5
+EXIT_WAIT_SECONDS = 5
 
 
 @dataclass(frozen=True)
@@ -43,7 +43,8 @@ def run_command(
         stdin=DEVNULL,
         stdout=PIPE,
         stderr=STDOUT,
-        # Start a new process group, so that `_end` can also stop the command's child processes.
+        # Start a new process group, so that `_stop_process_group` can also stop the command's child
+        # processes.
         start_new_session=True,
     )
     assert process.stdout is not None
@@ -53,8 +54,8 @@ def run_command(
     except TimeoutExpired:
         exit_code = None
     finally:
-        _end(process)
-        showing.join(PATIENCE)
+        _stop_process_group(process)
+        showing.join(EXIT_WAIT_SECONDS)
         showing.kill()
     return CommandEnd(exit_code, tuple(last))
 
@@ -66,10 +67,10 @@ def _show(name: str, output: IO[bytes], last: deque[str]) -> None:
         last.append(line)
 
 
-def _end(process: "Popen[bytes]") -> None:
+def _stop_process_group(process: "Popen[bytes]") -> None:
     # The shell may have exited and left processes running in its group.
     for number in (signal.SIGTERM, signal.SIGKILL):
         with suppress(ProcessLookupError):
             os.killpg(process.pid, number)
         with suppress(TimeoutExpired):
-            process.wait(PATIENCE)
+            process.wait(EXIT_WAIT_SECONDS)

@@ -10,7 +10,7 @@ from pyinfra.api.output import format_text
 from pyinfra.api.state import State, StateStage
 
 from roles.engine.member import Member
-from roles.engine.steps.changes import Commands, lost_lock, step
+from roles.engine.steps.changes import Commands, lost_lock_message, step
 from roles.engine.steps.run import Outcome
 from session_cluster.shared.hooks.command import run_command
 from session_cluster.shared.run.run import Run
@@ -30,7 +30,7 @@ def command_of(run: Run, hook: Hook) -> str:
     return command.strip()
 
 
-def named(run: Run, hook: Hook) -> str:
+def describe_hook(run: Run, hook: Hook) -> str:
     """Return the name of a hook and its command, in one line."""
     return f"{hook} ({shorten(command_of(run, hook), SHOWN_LENGTH, placeholder=' …')})"
 
@@ -55,7 +55,7 @@ def hook_environment(run: Run, outcome: HookOutcome, reason: str = "") -> dict[s
 def run_hook(run: Run, hook: Hook, outcome: HookOutcome, reason: str = "") -> str | None:
     """Run a hook; return an error message with the last output lines, or None on success."""
     timeout = run.settings.hook_timeout
-    logger.info(f"    Runs on this machine: {named(run, hook)}")
+    logger.info(f"    Runs on this machine: {describe_hook(run, hook)}")
     end = run_command(hook, command_of(run, hook), hook_environment(run, outcome, reason), timeout)
     if end.exit_code == 0:
         return None
@@ -63,7 +63,7 @@ def run_hook(run: Run, hook: Hook, outcome: HookOutcome, reason: str = "") -> st
     if end.exit_code is None:
         how = f"did not end within {timeout} s (hook_timeout) and was stopped"
     last = f" Last lines: {' / '.join(end.lines)}." if end.lines else " It printed nothing."
-    return f"{named(run, hook)} {how}.{last}"
+    return f"{describe_hook(run, hook)} {how}.{last}"
 
 
 def after_deploy(run: Run, ended: Outcome) -> None:
@@ -85,7 +85,7 @@ def announced_command(run: Run) -> list[str]:
     """Return the plan's line that announces before_roll, if that hook will run."""
     if not _is_due(run):
         return []
-    return [f"Runs on this machine before the first restart: {named(run, 'before_roll')}."]
+    return [f"Runs on this machine before the first restart: {describe_hook(run, 'before_roll')}."]
 
 
 def _stop(state: State, host: Host, reason: str) -> bool:
@@ -103,7 +103,7 @@ def run_command_before_roll(run: Run, member: Member) -> Commands:
     if member != run.cluster.members[0] or not executes or not _is_due(run):
         return
     lost_on = run.lease.lost_on
-    failed = lost_lock(lost_on) if lost_on else run_hook(run, "before_roll", "pending")
+    failed = lost_lock_message(lost_on) if lost_on else run_hook(run, "before_roll", "pending")
     if failed and not lost_on:
         failed += (
             f" The {run.command.work} stopped before any server was taken out of rotation. "

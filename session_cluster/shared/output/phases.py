@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from rich.progress import Progress
 
 # A phase's duration is printed only if it exceeds this many seconds.
-PATIENCE = 2
+SHOW_DURATION_AFTER_SECONDS = 2
 
 
 def step_name(state: State, op_hash: str) -> str:
@@ -71,7 +71,8 @@ class Phases(RunCallbacks):
     def _print(self, title: str, succeeded: bool = True) -> None:
         seconds, self._began = monotonic() - self._began, monotonic()
         mark = click.style("✓", "green") if succeeded else click.style("✗", "red")
-        logger.info(f"{mark} {title}{f' ({seconds:.0f} s)' if seconds > PATIENCE else ''}")
+        duration = f" ({seconds:.0f} s)" if seconds > SHOW_DURATION_AFTER_SECONDS else ""
+        logger.info(f"{mark} {title}{duration}")
 
     def announce(self, phase: str, activity: str) -> None:
         """Show `activity` next to the spinner, and track the parts of the current step.

@@ -19,10 +19,10 @@ from roles.engine.pyinfra_internals import Stage, replace_stages
 from roles.engine.steps.run import MEASURED, PHASE, PLAN
 from session_cluster.shared.output.phases import Phases, on_hosts, step_name
 
-# MACHINERY lists the folders of pyinfra whose informational messages are hidden. pyinfra's
-# operations aren't included, because they log the differences for --diff.
+# PYINFRA_INTERNAL_FOLDERS lists the folders of pyinfra whose informational messages are hidden.
+# pyinfra's operations aren't included, because they log the differences for --diff.
 PACKAGES = Path(pyinfra.__path__[0]).parent
-MACHINERY = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
+PYINFRA_INTERNAL_FOLDERS = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
 # pyinfra logs one of these messages after it has read the script for all hosts, and before it asks
 # for confirmation.
 PREPARED = ("--> Detected changes:", "--> Skipping change detection")
@@ -32,12 +32,12 @@ STEP_ERROR = re.compile(r"Error: .*executed \d+ commands")
 LAST_ERROR = re.compile(r"for the reason above\.$")
 
 
-def is_for_people(record: logging.LogRecord) -> bool:
+def is_shown_to_user(record: logging.LogRecord) -> bool:
     """Accept messages about hosts, the kit's own messages, and all warnings and errors."""
     return (
         record.levelno >= logging.WARNING
         or record.funcName == Host.log.__name__
-        or not record.pathname.startswith(MACHINERY)
+        or not record.pathname.startswith(PYINFRA_INTERNAL_FOLDERS)
     )
 
 
@@ -80,7 +80,7 @@ class QuietRun(logging.Filter):
         elif record.module == "exceptions":
             return self._fail(message)
         else:
-            return is_for_people(record)
+            return is_shown_to_user(record)
         return False
 
     def begin(self, set_stage: Stage, stage: StateStage) -> None:

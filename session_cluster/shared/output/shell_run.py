@@ -20,8 +20,8 @@ from pyinfra.api.state import State, StateStage
 from pyinfra.connectors.util import CommandOutput
 
 from roles.engine.errors import RefusedError
-from roles.engine.pyinfra_internals import Stage, replace_execution, replace_failing, replace_stages
-from roles.engine.scripts import SudoAsksError
+from roles.engine.pyinfra_internals import Stage, replace_execution, replace_stages, wrap_fail_hosts
+from roles.engine.scripts import SudoPasswordRequiredError
 from roles.engine.ssh.connecting import ADVICE
 from session_cluster.shared.output.quiet_run import STEP_ERROR
 
@@ -51,7 +51,7 @@ def _execute(execute: Callable[[], Result], host: Host) -> Result:
     try:
         code, output = execute()
     except (EOFError, OSError, SSHException) as error:
-        asks = isinstance(error, SudoAsksError)
+        asks = isinstance(error, SudoPasswordRequiredError)
         failure = "sudo asks for a password: set sudo_password_from" if asks else LOST
         host.connector_data[FAILURE] = failure
         return 1, CommandOutput([])
@@ -98,5 +98,5 @@ def report_failures(state: State) -> None:
     # pyinfra's spinner would get mixed into the command's output.
     os.environ["PYINFRA_PROGRESS"] = "off"
     replace_execution(_execute)
-    replace_failing(state, fail)
+    wrap_fail_hosts(state, fail)
     replace_stages(state, lambda set_stage: partial(begin, set_stage))

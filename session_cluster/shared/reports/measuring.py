@@ -21,10 +21,10 @@ from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
 from session_cluster.shared.reports.record import ReturningResults, record_of
 from session_cluster.shared.reports.requests import (
-    Visited,
+    ClassifiedRequests,
+    classify_requests,
     counts_of,
     needs_earlier_requests,
-    sort_requests,
 )
 from session_cluster.shared.run.run import Run
 
@@ -45,15 +45,15 @@ class Measured:
 
     before: Mapping[Member, HostFacts]
     after: Mapping[Member, HostFacts]
-    logs: Mapping[Member, Visited | None]
+    logs: Mapping[Member, ClassifiedRequests | None]
     # Descriptions of the requests that the logs don't cover. Each is printed after the word
     # "unknown".
     gaps: Sequence[str] = ()
 
     @property
-    def visited(self) -> Visited:
+    def visited(self) -> ClassifiedRequests:
         logs = list(filter(None, self.logs.values()))
-        return Visited(
+        return ClassifiedRequests(
             [each for log in logs for each in log.served],
             [each for log in logs for each in log.failed],
             sum(log.abandoned for log in logs),
@@ -72,7 +72,7 @@ def _facts_now(run: Run) -> dict[Member, HostFacts]:
     return found
 
 
-def _read_log(run: Run, lb: Member, began: float) -> tuple[Visited | None, list[str]]:
+def _read_log(run: Run, lb: Member, began: float) -> tuple[ClassifiedRequests | None, list[str]]:
     """Return a load balancer's requests during the run, and descriptions of gaps in its log."""
     # Without the log's position at the start of the run, all older requests would be counted too.
     if not (first := run.first_facts.get(lb)):
@@ -89,7 +89,7 @@ def _read_log(run: Run, lb: Member, began: float) -> tuple[Visited | None, list[
     if first.upstream and still.nginx_seconds < int(time() - began) - 1:
         gaps.append(f"while nginx was down on {lb.name}")
     refusing = record_of(run).refusing
-    return sort_requests(requests, earlier, began, settings.removed_pages, refusing), gaps
+    return classify_requests(requests, earlier, began, settings.removed_pages, refusing), gaps
 
 
 def measure(run: Run, has_worked: bool, began: float) -> Measured:
@@ -192,7 +192,7 @@ def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
     return ", ".join([*counts, f"{_sum(ended)} ended"])
 
 
-def _requests(visited: Visited, gaps: Iterable[str]) -> str:
+def _requests(visited: ClassifiedRequests, gaps: Iterable[str]) -> str:
     found = counts_of(visited)
     kinds = (f"{found[k]} {k.replace('_', ' ')}" for k in ("given_up", "refused") if found[k])
     details = f" ({named})" if (named := ", ".join(kinds)) else ""

@@ -8,7 +8,7 @@ from session_cluster.shared.run.run import Run
 
 
 @dataclass(frozen=True)
-class Check:
+class HealthCheckResult:
     """The result of one health check."""
 
     host: str
@@ -42,14 +42,14 @@ class ReturningResults:
 
 
 @dataclass
-class Record:
+class RunRecord:
     """The events of a rollout, and the exercises of a drill.
 
     A slot is one of the two JVM instances of an app server. A candidate is a started slot that
     hasn't passed its health checks yet.
     """
 
-    checks: list[Check] = field(default_factory=list)
+    checks: list[HealthCheckResult] = field(default_factory=list)
     phases: list[Phase] = field(default_factory=list)
     exercises: list[dict[str, object]] = field(default_factory=list)
     # (Unix time, upstream address, release) for each time that an address began to serve a release.
@@ -90,7 +90,7 @@ class Record:
 
     def note_check(self, host: str, check: str, began: float, passed: bool) -> None:
         """Record a health check that has just ended; `began` is from the monotonic clock."""
-        self.checks.append(Check(host, check, round(monotonic() - began, 2), passed))
+        self.checks.append(HealthCheckResult(host, check, round(monotonic() - began, 2), passed))
 
     def begin_phase(self, title: str) -> None:
         if title and [title] != [each.title for each in self.phases[-1:] if each.passed]:
@@ -102,8 +102,8 @@ class Record:
 
 
 @cache
-def record_of(run: Run) -> Record:
-    return Record()
+def record_of(run: Run) -> RunRecord:
+    return RunRecord()
 
 
 def reported_cookie_names(run: Run) -> set[str]:

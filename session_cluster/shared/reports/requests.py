@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from math import ceil
 from typing import Any
 
-from roles.agent.access_log.pages import Pages, Requests
+from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import ABANDONED, REDIRECTS
 
 MOST_BARS, MOST_PAGES = 120, 10
@@ -15,39 +15,39 @@ NGINX = "nginx alone"
 
 
 @dataclass(frozen=True)
-class Visited:
+class ClassifiedRequests:
     """The requests during a run (one execution of a command), classified as served or failed.
 
     A request that the client cancelled through no fault of the site is in neither list.
     """
 
-    served: Sequence[Requests] = ()
-    failed: Sequence[Requests] = ()
+    served: Sequence[RequestGroup] = ()
+    failed: Sequence[RequestGroup] = ()
     abandoned: int = 0
     longest_wait_seconds: float = 0
 
 
-def total(requests: Iterable[Requests]) -> int:
+def total(requests: Iterable[RequestGroup]) -> int:
     return sum(each.count for each in requests)
 
 
-def needs_earlier_requests(requests: Iterable[Requests]) -> bool:
-    return any(each.is_given_up or each.is_refused for each in requests)
+def needs_earlier_requests(requests: Iterable[RequestGroup]) -> bool:
+    return any(each.is_abandoned_after_wait or each.is_refused for each in requests)
 
 
-def sort_requests(
-    requests: Sequence[Requests],
-    earlier: Sequence[Requests],
+def classify_requests(
+    requests: Sequence[RequestGroup],
+    earlier: Sequence[RequestGroup],
     began: float,
     removed_pages: Iterable[str] = (),
     refusing: Collection[str] = (),
-) -> Visited:
+) -> ClassifiedRequests:
     """Classify a run's requests as served or failed.
 
     `earlier` has requests from before the run, which show how each page normally responds.
     `refusing` has the pages that the monitoring after the cutover found to reject requests.
     """
-    pages, stopped = Pages(removed_pages), set(refusing)
+    pages, stopped = PageHistories(removed_pages), set(refusing)
     pages.add(earlier)
     waiting = {each.page for each in earlier if each.is_slow and not pages[each.page].is_quick}
     for each in requests:
@@ -55,16 +55,20 @@ def sort_requests(
         if pages[each.page].has_stopped:
             stopped.add(each.page)
 
-    def has_failed(each: Requests) -> bool:
+    def has_failed(each: RequestGroup) -> bool:
         if each.status in REDIRECTS:
             return each.page in refusing
         is_refused = each.is_refused and each.page in stopped
-        return each.has_failed or is_refused or (each.is_given_up and each.page not in waiting)
+        return (
+            each.has_failed
+            or is_refused
+            or (each.is_abandoned_after_wait and each.page not in waiting)
+        )
 
     # If a request began before the run, count only the part of its wait that fell within the run.
     # The added seconds allow for timestamps that are rounded down to whole seconds.
     waits = (min(each.longest_wait_seconds, each.time + 2 - began) for each in requests)
-    return Visited(
+    return ClassifiedRequests(
         [each for each in requests if each.status < ABANDONED and not has_failed(each)],
         list(filter(has_failed, requests)),
         total(each for each in requests if each.status == ABANDONED),
@@ -72,13 +76,13 @@ def sort_requests(
     )
 
 
-def counts_of(visited: Visited | None) -> dict[str, float | None]:
+def counts_of(visited: ClassifiedRequests | None) -> dict[str, float | None]:
     if visited is None:
-        return dict.fromkeys(counts_of(Visited()))
+        return dict.fromkeys(counts_of(ClassifiedRequests()))
     return {
         "served": total(visited.served),
         "failed": total(visited.failed),
-        "given_up": total(each for each in visited.failed if each.is_given_up),
+        "given_up": total(each for each in visited.failed if each.is_abandoned_after_wait),
         "refused": total(each for each in visited.failed if each.status < ABANDONED),
         "abandoned": visited.abandoned,
         "longest_wait_seconds": visited.longest_wait_seconds,
@@ -86,7 +90,7 @@ def counts_of(visited: Visited | None) -> dict[str, float | None]:
 
 
 def timeline(
-    visited: Visited,
+    visited: ClassifiedRequests,
     releases: Sequence[tuple[float, str, str]],
     began: float,
     seconds: int,
@@ -114,7 +118,7 @@ def timeline(
     return {"step_seconds": step, "releases": dict(counts)}
 
 
-def failed_pages(requests: Iterable[Requests]) -> list[dict[str, object]]:
+def failed_pages(requests: Iterable[RequestGroup]) -> list[dict[str, object]]:
     failed = Counter[tuple[str, int]]()
     for each in requests:
         failed[each.page, each.status] += each.count

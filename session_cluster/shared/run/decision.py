@@ -12,7 +12,7 @@ from roles.app.artifact import Artifact
 from roles.app.facts import Revision, SlotFacts
 from roles.app.files import render_environment, render_properties, render_unit, revision_name
 from roles.app.java import java_path
-from roles.app.revisions import ORIGINAL, revision_to_go_back_to, revision_to_stay_with
+from roles.app.revisions import ORIGINAL, require_running_revision, rollback_target_revision
 from roles.engine.member import Member
 from roles.lb.static_files import StaticFolder, read_static_folder
 from roles.profile import Profile
@@ -59,9 +59,9 @@ class Decision:
             cluster = self.hosts.cluster
             all_facts = {server.name: self.hosts.facts(server) for server in cluster.app}
             self._targets[stage] = (
-                revision_to_stay_with(all_facts, cluster.settings.session_profile)
+                require_running_revision(all_facts, cluster.settings.session_profile)
                 if self.stays
-                else revision_to_go_back_to(all_facts, cluster.settings.release)
+                else rollback_target_revision(all_facts, cluster.settings.release)
             )
         return self._targets[stage]
 

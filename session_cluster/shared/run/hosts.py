@@ -110,7 +110,7 @@ class ClusterHosts(Hosts):
                 self._facts[self.stage][server.name] = spawn(self._inspect, server, facts, profile)
 
     def _inspect(self, server: Member, facts: HostFacts, profile: Profile) -> HostFacts:
-        call = call_of(inspect_slots.main, self.paths.layout, inspect_slots.Destination(profile))
+        call = call_of(inspect_slots.main, self.paths.layout, inspect_slots.TargetProfile(profile))
         result = self.ask(server, *call, FACTS_TIMEOUT)
         return facts.with_inspection(facts_in(result.lines))
 

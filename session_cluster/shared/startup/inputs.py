@@ -36,10 +36,10 @@ from session_cluster.shared.run.hosts import cluster_of
 from session_cluster.shared.startup.invocation import deploys_a_jar, needs_ssh
 from session_cluster.shared.startup.local_files import (
     KNOWN_HOSTS,
-    group_with_files_of,
     prepared,
-    typed_files,
-    with_files_of,
+    resolve_command_line_paths,
+    resolve_file_paths,
+    resolve_group_file_paths,
 )
 from session_cluster.shared.startup.operator_files import (
     ROLES,
@@ -71,7 +71,7 @@ def _groups(inventory: str) -> dict[str, Any]:
     stray = prepared(stray_settings(names))
     _stray.update((name, (inventory, value)) for name, value in stray.items())
     groups = groups_of(Path(inventory), names)
-    return {name: group_with_files_of(_folder(), group) for name, group in groups.items()}
+    return {name: resolve_group_file_paths(_folder(), group) for name, group in groups.items()}
 
 
 def validate_cluster(inventory: Inventory) -> None:
@@ -98,7 +98,7 @@ def _group_data(folder: str) -> dict[str, dict[str, Any]]:
     """
     has_defaults = Path(folder).resolve() == DEFAULTS.resolve()
     return {
-        group: with_files_of(_folder(), settings)
+        group: resolve_file_paths(_folder(), settings)
         for group, settings in _settings_in(Path(folder))
         if not (has_defaults and group in ROLES)
     }
@@ -125,7 +125,7 @@ def _read_defaults(groups: Sequence[str]) -> dict[str, dict[str, Any]]:
         # The default path only fits a checkout of the kit, which has its inventories in a
         # subfolder.
         defaults["all"][KNOWN_HOSTS] = "known_hosts"
-    return {group: with_files_of(_folder(), settings) for group, settings in defaults.items()}
+    return {group: resolve_file_paths(_folder(), settings) for group, settings in defaults.items()}
 
 
 def _warn_of_repeated_defaults(defaults: Mapping[str, Mapping[str, Any]]) -> None:
@@ -155,7 +155,7 @@ def _settings_in(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:
 
 def _command_line_data(typed: Sequence[str], login: Mapping[str, Any]) -> dict[str, Any]:
     """Parse --data and resolve its file paths. Options such as --ssh-user take precedence."""
-    return typed_files(_folder(), {**typed_data(typed), **login})
+    return resolve_command_line_paths(_folder(), {**parse_data_options(typed), **login})
 
 
 def replace_pyinfra_readers() -> None:
@@ -165,7 +165,7 @@ def replace_pyinfra_readers() -> None:
 
 
 @short_refusals()
-def typed_data(items: Iterable[str]) -> dict[str, Any]:
+def parse_data_options(items: Iterable[str]) -> dict[str, Any]:
     """Parse --data items such as app_port=8081; raises RefusedError."""
     texts = dict(item.split("=", 1) for item in items)
     return {name: _value(name, text) for name, text in texts.items()}

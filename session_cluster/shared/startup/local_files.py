@@ -44,7 +44,7 @@ def _expanded(value: Any) -> Any:
     return value
 
 
-def with_files_of(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
+def resolve_file_paths(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
     """Normalize the data, and resolve each file path that exists in the inventory's `folder`.
 
     Other relative paths are left unchanged, and so are relative to the current folder.
@@ -66,7 +66,7 @@ def _exists(path: Path) -> bool:
     return exists(path) or ("*" in path.name and exists(path.parent) and bool(matching_jars(path)))
 
 
-def typed_files(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
+def resolve_command_line_paths(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
     """Resolve file paths from the command line against the current folder, or else `folder`."""
     data = prepared(data)
     elsewhere = {
@@ -74,15 +74,15 @@ def typed_files(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
         for name, value in data.items()
         if not isinstance(value, str) or not _exists(Path(value))
     }
-    return {**data, **with_files_of(folder, elsewhere)}
+    return {**data, **resolve_file_paths(folder, elsewhere)}
 
 
-def group_with_files_of(folder: Path, group: Any) -> Any:
-    """Apply with_files_of to the data of a group in an inventory, and of its hosts."""
+def resolve_group_file_paths(folder: Path, group: Any) -> Any:
+    """Apply resolve_file_paths to the data of a group in an inventory, and of its hosts."""
     if isinstance(group, tuple):
         hosts, data = group
-        return group_with_files_of(folder, hosts), with_files_of(folder, data)
+        return resolve_group_file_paths(folder, hosts), resolve_file_paths(folder, data)
     return [
-        host if isinstance(host, str) else (host[0], with_files_of(folder, host[1]))
+        host if isinstance(host, str) else (host[0], resolve_file_paths(folder, host[1]))
         for host in group
     ]

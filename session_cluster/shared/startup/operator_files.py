@@ -11,12 +11,14 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from roles.engine.errors import RefusedError
-from roles.engine.pyinfra_data import CONNECTION_KEYS, STEERING_KEYS
+from roles.engine.pyinfra_data import CONNECTION_KEYS, EXECUTION_CONTROL_KEYS
 from roles.engine.ssh import transport
 from roles.engine.text_files import decoded, garbled_line
 from session_cluster.shared.cluster.settings import Settings
 
-PYINFRA_KEYS = [name for name in (*CONNECTION_KEYS, *STEERING_KEYS) if name.startswith("_")]
+PYINFRA_KEYS = [
+    name for name in (*CONNECTION_KEYS, *EXECUTION_CONTROL_KEYS) if name.startswith("_")
+]
 # JSON and YAML literals, with their Python equivalents.
 LITERALS = {"true": "True", "false": "False", "null": "None", "yes": "True", "no": "False"}
 # The kit's groups, and pyinfra's group of all hosts.

@@ -15,19 +15,29 @@ from time import monotonic
 
 import httpx
 
-from roles.agent.machine.network import Response
+from roles.agent.machine.network import ProbeResponse
 from roles.app.dependencies import session_starters
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
-from session_cluster.shared.cluster.journey import REFUSED_USER, StartPage, Step, may_have_session
+from session_cluster.shared.cluster.journey import (
+    REFUSED_USER,
+    JourneyStep,
+    StartPageStep,
+    may_have_session,
+)
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.reports.record import record_of, reported_cookie_names
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import server_client
-from session_cluster.shared.visits.in_redis import Forgotten, clear_caches, forget, refused_sessions
+from session_cluster.shared.visits.in_redis import (
+    SessionDeletionResult,
+    clear_caches,
+    forget,
+    refused_sessions,
+)
 from session_cluster.shared.visits.journeys import journeys_of
 from session_cluster.shared.visits.orders import log_out
-from session_cluster.shared.visits.retrying import Tried, keep_trying, within
+from session_cluster.shared.visits.retrying import RetryResult, keep_trying, within
 from session_cluster.shared.visits.sessions import expects_session, session_cookies, session_keys
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
@@ -35,10 +45,10 @@ from session_cluster.shared.visits.walk import StepFailedError
 # The names of this module's checks. The checks "start" and "readiness" run on the host itself.
 SESSIONS, SMOKE = "sessions", "smoke"
 # A new JVM is slow, so a test visitor warms it up before real visitors arrive. The warm-up ends
-# when the last LAST_LOOKS requests were hardly faster than the earlier requests, or after
-# MOST_LOOKS requests.
-LAST_LOOKS, MOST_LOOKS = 4, 30
-AS_FAST = 0.9
+# when the last WARM_UP_WINDOW requests were hardly faster than the earlier requests, or after
+# MAX_WARM_UP_REQUESTS requests.
+WARM_UP_WINDOW, MAX_WARM_UP_REQUESTS = 4, 30
+WARM_DURATION_RATIO = 0.9
 OLD_SESSION = "a session of the previous release can't be read"
 OTHER_JOURNEY = (
     "This is today's journey, which may not fit that release: `--data journey=…` sets one that does"
@@ -52,8 +62,8 @@ NO_USER_YET = (
 
 def is_warm(seconds: Sequence[float]) -> bool:
     """Return whether response times have stopped improving, given each request's duration."""
-    last, before = seconds[-LAST_LOOKS:], seconds[:-LAST_LOOKS]
-    return len(before) >= LAST_LOOKS and min(last) >= AS_FAST * min(before)
+    last, before = seconds[-WARM_UP_WINDOW:], seconds[:-WARM_UP_WINDOW]
+    return len(before) >= WARM_UP_WINDOW and min(last) >= WARM_DURATION_RATIO * min(before)
 
 
 @dataclass
@@ -106,7 +116,7 @@ class Visits:
         self._probe_cookies = dict[str, str]()
 
     @property
-    def journeys(self) -> list[list[Step]]:
+    def journeys(self) -> list[list[JourneyStep]]:
         return journeys_of(self.run).of(self.member, self.revision)
 
     def expects_session(self, visitor: Visitor) -> bool:
@@ -126,7 +136,7 @@ class Visits:
             return
         port = facts.port or self.settings.app_port
         try:
-            probe = self._arrived(self.journeys[0], Visitor.arrive, seconds, port)
+            probe = self._complete_journey(self.journeys[0], Visitor.arrive, seconds, port)
         except StepFailedError as error:
             self.said.append(f"no test session from the running release: {error}")
             return
@@ -165,14 +175,14 @@ class Visits:
         self._probe, self._probe_cookies = visitor, session_cookies(self.settings, visitor.cookies)
         self.receive(visitor, seconds)
         try:
-            within(seconds, self._look_again)
+            within(seconds, self._reuse_old_session)
         except StepFailedError as error:
             # Clean up, because the failed request may have created a new session.
             self.forget()
             return str(error)
         return None
 
-    def forget(self) -> Forgotten:
+    def forget(self) -> SessionDeletionResult:
         """End all visitors' sessions, and return the keys that were deleted from Redis."""
         keys = self._session_keys | {key for each, _ in self._visitors for key in self._keys(each)}
         forgotten = forget(self.run, keys)
@@ -199,11 +209,11 @@ class Visits:
         transport = transport_of(self.run.host(self.member))
         return server_client(self._cluster, self.member, port, transport, seconds)
 
-    def set_journey(self, visitor: Visitor, journey: Sequence[Step]) -> None:
+    def set_journey(self, visitor: Visitor, journey: Sequence[JourneyStep]) -> None:
         """Give a visitor a different journey, but keep its cookies and placeholder values."""
         visitor.journey = visitor.walk.journey = journey
 
-    def visitor(self, port: int, seconds: int, journey: Sequence[Step]) -> Visitor:
+    def visitor(self, port: int, seconds: int, journey: Sequence[JourneyStep]) -> Visitor:
         """Return a new visitor, whom `forget` logs out."""
         visitor = Visitor(self.client(port, seconds), journey, self._secrets)
         self.set_journey(visitor, journey)
@@ -242,16 +252,16 @@ class Visits:
         """
         first, *others = self.journeys
         try:
-            return self._arrived(first, arrive, seconds, self.port)
+            return self._complete_journey(first, arrive, seconds, self.port)
         except StepFailedError as error:
             # A 5xx or a missing response is the release's fault. Any other failure may mean that
             # the journey doesn't fit this release, so try the fallback journey.
-            if error.is_passing or not others:
+            if error.is_retryable or not others:
                 raise
             try:
-                visitor = self._arrived(others[0], arrive, seconds, self.port)
+                visitor = self._complete_journey(others[0], arrive, seconds, self.port)
             except StepFailedError as again:
-                error.is_passing = again.is_passing
+                error.is_retryable = again.is_retryable
                 raise error from None
             passed, failed = "today's journey", "its own"
             if first == self.settings.journey:
@@ -260,8 +270,12 @@ class Visits:
             journeys_of(self.run).say_once(self.member, line)
             return visitor
 
-    def _arrived(
-        self, journey: Sequence[Step], arrive: Callable[[Visitor], None], seconds: int, port: int
+    def _complete_journey(
+        self,
+        journey: Sequence[JourneyStep],
+        arrive: Callable[[Visitor], None],
+        seconds: int,
+        port: int,
     ) -> Visitor:
         visitor, user = self.visitor(port, seconds, journey), shared_user_of(self.run)
         user.logins += 1
@@ -270,9 +284,9 @@ class Visits:
         except StepFailedError as error:
             self._log_out(visitor)
             # The app may have refused the login because another test visitor is still logged in.
-            may_be_refused = not error.is_passing and error.status != httpx.codes.NOT_FOUND
+            may_be_refused = not error.is_retryable and error.status != httpx.codes.NOT_FOUND
             if may_be_refused and visitor.walk.login_url and user.free_sessions():
-                return self._arrived(journey, arrive, seconds, port)
+                return self._complete_journey(journey, arrive, seconds, port)
             raise
         finally:
             self.run.test_sessions.update(self._keys(visitor))
@@ -290,7 +304,7 @@ class Visits:
             check,
             seconds,
             "session_gate_timeout",
-            self._look_again,
+            self._reuse_old_session,
             before_retry=self._clear_caches,
         )
         record_of(self.run).note_check(self.member.name, SESSIONS, began, not tried.failed)
@@ -302,7 +316,7 @@ class Visits:
         if self.run.command.goes_back or self.run.failure:
             self.said += [line for line in clear_caches(self.run) if line not in self.said]
 
-    def _look_again(self) -> None:
+    def _reuse_old_session(self) -> None:
         """Repeat the last request with the old session; raises StepFailedError if it is lost.
 
         A start page works with any session, so in that case only a changed cookie reveals the loss.
@@ -311,8 +325,8 @@ class Visits:
         self._probe.look()
         cookies = session_cookies(self.settings, self._probe.cookies)
         step = self._probe.journey[-1]
-        if isinstance(step, StartPage) and cookies != self._probe_cookies:
-            raise StepFailedError(1, step, "the same session", "a new one", is_passing=False)
+        if isinstance(step, StartPageStep) and cookies != self._probe_cookies:
+            raise StepFailedError(1, step, "the same session", "a new one", is_retryable=False)
 
     def _smoke_check(self) -> tuple[Visitor | None, str | None]:
         visitor, tried = self.new_session()
@@ -326,12 +340,14 @@ class Visits:
         if REFUSED_USER in str(failed) and not refused:
             is_new = not any(self.run.facts(server).healthy for server in self.run.cluster.app)
             failed = f"{failed}. {CHECK_THE_USER}{f'. {NO_USER_YET}' if is_new else ''}"
-        is_in_doubt = journeys_of(self.run).is_in_doubt(self.member, self.revision)
-        if self.run.command.goes_back and is_in_doubt:
+        may_have_wrong_journey = journeys_of(self.run).may_have_wrong_journey(
+            self.member, self.revision
+        )
+        if self.run.command.goes_back and may_have_wrong_journey:
             return None, f"{failed}. {OTHER_JOURNEY}"
         return None, failed
 
-    def new_session(self) -> tuple[Visitor | None, Tried]:
+    def new_session(self) -> tuple[Visitor | None, RetryResult]:
         """Run the journey with retries, using a new visitor for each attempt."""
         seconds, passed = self.settings.smoke_timeout, list[Visitor]()
         # Load the stored journey first, so that loading doesn't count against the attempts'
@@ -339,7 +355,7 @@ class Visits:
         journeys_of(self.run).read(self.member, self.revision)
 
         def arrive() -> None:
-            passed.append(self.attempt(Visitor.arrive_for_sure, seconds))
+            passed.append(self.attempt(Visitor.arrive_and_reject_error_pages, seconds))
 
         # Unlike Actuator's readiness probe, an ordinary page responds before the app's start-up
         # tasks have finished. If readiness_path is such a page, retry after any error.
@@ -360,14 +376,14 @@ class Visits:
     def failed_attempt(self) -> str | None:
         """Run the journey without retries; return the error, or None on success."""
         try:
-            self.attempt(Visitor.arrive_for_sure, self.settings.smoke_timeout)
+            self.attempt(Visitor.arrive_and_reject_error_pages, self.settings.smoke_timeout)
         except StepFailedError as error:
             return str(error)
         finally:
             self.forget()
         return None
 
-    def answer(self, path: str) -> Response:
+    def answer(self, path: str) -> ProbeResponse:
         """Request `path` without a session; return the status (0 if no response) and Location."""
         client = self.visitor(self.port, self.settings.smoke_timeout, self.settings.journey).client
         try:
@@ -376,15 +392,17 @@ class Visits:
             with client.stream(
                 "GET", client.base_url.copy_with(raw_path=path.encode())
             ) as response:
-                return Response(response.status_code, response.headers.get("Location", ""))
+                return ProbeResponse(response.status_code, response.headers.get("Location", ""))
         except httpx.InvalidURL:
-            return Response(httpx.codes.BAD_REQUEST)
+            return ProbeResponse(httpx.codes.BAD_REQUEST)
         except httpx.HTTPError:
-            return Response(0)
+            return ProbeResponse(0)
         finally:
             self.forget()
 
-    def _redis_check(self, cookies: Mapping[str, str], forgotten: Forgotten) -> str | None:
+    def _redis_check(
+        self, cookies: Mapping[str, str], forgotten: SessionDeletionResult
+    ) -> str | None:
         if forgotten.trouble:
             return f"{SMOKE}: {forgotten.trouble}"
         if forgotten.keys.intersection(session_keys(self.settings, cookies)):
@@ -406,7 +424,7 @@ class Visits:
     def _warm_up(self, visitor: Visitor) -> None:
         seconds = list[float]()
         try:
-            while len(seconds) < MOST_LOOKS and not is_warm(seconds):
+            while len(seconds) < MAX_WARM_UP_REQUESTS and not is_warm(seconds):
                 began = monotonic()
                 within(self.settings.smoke_timeout, visitor.look)
                 seconds.append(monotonic() - began)

@@ -24,12 +24,12 @@ CLEAR_TIMEOUT = 60
 ASK_TIMEOUT = 10
 # How many of the 128 entries in Redis's ACL log to read. The entries that test visitors caused are
 # among the newest.
-MOST = 32
+ACL_LOG_ENTRIES = 32
 SESSIONS = ":sessions:"
 
 
 @dataclass(frozen=True)
-class Forgotten:
+class SessionDeletionResult:
     """The session keys that were deleted; `trouble` has the error if Redis couldn't be queried."""
 
     keys: frozenset[str] = frozenset()
@@ -58,10 +58,10 @@ def _on_host(
     return ScriptResult(False, [f"can't query Redis from {member.name} ({error})"])
 
 
-def forget(run: Run, keys: Collection[str]) -> Forgotten:
+def forget(run: Run, keys: Collection[str]) -> SessionDeletionResult:
     """Delete sessions from the Redis that the app uses. If it uses none, no host is contacted."""
     if not keys:
-        return Forgotten()
+        return SessionDeletionResult()
     # Exclude these keys from session counts, because the deletion may fail, and sessions of
     # Spring's indexed repository remain for another INDEX_SECONDS.
     run.test_sessions.update(keys)
@@ -72,9 +72,9 @@ def forget(run: Run, keys: Collection[str]) -> Forgotten:
     if in_redis and not results:
         results = [_as_app(run, "redis_forget", _to_delete(keys), FORGET_TIMEOUT)]
     if results and not any(result.succeeded for result in results):
-        return Forgotten(trouble=results[0].lines[0])
+        return SessionDeletionResult(trouble=results[0].lines[0])
     deleted = {line.rpartition(":")[2] for result in results for line in result.lines}
-    return Forgotten(frozenset(by_id[session] for session in deleted & by_id.keys()))
+    return SessionDeletionResult(frozenset(by_id[session] for session in deleted & by_id.keys()))
 
 
 def _to_delete(keys: Iterable[str]) -> dict[str, str]:
@@ -152,7 +152,7 @@ def refused_sessions(run: Run, seconds: float) -> str | None:
     cluster, settings = run.cluster, run.settings
     if not run.decision.profile.in_redis or not cluster.redis:
         return None
-    variables = {"port": str(settings.redis_port), "most": str(MOST)}
+    variables = {"port": str(settings.redis_port), "most": str(ACL_LOG_ENTRIES)}
     # Query every Redis host, because any of them may have been the primary at the time of the
     # denial.
     results = [

@@ -10,7 +10,12 @@ from roles.agent.queries import read_journey as query
 from roles.engine.agent import call_of
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
-from session_cluster.shared.cluster.journey import StartPage, Step, proves_sessions, variables
+from session_cluster.shared.cluster.journey import (
+    JourneyStep,
+    StartPageStep,
+    proves_sessions,
+    variables,
+)
 from session_cluster.shared.cluster.stored_journey import UnusableJourneyError, restored
 from session_cluster.shared.run.run import Run
 
@@ -22,20 +27,24 @@ class Journeys:
 
     def __init__(self, run: Run) -> None:
         self._run, self.today = run, run.settings.journey
-        self._own: dict[tuple[Member, str], list[Step] | None] = {}
-        self._settled: dict[str, list[Step]] = {}
+        self._own: dict[tuple[Member, str], list[JourneyStep] | None] = {}
+        self._settled: dict[str, list[JourneyStep]] = {}
         self._said: set[tuple[Member, str]] = set()
 
-    def of(self, member: Member, revision: str) -> list[list[Step]]:
+    def of(self, member: Member, revision: str) -> list[list[JourneyStep]]:
         """Return a revision's preferred journey, and any fallback for failures other than a 5xx."""
         if revision in self._settled:
             return [self._settled[revision]]
         own = self._own_journey(member, revision)
         if own is None or own == self.today:
             return [self.today]
-        return [self.today, own] if self.is_in_doubt(member, revision) else [own, self.today]
+        return (
+            [self.today, own]
+            if self.may_have_wrong_journey(member, revision)
+            else [own, self.today]
+        )
 
-    def is_in_doubt(self, member: Member, revision: str) -> bool:
+    def may_have_wrong_journey(self, member: Member, revision: str) -> bool:
         """Return whether the configured journey comes first, although it may not fit the revision.
 
         That is the case if the revision has no usable stored journey, or if only the configured
@@ -52,13 +61,13 @@ class Journeys:
     def is_settled(self, revision: str) -> bool:
         return revision in self._settled
 
-    def keep_todays(self, revision: str) -> None:
+    def use_configured_journey(self, revision: str) -> None:
         """From now on, test the revision only with the configured journey."""
         self._settled[revision] = self.today
 
-    def give_up_todays(self, member: Member, revision: str) -> None:
+    def use_stored_journey(self, member: Member, revision: str) -> None:
         """From now on, test the revision only with its stored journey, or else its start page."""
-        start_page = StartPage.model_validate({"get": f"{self._run.settings.actuator.site}/"})
+        start_page = StartPageStep.model_validate({"get": f"{self._run.settings.actuator.site}/"})
         self._settled[revision] = self._own_journey(member, revision) or [start_page]
 
     def say_once(self, member: Member, line: str) -> None:
@@ -66,7 +75,7 @@ class Journeys:
             self._said.add((member, line))
             self._run.host(member).log(line)
 
-    def _own_journey(self, member: Member, revision: str) -> list[Step] | None:
+    def _own_journey(self, member: Member, revision: str) -> list[JourneyStep] | None:
         """Return the journey that belongs to a revision; None if no usable journey is stored.
 
         An empty `revision` means the revision that the server should run after this command.
@@ -81,8 +90,8 @@ class Journeys:
             self._own[member, revision] = self._read(member, revision)
         return self._own[member, revision]
 
-    def _read(self, member: Member, revision: str) -> list[Step] | None:
-        call = call_of(query.main, self._run.paths.layout, query.Revision(revision))
+    def _read(self, member: Member, revision: str) -> list[JourneyStep] | None:
+        call = call_of(query.main, self._run.paths.layout, query.JourneyQuery(revision))
         result = self._run.ask(member, *call, READING_SECONDS)
         try:
             if not result.succeeded:
@@ -93,7 +102,7 @@ class Journeys:
             self.say_once(member, f"{revision} gets today's journey instead of its own: {error}")
             return None
 
-    def _usable(self, text: str) -> list[Step]:
+    def _usable(self, text: str) -> list[JourneyStep]:
         journey = restored(text, self.today)
         # Allow only the configured journey's variables. Otherwise a host could use a stored journey
         # to obtain any environment variable of the control machine.

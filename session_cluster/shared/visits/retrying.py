@@ -26,7 +26,7 @@ STARTING_RETRY_SECONDS = 3
 
 
 @dataclass
-class Tried:
+class RetryResult:
     """A check's result: `failed` has the error message, and `said` other messages for the user."""
 
     failed: str | None = None
@@ -42,7 +42,7 @@ def keep_trying(
     attempt: Callable[[], None],
     is_starting: bool = False,
     before_retry: Callable[[], None] = lambda: None,
-) -> Tried:
+) -> RetryResult:
     """Retry a check until it passes or times out, as long as its error may be temporary.
 
     A 5xx or a missing response counts as temporary, because a new JVM still has to connect to Redis
@@ -63,7 +63,7 @@ def keep_trying(
         stop=stop_after_delay(seconds) & stop_after_attempt(LEAST_ATTEMPTS),
         wait=wait_fixed(STARTING_RETRY_SECONDS if is_starting else RETRY_SECONDS),
         retry=retry_if_exception(
-            lambda error: isinstance(error, StepFailedError) and (error.is_passing or is_starting)
+            lambda error: isinstance(error, StepFailedError) and (error.is_retryable or is_starting)
         ),
         before_sleep=keep_error,
         sleep=pause,
@@ -75,11 +75,15 @@ def keep_trying(
     except StepFailedError as error:
         tried = f"tried {len(errors) + 1} times in {monotonic() - began:.0f} s"
         times = f"; {tried} ({setting} is {seconds} s)" if errors else ""
-        return Tried(f"{check}: {error}{times}", has_timed_out=error.is_passing, error=error)
+        return RetryResult(
+            f"{check}: {error}{times}", has_timed_out=error.is_retryable, error=error
+        )
     if not errors:
-        return Tried()
+        return RetryResult()
     attempt_number = len(errors) + 1
-    return Tried(said=[f"passed on attempt {attempt_number}; last error: {check}: {errors[-1]}"])
+    return RetryResult(
+        said=[f"passed on attempt {attempt_number}; last error: {check}: {errors[-1]}"]
+    )
 
 
 def within(seconds: int, attempt: Callable[[], None]) -> None:

@@ -11,7 +11,7 @@ from functools import partial
 from time import monotonic
 
 from roles.agent.machine.network import TEST_HEADER
-from session_cluster.shared.cluster.journey import UNIQUE, StartPage, may_have_session
+from session_cluster.shared.cluster.journey import UNIQUE, StartPageStep, may_have_session
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits.health_checks import Visits
 from session_cluster.shared.visits.retrying import keep_trying, within
@@ -40,7 +40,7 @@ def get_session(visits: Visits, seconds: int) -> Visitor | None:
             visitor.arrive()
 
     visitor = visits.attempt(arrive, seconds)
-    if isinstance(visitor.journey[-1], StartPage):
+    if isinstance(visitor.journey[-1], StartPageStep):
         return visitor if visits.session_cookies(visitor.cookies) else None
     return visitor if may_have_session(visitor.journey) else None
 
@@ -62,9 +62,9 @@ def use_session(
     step = visitor.journey[-1]
     is_replaced = visits.session_cookies(visitor.cookies) != visits.session_cookies(cookies)
     # A start page works with any session, so only a new cookie shows that the old one is lost.
-    if is_replaced and (needs_same_cookie or isinstance(step, StartPage)):
+    if is_replaced and (needs_same_cookie or isinstance(step, StartPageStep)):
         number = len(visitor.journey)
-        raise StepFailedError(number, step, "the same session", "a new one", is_passing=False)
+        raise StepFailedError(number, step, "the same session", "a new one", is_retryable=False)
 
 
 def _use_with_either_journey(visitor: Visitor, visits: Visits, cookies: Mapping[str, str]) -> None:
@@ -73,7 +73,11 @@ def _use_with_either_journey(visitor: Visitor, visits: Visits, cookies: Mapping[
     except StepFailedError as error:
         # The page may have a different path or text in this release, so try this release's journey.
         journey = visits.journeys[0]
-        if error.is_passing or journey == visitor.journey or not visitor.walk.can_take(journey[-1]):
+        if (
+            error.is_retryable
+            or journey == visitor.journey
+            or not visitor.walk.can_take(journey[-1])
+        ):
             raise
         visits.set_journey(visitor, journey)
         use_session(visitor, visits, cookies, needs_same_cookie=True)
@@ -138,7 +142,7 @@ def is_ended_by_logins(visits: Visits, logins: int) -> bool:
         try:
             within(seconds, first.look)
         except StepFailedError as error:
-            return not error.is_passing
+            return not error.is_retryable
     except StepFailedError:
         return False
     finally:

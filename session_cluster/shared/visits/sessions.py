@@ -8,7 +8,7 @@ from hashlib import sha256
 from uuid import UUID
 
 from roles.app.environment import configured_cookie_value
-from session_cluster.shared.cluster.journey import StartPage, proves_sessions
+from session_cluster.shared.cluster.journey import StartPageStep, proves_sessions
 from session_cluster.shared.cluster.settings import Settings
 
 # The default names of the session cookie in Spring Session and the Servlet specification.
@@ -39,7 +39,7 @@ def expects_session(settings: Settings, cookies: Mapping[str, str]) -> bool:
     If the journey only requests the start page, a session is expected only if the page has set a
     session cookie.
     """
-    if isinstance(settings.journey[-1], StartPage):
+    if isinstance(settings.journey[-1], StartPageStep):
         return bool(session_cookies(settings, cookies))
     return proves_sessions(settings.journey)
 

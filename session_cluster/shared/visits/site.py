@@ -8,7 +8,7 @@ import ssl
 from contextlib import closing
 from http.client import HTTPConnection, HTTPException
 
-from roles.agent.entrance.requests import Entrance, Request
+from roles.agent.entrance.requests import Entrance, ProbeRequest
 from roles.agent.machine.network import PROBE, PROXY_PROTOCOL, TEST_HEADER
 from roles.engine.member import url_address
 from roles.lb.settings import DEFAULT_PORTS
@@ -47,10 +47,10 @@ def request_start_page(settings: Settings, address: str) -> int | OSError | HTTP
         settings.uses_tls,
         settings.proxy_protocol,
     )
-    return status_of(Request(entrance, f"{settings.actuator.site}/"), RESPONSE_SECONDS)
+    return status_of(ProbeRequest(entrance, f"{settings.actuator.site}/"), RESPONSE_SECONDS)
 
 
-def status_of(request: Request, seconds: int) -> int | OSError | HTTPException:
+def status_of(request: ProbeRequest, seconds: int) -> int | OSError | HTTPException:
     """Send a request from the control machine; return the HTTP status, or the exception.
 
     The hosts send such requests with curl, but the control machine may not have curl.

@@ -7,7 +7,7 @@ import httpx
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
 from roles.lb.upstream import variable_name
-from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import nginx_client
 from session_cluster.shared.visits.health_checks import Visits
@@ -40,6 +40,6 @@ class VisitsThroughNginx(Visits):
             client.cookies.extract_cookies(response)
         return client
 
-    def set_journey(self, visitor: Visitor, journey: Sequence[Step]) -> None:
+    def set_journey(self, visitor: Visitor, journey: Sequence[JourneyStep]) -> None:
         """Set a visitor's journey, mapping the app's paths to the public paths of nginx_site."""
         visitor.journey, visitor.walk.journey = journey, self.settings.with_public_paths(journey)

@@ -3,7 +3,7 @@
 import json
 import time
 
-from roles.agent.entrance.requests import Entrance, Request
+from roles.agent.entrance.requests import Entrance, ProbeRequest
 from roles.agent.queries import ask_address
 from roles.engine.agent import call_of
 from roles.engine.member import url_address
@@ -11,7 +11,7 @@ from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.site import reason, status_of
 
 # The timeouts, in seconds, for the virtual IP to become reachable and for a single request.
-PATIENCE, REQUEST_SECONDS = 12, 2
+VIRTUAL_IP_WAIT_SECONDS, REQUEST_SECONDS = 12, 2
 INTERVAL = 0.3
 
 
@@ -24,9 +24,11 @@ def unanswered(run: Run) -> str | None:
     settings = run.settings
     if not settings.virtual_ip:
         return None
-    limit = time.monotonic() + PATIENCE
+    limit = time.monotonic() + VIRTUAL_IP_WAIT_SECONDS
     while True:
-        if (here := _ask_here(run)) is None or (there := _ask_there(run)) is None:
+        if (here := _error_from_control_machine(run)) is None or (
+            there := _error_from_app_server(run)
+        ) is None:
             return None
         if time.monotonic() > limit:
             return (
@@ -38,7 +40,7 @@ def unanswered(run: Run) -> str | None:
         time.sleep(INTERVAL)
 
 
-def _health_check(run: Run) -> Request:
+def _health_check(run: Run) -> ProbeRequest:
     """Return the request that nginx itself answers with 204."""
     settings, address = run.settings, url_address(run.settings.virtual_ip)
     entrance = Entrance(
@@ -47,17 +49,17 @@ def _health_check(run: Run) -> Request:
         settings.http_port,
         has_proxy_protocol=settings.proxy_protocol,
     )
-    return Request(entrance, "/")
+    return ProbeRequest(entrance, "/")
 
 
-def _ask_here(run: Run) -> str | None:
+def _error_from_control_machine(run: Run) -> str | None:
     status = status_of(_health_check(run), REQUEST_SECONDS)
     if isinstance(status, Exception):
         return reason(status)
     return None if status == 204 else f"status {status}"
 
 
-def _ask_there(run: Run) -> str | None:
+def _error_from_app_server(run: Run) -> str | None:
     servers = run.cluster.app
     server = next((each for each in servers if each not in run.cluster.lb), servers[0])
     remote = ask_address.RemoteRequest(json.dumps(_health_check(run)), REQUEST_SECONDS)

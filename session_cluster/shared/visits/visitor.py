@@ -6,7 +6,7 @@ from http.cookiejar import CookieJar, DefaultCookiePolicy
 
 import httpx
 
-from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.visits.walk import Steps, Walk
 
 REQUEST_ID = "X-Request-ID"
@@ -31,7 +31,7 @@ class Visitor:
     """Sends a journey (a scripted list of requests), and collects the request IDs in `requests`."""
 
     client: httpx.Client
-    journey: Sequence[Step]
+    journey: Sequence[JourneyStep]
     secrets: Mapping[str, str]
     requests: list[str] = field(default_factory=list)
 
@@ -45,24 +45,24 @@ class Visitor:
 
     def arrive(self) -> None:
         """Run all steps of the journey; raises StepFailedError."""
-        self._go(self.walk.arrive())
+        self._send_steps(self.walk.arrive())
 
-    def arrive_for_sure(self) -> None:
+    def arrive_and_reject_error_pages(self) -> None:
         """Like arrive, but also fail on error pages with status 200."""
         self.arrive()
         self.rule_out_error_page()
 
     def rule_out_error_page(self) -> None:
         """Raise StepFailedError if a step got the same error page that a nonexistent path gets."""
-        self._go(self.walk.rule_out_error_page())
+        self._send_steps(self.walk.rule_out_error_page())
 
     def look(self) -> None:
         """Repeat the last request; raises StepFailedError."""
-        self._go(self.walk.look())
+        self._send_steps(self.walk.look())
 
     def repeat(self, number: int) -> None:
         """Repeat a step; raises StepFailedError."""
-        self._go(self.walk.take(number))
+        self._send_steps(self.walk.take(number))
 
     def move_to(self, client: httpx.Client) -> None:
         """Continue with another client, but keep the cookies."""
@@ -74,7 +74,7 @@ class Visitor:
         """The visitor's cookies by name. If several cookies share a name, the last one wins."""
         return {cookie.name: cookie.value or "" for cookie in self.client.cookies.jar}
 
-    def _go(self, steps: Steps) -> None:
+    def _send_steps(self, steps: Steps) -> None:
         try:
             request = next(steps)
             while True:

@@ -21,8 +21,8 @@ from session_cluster.shared.cluster.journey import (
     REFUSED_USER,
     TOKEN,
     UNIQUE,
-    StartPage,
-    Step,
+    JourneyStep,
+    StartPageStep,
     substitute,
 )
 from session_cluster.shared.visits.logins import (
@@ -42,7 +42,7 @@ from session_cluster.shared.visits.pages import (
     title,
 )
 
-SIDE = 16
+PICTURE_SIDE_PIXELS = 16
 # A generator that yields each request, and receives the response with its body already read.
 Steps = Generator[httpx.Request, httpx.Response, None]
 SERVER_FAULT = 500
@@ -59,7 +59,9 @@ NAME_THE_LOGIN = "Give this step the login page's path, or see docs/journey.md f
 def new_picture(size: int = 0) -> bytes:
     """Return a random PNG, padded to `size` bytes if it is smaller."""
     stream = BytesIO()
-    Image.frombytes("RGB", (SIDE, SIDE), token_bytes(3 * SIDE**2)).save(stream, "PNG")
+    Image.frombytes(
+        "RGB", (PICTURE_SIDE_PIXELS, PICTURE_SIDE_PIXELS), token_bytes(3 * PICTURE_SIDE_PIXELS**2)
+    ).save(stream, "PNG")
     png = stream.getvalue()
     # Decoders ignore bytes after a PNG's end, and the site stores them unchanged.
     return png + token_bytes(max(0, size - len(png)))
@@ -76,26 +78,34 @@ class Unique:
 class StepFailedError(Exception):
     """An unexpected response to a step.
 
-    `is_passing` is true if the error may be temporary: there was no response, or a server error.
+    `is_retryable` is true if the error may be temporary: there was no response, or a server error.
     `status` is the HTTP status of the unexpected response, or 0 if there is none.
     """
 
     def __init__(
-        self, number: int, step: Step, expected: str, found: str, is_passing: bool, status: int = 0
+        self,
+        number: int,
+        step: JourneyStep,
+        expected: str,
+        found: str,
+        is_retryable: bool,
+        status: int = 0,
     ) -> None:
         super().__init__(f"step {number} ({step.request}): expected {expected}, found {found}")
         self.number, self.step, self.status = number, step, status
-        self.expected, self.found, self.is_passing = expected, found, is_passing
+        self.expected, self.found, self.is_retryable = expected, found, is_retryable
 
 
-def _refusal(number: int, step: Step, answers: Sequence[httpx.Response]) -> StepFailedError | None:
+def _refusal(
+    number: int, step: JourneyStep, answers: Sequence[httpx.Response]
+) -> StepFailedError | None:
     if not (sign := sign_of_refusal(answers)):
         return None
     found = f"{sign}: {REFUSED_USER} {step.login[0]}"
     return StepFailedError(number, step, "a login", found, False, answers[-1].status_code)
 
 
-def _is_login(step: Step) -> bool:
+def _is_login(step: JourneyStep) -> bool:
     """Return whether a step logs in, either with `login` or with an explicit form or JSON POST."""
     looks_like_one = LOGIN_WORDS.search(step.path) or "password" in step.form
     return bool(step.login or (step.method == "POST" and looks_like_one))
@@ -119,7 +129,7 @@ class Walk:
     """
 
     client: httpx.Client | httpx.AsyncClient
-    journey: Sequence[Step]
+    journey: Sequence[JourneyStep]
     secrets: Mapping[str, str]
     unique: Unique = field(default_factory=Unique)
     # A warning that `rule_out_error_page` sets if a nonexistent page would also pass the last step.
@@ -149,7 +159,7 @@ class Walk:
         """Repeat the last step, to check that the session still exists."""
         yield from self.take(len(self.journey))
 
-    def can_take(self, step: Step) -> bool:
+    def can_take(self, step: JourneyStep) -> bool:
         """Return whether all placeholders of a step, perhaps of another journey, have a value."""
         return all(map(self._can_fill, step.texts()))
 
@@ -172,7 +182,7 @@ class Walk:
             if is_error_page(page, missing):
                 step, found = self.journey[number - 1], "the app's error page, with status 200"
                 expected = f"a page that shows {step.shows}"
-                raise StepFailedError(number, step, expected, found, is_passing=True)
+                raise StepFailedError(number, step, expected, found, is_retryable=True)
         text = substitute(last.shows, self._values)
         if text and missing.is_success and contains_text(missing, text):
             self.doubt = (
@@ -233,14 +243,14 @@ class Walk:
                 self.login_url, self.last_html = request.url, None
             answers = [answer := (yield request)]
             while step.follows and answer.next_request is not None:
-                if isinstance(step, StartPage) and _leaves_site(answer):
+                if isinstance(step, StartPageStep) and _leaves_site(answer):
                     break
                 self._check_redirect(number, answer, len(answers))
                 self._redirected = True
                 answers.append(answer := (yield answer.next_request))
         except httpx.HTTPError as error:
             found = f"{type(error).__name__} {error}".strip()
-            raise StepFailedError(number, step, "a response", found, is_passing=True) from None
+            raise StepFailedError(number, step, "a response", found, is_retryable=True) from None
         if step.login:
             self._refusal = _refusal(number, step, answers)
         self._check(number, answer)
@@ -273,7 +283,7 @@ class Walk:
         found = f"none on the {len(search.seen)} pages tried. {NAME_THE_LOGIN}"
         raise StepFailedError(number, step, "a login form", found, False, status)
 
-    def _request(self, step: Step, path: str = "") -> httpx.Request:
+    def _request(self, step: JourneyStep, path: str = "") -> httpx.Request:
         values = self._values
         content: dict[str, Any] = {}
         path, form = path or substitute(step.path, values), substitute(step.form, values)
@@ -341,6 +351,6 @@ class Walk:
         via = f" from {answer.request.url.path}" if self._redirected else ""
         step = self.journey[number - 1]
         status = answer.status_code
-        is_passing = status >= SERVER_FAULT
+        is_retryable = status >= SERVER_FAULT
         found = f"{found}{via}{where}{self._login_doubt}"
-        raise StepFailedError(number, step, expected, found, is_passing, status)
+        raise StepFailedError(number, step, expected, found, is_retryable, status)

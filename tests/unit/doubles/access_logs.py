@@ -3,7 +3,7 @@
 import json
 from datetime import datetime
 
-from roles.agent.access_log.pages import Requests
+from roles.agent.access_log.pages import RequestGroup
 
 
 def line(status=200, uri="/", upstream="192.0.2.11:8080", at=None, **changes):
@@ -25,4 +25,4 @@ def line(status=200, uri="/", upstream="192.0.2.11:8080", at=None, **changes):
 def requests(
     count=1, status=200, path="/", client="-", method="GET", time=0.0, to="a:1", seconds=0.1
 ):
-    return Requests(time, to, status, client, method, path, path, count, seconds, seconds)
+    return RequestGroup(time, to, status, client, method, path, path, count, seconds, seconds)

@@ -2,13 +2,13 @@
 
 from functools import cache
 
-from roles.agent.deploy_lock import between_steps
+from roles.agent.deploy_lock import try_step_lock
 from roles.agent.entry import call, filled
 from roles.agent.facts import facts_in
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.machine import Machine
-from roles.agent.machine.network import Response
-from roles.agent.services.supervisor import look_at_slots
+from roles.agent.machine.network import ProbeResponse
+from roles.agent.services.supervisor import supervise_slots
 from roles.agent.slots.handover import read_order
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
@@ -66,7 +66,7 @@ class Kernel:
         return bool(self._systemd.at(port))
 
     def ask(self, url):
-        return Response(200 * self.listens(int(url.split("/")[2].partition(":")[2])))
+        return ProbeResponse(200 * self.listens(int(url.split("/")[2].partition(":")[2])))
 
     def page_from_loopback(self, url):
         return ""
@@ -176,7 +176,7 @@ class AppMachine:
         if unit in self.systemd.running and not self._is_supervising:
             self._is_supervising = True
             try:
-                has_work = look_at_slots(self._supervisor, self.layout, unit in busy)
+                has_work = supervise_slots(self._supervisor, self.layout, unit in busy)
                 (busy.add if has_work else busy.discard)(unit)
             finally:
                 self._is_supervising = False
@@ -199,7 +199,7 @@ class AppMachine:
             "families": ",".join(getattr(slot, "families", ())),
         }
         order["desired_state"] = order.pop("state")
-        with between_steps(self.machine, self.layout.state) as is_free:
+        with try_step_lock(self.machine, self.layout.state) as is_free:
             assert is_free
             return self._call("steps.slot", {**new, **order, **variables})
 

@@ -1,7 +1,7 @@
 """A load balancer: nginx routes as slots.conf.j2 says, and asks the real hold service's code."""
 
 from roles.agent.hold.backends import STANDBY, backends_in
-from roles.agent.hold.choosing import Question, address_for
+from roles.agent.hold.choosing import RoutingQuery, address_for
 from roles.agent.hold.holds import held, next_holds
 from roles.lb.backends import balancing_of
 
@@ -37,7 +37,7 @@ class Balancer:
             elif direct and not direct[0].held_by:
                 tried = {direct[0].address}
             else:
-                tried = self._ask(Question(slot))
+                tried = self._ask(RoutingQuery(slot))
             for address in tried:
                 found |= {address} if self._is_served(address) else self._fail_over(address)
         return set(filter(self._is_served, found))
@@ -77,7 +77,7 @@ class Balancer:
 
     def _fail_over(self, address):
         failed = next(each.id for each in self.backends if each.address == address)
-        return self._ask(Question(failed, has_failed=True))
+        return self._ask(RoutingQuery(failed, has_failed=True))
 
     def _ask(self, question):
         lines, waiting = self._lines, held(self.holds)

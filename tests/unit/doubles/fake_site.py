@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 
 import httpx
 
-from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.visits.visitor import Visitor, cookie_jar
 
 Answer = Callable[[httpx.Request], httpx.Response]
@@ -30,5 +30,5 @@ def visitor(
         cookies=cookie_jar(),
         transport=httpx.MockTransport(take),
     )
-    journey = [Step.model_validate(step) for step in steps]
+    journey = [JourneyStep.model_validate(step) for step in steps]
     return Visitor(client, journey, secrets), requests

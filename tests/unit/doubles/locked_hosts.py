@@ -29,7 +29,7 @@ class LockedHosts(ScriptedHosts):
         super().__init__(patch)
         self.folder = folder
         self.asked = Counter[tuple[str, str]]()
-        patch.setattr(waiting, "LOOK_SECONDS", 0.05)
+        patch.setattr(waiting, "LOCK_POLL_SECONDS", 0.05)
         patch.setattr(run_lock, "_machine", token_hex)
 
     def run(self, *work: str, **data: object) -> LockedRun:

@@ -32,7 +32,7 @@ from tests.unit.doubles.loopback_nginx import reload_nginx, running_nginx, unuse
 
 LOGS_WITHIN_SECONDS = 10
 # The features of this machine's nginx, which is Debian 12's.
-HERE = nginx(ipv6=False, says_http2=False)
+HERE = nginx(ipv6=False, has_http2_directive=False)
 
 
 @dataclass

@@ -13,7 +13,7 @@ from roles.engine.steps import run as engine_run
 from roles.redis.access import RedisAccess
 from session_cluster.rollout.rehearsal import copies
 from session_cluster.rollout.rehearsal.comparison import Rehearsal
-from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
+from session_cluster.rollout.rehearsal.pages import AppAddress, PageRequester
 from session_cluster.rollout.rehearsal.steps import rehearse_with_copies
 from tests.unit.doubles.held_lock import hold_lock
 
@@ -37,7 +37,7 @@ class RehearsingSite:
             (folder / name).chmod(0o755)
         for module in (changes, engine_run):
             patch.setattr(module, "run_script", self._run_script)
-        patch.setattr(copies, "redis_listing", self._login)
+        patch.setattr(copies, "redis_listing_access", self._login)
 
     def _login(self, group):
         client = ("redis-cli", "--user", self.user, "-p", str(self.redis.port))
@@ -102,5 +102,7 @@ class RehearsingSite:
         return AppAddress(Member("app1", "127.0.0.1"), server.server_port)
 
     def rehearse(self, new, old, **data):
-        self.pages = Pages(self.hosts.run(**data), "/cart?a[0]=1", "SESSION", is_encoded=False)
+        self.pages = PageRequester(
+            self.hosts.run(**data), "/cart?a[0]=1", "SESSION", is_encoded=False
+        )
         return rehearse_with_copies(Rehearsal(self.pages, new, old), "own")

@@ -6,7 +6,7 @@ from itertools import count
 
 from roles.agent.deploy_lock import is_alive
 from roles.agent.hold.backends import STANDBY
-from roles.agent.hold.holds import Moment
+from roles.agent.hold.holds import HoldContext
 from roles.agent.limits import SILENCE_SECONDS, STOP_SECONDS
 from roles.agent.slots.handover import read_order
 from tests.unit.doubles.app_machine import CHECKS, AppMachine, SteppingClock
@@ -133,7 +133,7 @@ class RunningSite:
         # All hosts have the same lock.
         host = next(iter(self.hosts.values()))
         run_is_alive = cache(lambda run: is_alive(host.machine, host.layout.lock_file, run))
-        moment = Moment(self.clock.now(), cache(self._jvm_at), run_is_alive)
+        moment = HoldContext(self.clock.now(), cache(self._jvm_at), run_is_alive)
         for lb in self.lbs:
             lb.look(moment._replace(is_open=lambda address: bool(moment.is_open(address))))
 

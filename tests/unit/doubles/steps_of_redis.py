@@ -15,7 +15,7 @@ from roles.redis.sentinel_steps import shared_secrets
 from session_cluster.commands.backups import backing_up, restoring
 from session_cluster.commands.backups.archive import Manifest, Snapshot
 from session_cluster.commands.backups.restoring import Backup
-from session_cluster.commands.backups.stored import Stored
+from session_cluster.commands.backups.stored import BackupHosts
 from session_cluster.commands.drill.exercises import exercises
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import inventory
@@ -39,7 +39,7 @@ def keep_on_several(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch, jar:
     hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "sentinel_primary 192.0.2.21"]
     single = hosts.run(app_jar=jar)
     with ctx_host.use(single.host(redis_host)):
-        (leave,) = sentinel_steps.leave_sentinel._inner(single.redis, redis_host)
+        (leave,) = sentinel_steps.remove_unused_sentinel._inner(single.redis, redis_host)
         leave.execute(single.host(redis_host).state, single.host(redis_host), {})
 
 
@@ -53,7 +53,7 @@ def fail_over(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def back_up_and_restore(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
     """Back up the sessions and certificates of a site, and restore them."""
-    stored = Stored(inventory(tls="self_signed", server_names=["shop.example"]))
+    stored = BackupHosts(inventory(tls="self_signed", server_names=["shop.example"]))
     hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "redis sum", "redis_replication master"]
     lb, redis_host = stored.cluster.lb[0], stored.cluster.redis[0]
     for module in (backing_up, restoring):

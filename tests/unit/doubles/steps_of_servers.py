@@ -30,8 +30,8 @@ from session_cluster.commands.patch.host_patch import find_updates
 from session_cluster.rollout.out_of_redis import list_sessions
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.rehearsal import copies
-from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
-from session_cluster.rollout.slots import Slots
+from session_cluster.rollout.rehearsal.pages import AppAddress, PageRequester
+from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.comparison import reading
 from session_cluster.shared.comparison.steps import record_site
@@ -77,7 +77,7 @@ def start_a_slot(hosts: AnsweringHosts) -> None:
     for step in (mark_format, install_slots, restore_tcp_timeout):
         (command,) = step._inner(run, server)
         command.function(run.inventory.state, run.host(server), *command.args)
-    Slots(run).act(Actions.start, Slot(server.name, "blue"))
+    SlotController(run).act(Actions.start, Slot(server.name, "blue"))
     run._inspect(server, run.facts(server), Profile.STICKY)
     reading._stored(run, server)
     pyinfra_internals._inventory_files[run.inventory] = INVENTORY
@@ -90,7 +90,9 @@ def rehearse(hosts: AnsweringHosts) -> None:
     """Run each script of a rehearsal."""
     run = hosts.run()
     copies.make_copies(run, "own")
-    Pages(run, "/", None, is_encoded=True).request(AppAddress(run.cluster.app[0], 8080), ["copy"])
+    PageRequester(run, "/", None, is_encoded=True).request(
+        AppAddress(run.cluster.app[0], 8080), ["copy"]
+    )
     copies.count_classes(run, ["copy"], ["shop.Cart"])
     copies.delete_copies(run)
 
@@ -128,7 +130,7 @@ def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) ->
 def share_an_address(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
     """Set up a virtual IP address that doesn't respond to this machine."""
     monkeypatch.setattr(trial, "reconnect", lambda host: None)
-    monkeypatch.setattr(virtual_ip_visit, "_ask_here", lambda run: "no answer")
+    monkeypatch.setattr(virtual_ip_visit, "_error_from_control_machine", lambda run: "no answer")
     hosts.answers["ask_address"] = ["204"]
     run = hosts.run(virtual_ip="192.0.2.9")
     lb = run.cluster.lb[0]

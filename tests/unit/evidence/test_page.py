@@ -10,7 +10,7 @@ from evidence.access_logs import newest
 from evidence.findings import Findings
 from evidence.rendering import LANGUAGES, render, words
 from evidence.visit import Event
-from session_cluster.verify.report import Check, Verification
+from session_cluster.verify.report import Verification, VerificationCheck
 from tests.browser.chromium import chromium
 from tests.unit.doubles.example_findings import findings, visit
 
@@ -104,7 +104,9 @@ def test_charts_have_light_text_in_dark_mode(browser: Browser, file: Path) -> No
 
 def test_report_on_a_deployment_shows_verification_and_logs(page: Page, tmp_path: Path) -> None:
     logs = visit("sticky", Event.LOGS)
-    verification = Verification([Check("app1: ports"), Check("lb1: <b>", "<i>")], ["it was there"])
+    verification = Verification(
+        [VerificationCheck("app1: ports"), VerificationCheck("lb1: <b>", "<i>")], ["it was there"]
+    )
     report = Findings({}, {}, "again", [logs, newest(logs)], verification=verification)
     (tmp_path / "site.html").write_text(render(report), encoding="utf-8")
     page.goto((tmp_path / "site.html").as_uri())

@@ -11,7 +11,7 @@ from evidence.visit import Event, Phase
 from lab.ledger.judgement import Verdict
 from roles.engine.errors import RefusedError
 from session_cluster.verify.access_log import parse_log
-from session_cluster.verify.report import Check, read_verification
+from session_cluster.verify.report import VerificationCheck, read_verification
 from tests.unit.doubles.examples import cluster
 
 OUTPUT = """\
@@ -79,8 +79,8 @@ def test_chart_has_newest_requests_of_most_active_visitors() -> None:
 def test_verification_results_have_checks_and_findings(tmp_path: Path) -> None:
     (tmp_path / "verification.xml").write_text(REPORT, encoding="utf-8")
     verification = read_verification(tmp_path / "verification.xml", "pytest")
-    assert verification.checks[0] == Check("app1: the clock is right")
-    assert verification.failed == [Check("lb1: ports", "Failed: lb1: a port is open")]
+    assert verification.checks[0] == VerificationCheck("app1: the clock is right")
+    assert verification.failed == [VerificationCheck("lb1: ports", "Failed: lb1: a port is open")]
     assert len(verification.checks) == 2
     assert verification.seen == ["redis1: a key is there, TTL 1800 s"]
 

@@ -9,7 +9,7 @@ from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 from lab.ledger import stay
 from lab.ledger.judgement import Verdict
 from lab.ledger.traffic import Traffic
-from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.verify.target import Target
 from tests.unit.doubles.ledger_site import LedgerSite, LoopbackTarget, ledger_site
 
@@ -18,8 +18,8 @@ pytestmark = pytest.mark.thorough
 VISITORS = 4
 # Unlike visitors of the sample app, these know only the steps below.
 JOURNEY = [
-    Step.model_validate({"post": "/image", "file": {"image": "{unique}"}}),
-    Step.model_validate({"get": "/image/raw", "gives": "{unique}"}),
+    JourneyStep.model_validate({"post": "/image", "file": {"image": "{unique}"}}),
+    JourneyStep.model_validate({"get": "/image/raw", "gives": "{unique}"}),
 ]
 
 

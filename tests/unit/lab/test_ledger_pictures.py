@@ -7,11 +7,11 @@ from PIL import Image
 
 from lab.ledger.pictures import EDITS, Pixels, read_pixels
 from lab.ledger.truth import edited, uploaded
-from session_cluster.shared.visits.walk import SIDE, new_picture
+from session_cluster.shared.visits.walk import PICTURE_SIDE_PIXELS, new_picture
 
 
 def solid(colour: tuple[int, int, int]) -> Pixels:
-    return Pixels(SIDE, SIDE, bytes(colour) * SIDE**2)
+    return Pixels(PICTURE_SIDE_PIXELS, PICTURE_SIDE_PIXELS, bytes(colour) * PICTURE_SIDE_PIXELS**2)
 
 
 def test_new_pictures_are_unique() -> None:
@@ -23,7 +23,10 @@ def test_picture_is_small_unless_size_is_given() -> None:
     large = new_picture(100_000)
     assert len(large) == 100_000
     pixels = read_pixels(large)
-    assert pixels is not None and (pixels.width, pixels.height) == (SIDE, SIDE)
+    assert pixels is not None and (pixels.width, pixels.height) == (
+        PICTURE_SIDE_PIXELS,
+        PICTURE_SIDE_PIXELS,
+    )
 
 
 @pytest.mark.parametrize("content", [b"", b"<html>", new_picture()[:200]])
@@ -42,13 +45,17 @@ def test_grayscale_converts_colours_as_the_site_does(
 
 
 def test_crop_keeps_upper_half() -> None:
-    image = Image.new("RGB", (SIDE, SIDE), "white")
-    image.paste("black", (0, 0, SIDE, SIDE // 2))
+    image = Image.new("RGB", (PICTURE_SIDE_PIXELS, PICTURE_SIDE_PIXELS), "white")
+    image.paste("black", (0, 0, PICTURE_SIDE_PIXELS, PICTURE_SIDE_PIXELS // 2))
     stream = BytesIO()
     image.save(stream, "PNG")
     pixels = read_pixels(stream.getvalue())
     assert pixels is not None
-    assert EDITS[1].makes(pixels) == Pixels(SIDE, SIDE // 2, bytes(3 * SIDE * SIDE // 2))
+    assert EDITS[1].makes(pixels) == Pixels(
+        PICTURE_SIDE_PIXELS,
+        PICTURE_SIDE_PIXELS // 2,
+        bytes(3 * PICTURE_SIDE_PIXELS * PICTURE_SIDE_PIXELS // 2),
+    )
 
 
 def test_edit_changes_picture_and_repeating_it_does_not() -> None:

@@ -46,4 +46,4 @@ take() { # take COMMAND: runs COMMAND in the sandbox, and prints up to `most` by
 
 # Succeeds if the command of the last `take` succeeded. A marker file is needed because a pipeline returns only the exit
 # code of its last command.
-took_all() { [ -e "$work/all" ]; }
+confined_command_succeeded() { [ -e "$work/all" ]; }

@@ -46,7 +46,7 @@ version_of_java() { # version_of_java COMMAND: prints the major version, such as
 
 # Prints the path of a JDK's libjvm.so. A JDK silently ignores a class data sharing archive from another build, for
 # example after a security update. To detect that, the kit gives each archive the modification time of libjvm.so.
-java_library() { # java_library COMMAND
+libjvm_path() { # libjvm_path COMMAND
     leads_to=$(readlink -f "$1")
     echo "${leads_to%/bin/java}/lib/server/libjvm.so"
 }
@@ -54,7 +54,7 @@ java_library() { # java_library COMMAND
 wants_archive() { # wants_archive COMMAND RELEASE_FOLDER: succeeds if the class archive is yet to be made, or stale
     [ -e "$2/java.options" ] || return 1
     [ -s "$2/java.options" ] || return 0
-    library=$(java_library "$1")
+    library=$(libjvm_path "$1")
     [ -e "$library" ] && [ -e "$2/app.jsa" ] &&
         [ "$(stat -c %Y "$library")" != "$(stat -c %Y "$2/app.jsa")" ]
 }

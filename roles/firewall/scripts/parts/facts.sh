@@ -102,8 +102,8 @@ print_other_apps() {
             else
                 echo "other_app $other_app allows"
             fi
-        elif find_place "$another_environment_file" "$other_app" && [ -e "$place" ] ||
-            { find_place "$another_site_link" "$other_app" && [ -e "$place" ]; } ||
+        elif resolve_app_path "$another_environment_file" "$other_app" && [ -e "$place" ] ||
+            { resolve_app_path "$another_site_link" "$other_app" && [ -e "$place" ]; } ||
             [ -e "${redis_password_file%/*}/$other_app.password" ]; then
             echo "other_app $other_app unknown"
         fi

@@ -3,7 +3,7 @@
 
 # Tests whether the takeover of a hand-made site was undone. The kit's files then still exist, but no visitor
 # reaches the backends that they list.
-has_gone_back() {
+is_adoption_undone() {
     [ -e "$adopted" ] && [ ! -e "$adopted/state" ] && [ -e "$own_site_file" ] && [ ! -e "$own_site_link" ]
 }
 
@@ -23,7 +23,7 @@ print_nginx() {
             awk '/^# configuration file /{ shown = !/mime\.types:$/ } shown' | base64 -w 0)"
     fi
     [ -z "$own_includes" ] || ask_agent queries.nginx_includes
-    if [ -e "$upstream_file" ] && ! has_gone_back; then
+    if [ -e "$upstream_file" ] && ! is_adoption_undone; then
         loaded=$({
             # shellcheck disable=SC2086
             cat $lb_files 2>/dev/null

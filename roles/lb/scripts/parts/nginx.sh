@@ -53,7 +53,7 @@ install_site() {
     mkdir -p "${site_link%/*}"
     ln -sfn "$site_file" "$site_link"
     if [ -e "$own_site_file" ]; then ln -sfn "$own_site_file" "$own_site_link"; else rm -f "$own_site_link"; fi
-    fit_names "$nginx_names_file" "$nginx_conf" "$(dirname "$site_link")"
+    size_server_name_buckets "$nginx_names_file" "$nginx_conf" "$(dirname "$site_link")"
 }
 
 # Worker limits, which can only be set in nginx's main file.
@@ -93,7 +93,7 @@ size_workers() { # size_workers FILE CONNECTIONS OPEN_FILES: everything else in 
 # so a name of more than 46 characters would fail to load. The directive applies to all sites, and is not written if
 # another file already sets it.
 
-fit_names() { # fit_names FILE NGINX_CONF SITES
+size_server_name_buckets() { # size_server_name_buckets FILE NGINX_CONF SITES
     longest=$(cat "$3"/* 2>/dev/null | sed -n 's/^[[:space:]]*server_name[[:space:]]\([^;]*\).*/\1/p' | tr -s ' \t' '\n' |
         awk 'length > longest { longest = length } END { print longest + 0 }')
     others=$(find "$2" "$(dirname "$1")" -name '*.conf' ! -path "$1" 2>/dev/null || true)

@@ -55,7 +55,7 @@ remove_lb() {
     fi
     rm -f "$@"
     limit_shutdown "$nginx_shutdown_file" "$nginx_conf" "${site_link%/*}"
-    fit_names "$nginx_names_file" "$nginx_conf" "${site_link%/*}"
+    size_server_name_buckets "$nginx_names_file" "$nginx_conf" "${site_link%/*}"
     if ! report=$(nginx -t 2>&1); then
         put_back
         say "nginx rejects its configuration without the site $app_name, so the site stays: $report"

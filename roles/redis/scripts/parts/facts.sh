@@ -15,7 +15,7 @@ print_installed_namespace() {
     sed -n "s/^user $app_name [^~]*~\([^ ]*\):\*.*/\1/p" "$redis_users" 2>/dev/null
 }
 
-ask_redis_for() { # ask_redis_for PASSWORD_FILE COMMAND...
+query_redis_with_password() { # query_redis_with_password PASSWORD_FILE COMMAND...
     read -r password <"$1"
     shift
     # shellcheck disable=SC2086
@@ -38,22 +38,22 @@ visitors_sessions() { # visitors_sessions KEYS
 # sessions are queried: the default repository has no `expires` keys, so all of its sessions would be.
 count_logged_out() { # count_logged_out SESSIONS
     printf '%s\n' "$1" | awk '/^[A-Za-z0-9:._-]+ 0$/ && ++asked <= 500 { print "hget", $1, "maxInactiveInterval" }' |
-        ask_redis_for "$redis_admin_password_file" --no-raw | grep -cE '^"0"$|xp(\\x00){4}"$'
+        query_redis_with_password "$redis_admin_password_file" --no-raw | grep -cE '^"0"$|xp(\\x00){4}"$'
 }
 
 # Prints whether the app can log in, Redis's free memory, and the number of sessions. The sessions are listed as the
 # administrator, because the app's user may lack the permission to list keys.
 print_sessions() {
     find_redis_options
-    case "$(ask_redis_for "$redis_password_file" --user "$app_name" ping)" in
+    case "$(query_redis_with_password "$redis_password_file" --user "$app_name" ping)" in
     *PONG*) echo "redis_answers yes" ;;
     *) return 0 ;;
     esac
-    ask_redis_for "$redis_admin_password_file" info memory | awk -F: '{ bytes[$1] = $2 + 0 }
+    query_redis_with_password "$redis_admin_password_file" info memory | awk -F: '{ bytes[$1] = $2 + 0 }
         END { if (bytes["maxmemory"]) printf "redis_room_kb %d\n",
             (bytes["maxmemory"] > bytes["used_memory"] ? bytes["maxmemory"] - bytes["used_memory"] : 0) / 1024 }'
     installed_namespace=$(print_installed_namespace)
-    listed=$(ask_redis_for "$redis_admin_password_file" \
+    listed=$(query_redis_with_password "$redis_admin_password_file" \
         --scan --pattern "${installed_namespace:-$session_namespace}:sessions:*") || return 0
     listed=$(visitors_sessions "$listed")
     echo "sessions_in_redis $(($(printf '%s' "$listed" | grep -c .) - $(count_logged_out "$listed")))"
@@ -63,7 +63,7 @@ print_sessions() {
 # password rotation is unfinished.
 print_replication() {
     find_redis_options
-    ask_redis_for "$redis_admin_password_file" info replication |
+    query_redis_with_password "$redis_admin_password_file" info replication |
         awk -F: '{ sub(/\r$/, ""); found[$1] = substr($0, index($0, ":") + 1) }
             "role" in found { said = found["role"] " " found["master_host"] " " found["master_link_status"] }
             END { if (said != "") print "redis_replication " said }'
@@ -76,7 +76,7 @@ print_replication() {
 
 # The following functions inspect a Redis that the kit didn't set up.
 
-ask_found() {
+query_unmanaged_redis() {
     REDISCLI_AUTH=$(cat "$redis_admin_password_file" 2>/dev/null) \
         timeout 2 "$redis_cli" -p "$found_port" "$@" 2>/dev/null
 }
@@ -97,7 +97,7 @@ print_found_redis() {
     fi
     found_port=$(sed -n 's/^port //p' "$redis_conf" | tail -n 1)
     found_port=${found_port:-6379}
-    keyspace=$(ask_found info keyspace)
+    keyspace=$(query_unmanaged_redis info keyspace)
     case "$keyspace" in
     *"# Keyspace"*) echo "found_redis runs" ;;
     *)
@@ -107,11 +107,11 @@ print_found_redis() {
     esac
     echo "found_keys $(echo "$keyspace" | sed -n 's/^db[0-9]*:keys=\([0-9]*\).*/\1/p' |
         awk '{ sum += $1 } END { print sum + 0 }')"
-    ask_found config get dir | sed -n '2s/^/found_folder /p'
-    ask_found info stats | sed -n 's/^\(expired_keys\|keyspace_hits\|keyspace_misses\):[1-9].*/found_traffic \1/p'
+    query_unmanaged_redis config get dir | sed -n '2s/^/found_folder /p'
+    query_unmanaged_redis info stats | sed -n 's/^\(expired_keys\|keyspace_hits\|keyspace_misses\):[1-9].*/found_traffic \1/p'
     ! pgrep -a -x java | grep -qv -e -Dsession-cluster.port= || echo "found_jvm yes"
     # Skip the connection that runs this CLIENT LIST command.
-    ask_found client list | grep -v ' cmd=client' |
+    query_unmanaged_redis client list | grep -v ' cmd=client' |
         sed -n 's/.* addr=\([^ ]*\):[0-9]* .*/found_client \1/p' | sort -u
 }
 

@@ -6,7 +6,7 @@
 # previous check, and reports an increase for five minutes, or until the memory limit is raised.
 print_evictions() {
     sample=$redis_evictions_file.$$
-    ask_redis_for "$redis_admin_password_file" info | tr -d '\r' | awk -F: -v now="$(date +%s)" \
+    query_redis_with_password "$redis_admin_password_file" info | tr -d '\r' | awk -F: -v now="$(date +%s)" \
         -v previous="$(cat "$redis_evictions_file" 2>/dev/null)" -v sample="$sample" '
         { info[$1] = $2 }
         END {
@@ -35,7 +35,7 @@ print_evictions() {
 print_redis_health() {
     find_redis_options
     key=$session_namespace:sessions:health:check
-    reply=$(printf '%s\n' "hmset $key a b" "del $key" | ask_redis_for "$redis_password_file" --user "$app_name" | head -n 1)
+    reply=$(printf '%s\n' "hmset $key a b" "del $key" | query_redis_with_password "$redis_password_file" --user "$app_name" | head -n 1)
     case "$reply" in
     OK) echo "redis_accepts_writes yes" ;;
     READONLY*) [ "$replicas" != 0 ] || echo "symptom down redis refuses_writes READONLY" ;;

@@ -3,14 +3,14 @@
 # closed. The certificate isn't verified, since the traffic never leaves the host. --cacert is passed anyway: without
 # it, redis-cli would spend most of its time loading all of the system's CA certificates.
 
-of_redis_tls() { # of_redis_tls DIRECTIVE: prints its value in the TLS files, which override other settings
+redis_tls_value() { # redis_tls_value DIRECTIVE: prints its value in the TLS files, which override other settings
     [ ! -e "$redis_tls" ] || sed -n "s/^$1 //p" "$redis_tls"/*.conf 2>/dev/null || true
 }
 
 redis_options() { # redis_options PORT: prints the client's options; PORT is used if TLS is off
-    tls_way=$(of_redis_tls tls-port)
+    tls_way=$(redis_tls_value tls-port)
     if [ -n "$tls_way" ]; then
-        echo "--tls --insecure --cacert $(of_redis_tls tls-cert-file) -p $tls_way"
+        echo "--tls --insecure --cacert $(redis_tls_value tls-cert-file) -p $tls_way"
     else
         echo "-p $1"
     fi
@@ -24,4 +24,4 @@ ask_redis() {
         "$redis_cli" $(redis_options "$port") "$@" 2>/dev/null | tr -d '\r'
 }
 
-redis_says() { ask_redis info "$1" | sed -n "s/^$2://p"; } # redis_says SECTION FIELD
+redis_info_field() { ask_redis info "$1" | sed -n "s/^$2://p"; } # redis_info_field SECTION FIELD

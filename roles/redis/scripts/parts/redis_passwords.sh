@@ -5,7 +5,7 @@
 #   FILE.leaving   the hashes of earlier passwords, which are valid until no client uses them
 # So a rotation interrupts no client, and an interrupted rotation can continue.
 
-keep_password() { # keep_password FILE PASSWORD: stores PASSWORD; if it is "", keeps FILE or generates a password
+ensure_password() { # ensure_password FILE PASSWORD: stores PASSWORD; if it is "", keeps FILE or generates a password
     if [ -n "$2" ]; then
         [ "$(cat "$1" 2>/dev/null)" = "$2" ] || place "$1" 0600 "$2"
     else

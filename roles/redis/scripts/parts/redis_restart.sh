@@ -25,7 +25,7 @@ dataset_bytes() { ask_redis info memory | sed -n 's/^used_memory_dataset:\([0-9]
 running_value() { ask_redis config get "$1" | tail -n 1; }
 
 desired_value() { # desired_value DIRECTIVE: its configured value, in the format of CONFIG GET
-    value=$(of_redis_tls "$1")
+    value=$(redis_tls_value "$1")
     [ -n "$value" ] || value=$(printf '%s\n' "$configuration" | sed -n "s/^$1 //p")
     case "$value" in
     *mb) echo "$((${value%mb} * 1024 * 1024))" ;;

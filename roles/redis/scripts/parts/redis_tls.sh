@@ -8,9 +8,9 @@ print_redis_tls() {
     echo "redis_tls ${sum%% *} $(cat "$redis_tls/apps/$app_name" 2>/dev/null)"
     # The last file in the list is the renewal timer, which exists only if the host creates its own certificate.
     [ ! -e "${redis_tls_files##* }" ] || echo "redis_tls_renews yes"
-    echo "redis_tls_listens $(of_redis_tls tls-port)"
+    echo "redis_tls_listens $(redis_tls_value tls-port)"
     pem='/^-----BEGIN CERT/,/^-----END CERT/p'
-    echo "redis_certificate $(sed -n "$pem" "$(of_redis_tls tls-cert-file)" 2>/dev/null | base64 -w 0)"
+    echo "redis_certificate $(sed -n "$pem" "$(redis_tls_value tls-cert-file)" 2>/dev/null | base64 -w 0)"
 }
 
 # Deletes Redis's TLS settings, renewal timer, certificates and private keys.

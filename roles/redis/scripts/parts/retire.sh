@@ -75,7 +75,7 @@ remove_redis() {
         rm -f "$redis_tls/apps/$app_name"
         if [ -e "$sentinel_users_file" ]; then
             remove_user "$sentinel_users_file"
-            forget_in_sentinel
+            delete_app_user_in_sentinel
         fi
     else
         systemctl disable --quiet --now "${redis_room_files##*/}" 2>/dev/null || true

@@ -9,7 +9,7 @@ sentinel_options() { # prints the redis-cli options for this host's Sentinel; re
 }
 
 # Deletes a retired app's user from the running Sentinel.
-forget_in_sentinel() {
+delete_app_user_in_sentinel() {
     # shellcheck disable=SC2046
     REDISCLI_AUTH=$(cat "$redis_admin_password_file") \
         timeout 5 "$redis_cli" $(sentinel_options) acl deluser "$app_name" >/dev/null 2>&1 || true

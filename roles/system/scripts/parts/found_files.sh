@@ -18,7 +18,7 @@ print_line() { # print_line KEY FILE: prints the file's first line, if it exists
     echo "$1 $line"
 }
 
-find_place() { # find_place PATH APP: sets `place` to PATH, with the placeholder ANOTHER replaced by APP
+resolve_app_path() { # resolve_app_path PATH APP: sets `place` to PATH, with the placeholder ANOTHER replaced by APP
     place=
     rest=$1
     while [ "${rest#*ANOTHER}" != "$rest" ]; do
@@ -34,10 +34,10 @@ print_neighbours() {
         neighbour=${neighbour%/}
         neighbour=${neighbour##*/}
         [ "$neighbour" != "$app_name" ] || continue
-        find_place "$another_environment_file" "$neighbour"
+        resolve_app_path "$another_environment_file" "$neighbour"
         [ ! -e "$place" ] ||
             sed -n "s/^SERVER_PORT=\"\(.*\)\"$/neighbour $neighbour app_port \1/p" "$place"
-        find_place "$another_site_link" "$neighbour"
+        resolve_app_path "$another_site_link" "$neighbour"
         [ ! -e "$place" ] ||
             sed -n "s/^ *listen \([0-9]*\)[ ;].*/neighbour $neighbour http_port \1/p" "$place"
     done

@@ -9,7 +9,7 @@ apps_with() { # apps_with ADDRESS
 
 # Prints the MAC address of another host that has the virtual address. The neighbour table lists only hosts that
 # were contacted, so the function sends a packet first.
-print_who_answers() {
+print_other_address_holder() {
     [ -z "$(ip -o address show to "$virtual_ip")" ] || return 0
     ip neighbour flush to "$virtual_ip"
     attempts=0
@@ -26,7 +26,7 @@ print_who_answers() {
 }
 
 print_keepalived() {
-    [ -z "$virtual_ip" ] || print_who_answers
+    [ -z "$virtual_ip" ] || print_other_address_holder
     [ -s "$keepalived_conf" ] || return 0
     if grep -q '^# Made by the deploy' "$keepalived_conf"; then
         print_sum keepalived_conf "$keepalived_conf"

@@ -11,7 +11,7 @@ interval=0.1
 
 # Redis rejects BGSAVE during another save or an AOF rewrite, so the command is retried.
 begins() { ask_redis bgsave | grep -q started; }
-has_ended() { [ "$(redis_says persistence rdb_bgsave_in_progress)" = 0 ]; }
+has_ended() { [ "$(redis_info_field persistence rdb_bgsave_in_progress)" = 0 ]; }
 
 exec 8>"$redis_state/snapshot"
 flock -w "$busy_timeout" 8
@@ -21,11 +21,11 @@ flock -w "$busy_timeout" 8
 }
 data=$(ask_redis config get dir | tail -n 1)
 file=$data/$(ask_redis config get dbfilename | tail -n 1)
-refuse_full_disk "$data" "$(redis_says memory used_memory_dataset)"
+refuse_full_disk "$data" "$(redis_info_field memory used_memory_dataset)"
 for stage in begins has_ended; do
     await "$busy_timeout" "$stage" || give_up "Redis did not write a snapshot within $busy_timeout s: see its log"
 done
-[ "$(redis_says persistence rdb_last_bgsave_status)" = ok ] || {
+[ "$(redis_info_field persistence rdb_last_bgsave_status)" = ok ] || {
     echo "Redis could not write a snapshot; the last lines of its log:"
     as_redis tail -n 5 "$redis_log"
     exit 1
@@ -38,7 +38,7 @@ exec 8>&-
 
 # Test a restore if the host has enough memory. Otherwise validate only the file's format.
 available=$(sed -n 's/^MemAvailable: *\([0-9]*\) kB/\1/p' /proc/meminfo)
-if [ "$((available * 1024))" -gt "$(($(redis_says memory used_memory) * 5 / 4))" ]; then
+if [ "$((available * 1024))" -gt "$(($(redis_info_field memory used_memory) * 5 / 4))" ]; then
     mkdir -m 0700 "$folder"
     ln -s /dev/fd/7 "$folder/sessions.rdb"
     taken=$(now)

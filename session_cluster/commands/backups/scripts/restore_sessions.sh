@@ -21,9 +21,9 @@ wait_for_other_runs "$redis_state" "$busy_timeout"
 [ "$(ask_redis role | head -n 1)" = master ] ||
     give_up "Redis is not the primary here or does not answer: see session-cluster status, then run the restore again"
 load
-evicted=$(redis_says stats evicted_keys)
+evicted=$(redis_info_field stats evicted_keys)
 came=0 were=0 left=1
-tls_port=$(of_redis_tls tls-port)
+tls_port=$(redis_tls_value tls-port)
 while [ "$left" != 0 ]; do
     said=$(ask_second -x eval "$move" 0 "${tls_port:-$port}" "$at_once" <"$redis_admin_password_file")
     case "$said" in
@@ -36,5 +36,5 @@ while [ "$left" != 0 ]; do
     until [ "$(behind)" -lt "$at_once" ]; do rest; done
 done
 say "$came sessions restored$([ "$were" = 0 ] || echo "; $were others already existed and did not change")"
-evicted=$(($(redis_says stats evicted_keys) - evicted))
+evicted=$(($(redis_info_field stats evicted_keys) - evicted))
 [ "$evicted" = 0 ] || say "Redis is full (redis_memory_percent): evicted the $evicted keys closest to expiry"

@@ -20,8 +20,8 @@ import org.springframework.util.ReflectionUtils;
 /** Computes checksums of an object graph, one per field. Equal content has equal checksums in every JVM. */
 class Content {
 
-    private static final int MOST_OBJECTS = 200_000;
-    private static final int MOST_DEPTH = 40;
+    private static final int MAX_GRAPH_OBJECTS = 200_000;
+    private static final int MAX_GRAPH_DEPTH = 40;
     // These fields cache a computed value, so merely reading an object would look like a change.
     private static final Set<String> CACHED = Set.of("hash", "hashCode", "toStringValue");
 
@@ -58,7 +58,7 @@ class Content {
 
     private void read(Object value, String field, long position, int depth) {
         sums.merge(field, Long.rotateLeft(position * 0x9E3779B97F4A7C15L, 29) * (1L + own(value)), Long::sum);
-        if (value == null || isPlain(value) || depth > MOST_DEPTH || seen.size() > MOST_OBJECTS || !seen.add(value)) {
+        if (value == null || isPlain(value) || depth > MAX_GRAPH_DEPTH || seen.size() > MAX_GRAPH_OBJECTS || !seen.add(value)) {
             return;
         }
         holders.putIfAbsent(value.getClass().getName(), field);

@@ -17,6 +17,6 @@ mkdir -p "${metrics_file%/*}"
     print_expiry lb shown_certificate || print_expiry lb certificate
     print_expiry redis redis_certificate
     [ ! -s "$redis_admin_password_file" ] ||
-        ask_redis_for "$redis_admin_password_file" info | tr -d '\r' | sed 's/^/info_/; s/:/ /'
+        query_redis_with_password "$redis_admin_password_file" info | tr -d '\r' | sed 's/^/info_/; s/:/ /'
 } >>"$facts"
 call_agent queries.metrics 3<"$facts" >"$metrics_file.new" && mv "$metrics_file.new" "$metrics_file"

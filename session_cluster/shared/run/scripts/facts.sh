@@ -20,7 +20,7 @@
 . monitoring/scripts/parts/metrics.sh
 . redis/scripts/parts/health.sh
 
-print_room() {
+print_free_space() {
     disks=
     for folder in $folders; do
         # A missing folder will be created on the file system of /.
@@ -66,7 +66,7 @@ print_system() {
         /^subsystem sftp/ { has_sftp = 1 }
         END { if (NR && !has_sftp) print "lacks_sftp yes" }'
     ! eval "$opens_ipv6_socket" 2>/dev/null || echo "ipv6 yes"
-    print_room
+    print_free_space
     print_full_disks
     # shellcheck disable=SC2086
     dpkg-query -W -f 'package ${Package} ${Status}\n' $packages 2>/dev/null

@@ -2,7 +2,7 @@
 
 import pytest
 
-from roles.agent.limits import EARLIEST_RESTART, LEAST_MB, NO_STOP_SECONDS, SILENCE_SECONDS
+from roles.agent.limits import EARLIEST_RESTART, MIN_AVAILABLE_MB, NO_STOP_SECONDS, SILENCE_SECONDS
 from tests.unit.doubles.app_machine import SESSION_SECONDS
 from tests.unit.doubles.lone_server import LINGER, LoneServer
 from tests.unit.doubles.tomcat import App
@@ -138,7 +138,7 @@ def test_idle_slot_stays_while_it_has_sessions():
 )
 def test_slot_stops_if_the_host_is_short_of_memory(old, store, lost):
     server = draining(old, stores=(store, store))
-    server.has_live_run, server.kernel.free_mb = True, LEAST_MB
+    server.has_live_run, server.kernel.free_mb = True, MIN_AVAILABLE_MB
     server.wait(5)
     assert server.jvm("blue")
     server.kernel.free_mb -= 1

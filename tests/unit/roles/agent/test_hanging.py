@@ -7,12 +7,13 @@ import pytest
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.commands import Commands
 from roles.agent.machine.network import waiting_requests
-from roles.agent.slots.hanging import PROBES_IF_BUSY, Silence, cause_of
+from roles.agent.slots.hanging import PROBES_IF_BUSY, FailedProbe, cause_of
 
 
 def silences(count=3, is_stopped=False, runs=True, reports=True, **threads):
     return [
-        Silence(7, is_stopped, n * runs, {"looks": n * reports, **threads}) for n in range(count)
+        FailedProbe(7, is_stopped, n * runs, {"looks": n * reports, **threads})
+        for n in range(count)
     ]
 
 
@@ -29,7 +30,7 @@ def silences(count=3, is_stopped=False, runs=True, reports=True, **threads):
         (silences(runs=False, reports=False), "frozen", "frozen"),
         (silences(PROBES_IF_BUSY - 1, reports=False), "", ""),
         (silences(PROBES_IF_BUSY, reports=False), "frozen", "frozen"),
-        ([Silence(7, False, 0, {})] * 25, "", ""),
+        ([FailedProbe(7, False, 0, {})] * 25, "", ""),
     ],
 )
 def test_cause(seen, without_sessions, with_sessions):

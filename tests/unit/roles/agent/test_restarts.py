@@ -2,7 +2,7 @@
 
 import pytest
 
-from roles.agent.deploy_lock import between_steps
+from roles.agent.deploy_lock import try_step_lock
 from roles.agent.limits import SAVED_SESSIONS_SECONDS, SILENCE_SECONDS
 from roles.agent.slots import into_redis
 from roles.agent.slots.slot import read_slot
@@ -129,7 +129,7 @@ def test_candidate_of_a_dead_run_is_killed_at_once_and_reverted_after_the_last_s
     server = serving()
     assert server.start("blue", "new")
     server.end_run()
-    with between_steps(server.machine, server.layout.state):
+    with try_step_lock(server.machine, server.layout.state):
         server.wait(20)
         assert not server.jvm("blue")
     server.wait(1)

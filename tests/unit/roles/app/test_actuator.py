@@ -39,7 +39,11 @@ def refusal(properties: dict[str, Any], **changes: object) -> str:
 def test_actuator_path_follows_spring_properties(properties: dict[str, Any], base: str) -> None:
     actuator = actuator_of(properties)
     assert (actuator.base, actuator.readiness) == (base, f"{base}/health/readiness")
-    assert (actuator.port, actuator.has_own_port, actuator.is_bound_here) == (8080, False, False)
+    assert (actuator.port, actuator.has_own_port, actuator.binds_to_loopback) == (
+        8080,
+        False,
+        False,
+    )
     assert actuator.urls == {
         "readiness": f":8080{base}/health/readiness",
         "actuator": f":8080{base}",
@@ -79,7 +83,7 @@ def test_separate_port_can_be_set_by_either_setting(
     # The app's context path does not apply to a separate port.
     assert (actuator.base, actuator.readiness) == ("/actuator", "/actuator/health/readiness")
     assert actuator.urls["readiness"] == "127.0.0.1:9090/actuator/health/readiness"
-    assert actuator.has_own_port and actuator.is_bound_here
+    assert actuator.has_own_port and actuator.binds_to_loopback
 
 
 def test_separate_port_uses_management_base_path() -> None:
@@ -101,7 +105,7 @@ def test_app_port_does_not_count_as_separate_port(
 @pytest.mark.parametrize("address", ["127.0.0.1", "0.0.0.0", "::"])
 def test_kit_does_not_bind_separate_port_if_operator_sets_address(address: str) -> None:
     actuator = actuator_of({"management.server.address": address}, readiness_port=9090)
-    assert actuator.has_own_port and not actuator.is_bound_here
+    assert actuator.has_own_port and not actuator.binds_to_loopback
 
 
 def test_contradictory_or_unusable_settings_are_refused() -> None:

@@ -11,12 +11,12 @@ from zipfile import ZIP_BZIP2, ZIP_DEFLATED, ZIP_STORED, ZipFile
 import pytest
 
 from roles.app import archive
-from roles.app.archive import LISTED
+from roles.app.archive import DIRECTORY_ENTRY_SIGNATURE
 from roles.app.artifact import MANIFEST, read_artifact
 from roles.app.configuration import Configuration
 from roles.app.delta import delta
 from roles.app.jobs import unlocked_jobs
-from roles.app.limits import JAR_SIZE, MB, MOST_REPLACED
+from roles.app.limits import JAR_SIZE, MAX_PLACEHOLDER_CHARACTERS, MB
 from roles.app.migrations.reading import read_migrations
 from roles.app.spring import application_json, properties_error
 from tests.unit.doubles.environments import app_settings
@@ -54,7 +54,7 @@ def jar_with(folder: Path, files: Mapping[str, bytes], method: int = ZIP_DEFLATE
 def claim_size(path: Path, size: int) -> Path:
     """Change the size that a JAR lists for its last file."""
     content = bytearray(path.read_bytes())
-    struct.pack_into("<I", content, content.rindex(LISTED) + SIZE_AT, size)
+    struct.pack_into("<I", content, content.rindex(DIRECTORY_ENTRY_SIGNATURE) + SIZE_AT, size)
     path.write_bytes(content)
     return path
 
@@ -130,7 +130,7 @@ def test_file_is_not_unpacked_beyond_its_listed_size(tmp_path: Path, name: str) 
 def test_placeholders_add_a_limited_text(tmp_path: Path) -> None:
     jar = artifact(tmp_path, {PROPERTIES: f"a={'${a}' * 1000}\nb=${{c:${{d}}}}\nd=e"})
     configuration = Configuration(jar, app_settings(), {})
-    assert len(configuration.value("a")) <= 4000 + MOST_REPLACED
+    assert len(configuration.value("a")) <= 4000 + MAX_PLACEHOLDER_CHARACTERS
     assert configuration.value("b") == "e"
 
 

@@ -3,7 +3,11 @@
 import pytest
 
 from roles.app.facts import AppFacts, Revision
-from roles.app.revisions import has_kept, revision_to_go_back_to, revision_to_stay_with
+from roles.app.revisions import (
+    has_stored_revision,
+    require_running_revision,
+    rollback_target_revision,
+)
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
 from tests.unit.doubles.role import role_facts
@@ -37,7 +41,7 @@ NEW = server(running=None, history=(), kept=(), installed=())
 
 def target_of_rollback(servers: list[AppFacts], named: str = "") -> str:
     all_facts = {f"app{number}": found for number, found in enumerate(servers, start=1)}
-    return revision_to_go_back_to(all_facts, named).name
+    return rollback_target_revision(all_facts, named).name
 
 
 def refusal(servers: list[AppFacts], named: str = "") -> str:
@@ -112,7 +116,7 @@ def test_rollback_to_a_named_release_uses_its_latest_settings(named: str, expect
 def test_rollback_is_possible_if_one_server_has_kept_the_revision(
     incomplete: AppFacts, named: str
 ) -> None:
-    assert not has_kept(incomplete, "r2.2")
+    assert not has_stored_revision(incomplete, "r2.2")
     assert target_of_rollback([server(), incomplete, server()], named) == "r2.2"
     assert target_of_rollback([incomplete, incomplete, server()], named) == "r2.2"
 
@@ -155,10 +159,10 @@ def test_refused_rollback_lists_the_revisions() -> None:
 
 def test_servers_keep_their_revisions_only_with_the_same_profile() -> None:
     all_facts = {"app1": server(running="r2.1"), "app2": server()}
-    assert revision_to_stay_with(all_facts, "clustered").name == "r2.1"
+    assert require_running_revision(all_facts, "clustered").name == "r2.1"
     with pytest.raises(
         RefusedError, match="app1 runs with session_profile clustered, but sticky is"
     ):
-        revision_to_stay_with(all_facts, "sticky")
+        require_running_revision(all_facts, "sticky")
     with pytest.raises(RefusedError, match="app3 has no healthy revision yet: deploy first"):
-        revision_to_stay_with({**all_facts, "app3": NEW}, "clustered")
+        require_running_revision({**all_facts, "app3": NEW}, "clustered")

@@ -6,7 +6,7 @@ import pytest
 
 from roles.certificates.facts import CertificateFacts
 from roles.certificates.settings import CertificateSettings
-from roles.certificates.tickets import KEY_BYTES, OLDEST_SECONDS, new_ticket_key, ticket_sum
+from roles.certificates.tickets import KEY_BYTES, MAX_KEY_AGE_SECONDS, new_ticket_key, ticket_sum
 from roles.engine.member import Member
 from tests.unit.doubles.role import OneRole, role_facts, role_settings
 
@@ -24,7 +24,7 @@ def test_ticket_key_is_not_created_without_tls() -> None:
     assert new_ticket_key(run, LBS) is None and ticket_sum(run, LBS) == ""
 
 
-@pytest.mark.parametrize("lines", [(), ("tickets 0ld", f"tickets_age {OLDEST_SECONDS + 1}")])
+@pytest.mark.parametrize("lines", [(), ("tickets 0ld", f"tickets_age {MAX_KEY_AGE_SECONDS + 1}")])
 def test_missing_or_old_ticket_key_is_replaced(lines: tuple[str, ...]) -> None:
     run = run_with(*lines)
     key = new_ticket_key(run, LBS)
@@ -34,5 +34,5 @@ def test_missing_or_old_ticket_key_is_replaced(lines: tuple[str, ...]) -> None:
 
 
 def test_recent_ticket_key_is_kept() -> None:
-    run = run_with("tickets 0ld", f"tickets_age {OLDEST_SECONDS}")
+    run = run_with("tickets 0ld", f"tickets_age {MAX_KEY_AGE_SECONDS}")
     assert new_ticket_key(run, LBS) is None and ticket_sum(run, LBS) == "0ld"

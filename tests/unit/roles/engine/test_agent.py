@@ -9,7 +9,7 @@ import pytest
 
 from roles.app.paths import AppPaths
 from roles.engine.agent import PYTHON, program, sources
-from roles.engine.without_python import answered
+from roles.engine.without_python import with_query_results
 from tests.unit.doubles.role import PROJECT
 
 AGENT = PROJECT / "roles/agent"
@@ -76,10 +76,12 @@ def test_host_without_python_reports_the_same_facts(tmp_path):
 
     on_host = run_program(program(["queries.app_facts"], variables), "queries.app_facts")
     assert {"blue_sessions 7", "profile sticky", "whole r1", "exposed yes"} <= set(on_host)
-    assert list(answered(["without_python queries.app_facts"], variables, shell)) == on_host
+    assert (
+        list(with_query_results(["without_python queries.app_facts"], variables, shell)) == on_host
+    )
 
 
 def test_lost_connection_is_not_taken_for_a_missing_file():
     variables = {"adopted": "/adopted", "old_ports": "8080"}
     with pytest.raises(ConnectionError, match="no answer to `stat`"):
-        list(answered(["without_python queries.old_apps"], variables, lambda script: []))
+        list(with_query_results(["without_python queries.old_apps"], variables, lambda script: []))

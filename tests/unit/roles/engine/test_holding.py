@@ -12,7 +12,7 @@ from pyinfra.api.host import Host
 from roles.agent.limits import LEASE_SECONDS
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps import holding, lock
-from roles.engine.steps.holding import Holding
+from roles.engine.steps.holding import HeldLocks
 from roles.engine.steps.lock import LOST, Lease
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.locking_runs import wait_until
@@ -29,7 +29,7 @@ class Holder:
         self.answer, self.last = ScriptResult(True, []), {}
         patch.setattr(holding, "RENEW_SECONDS", 0.01)
         patch.setattr(holding, "run_script", self._run_script)
-        self.holding = Holding(run)
+        self.holding = HeldLocks(run)
         for member in run.members:
             self.holding.take(member, abandoned="")
 

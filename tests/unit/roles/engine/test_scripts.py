@@ -77,4 +77,4 @@ def test_host_never_gets_more_sessions_than_sshd_allows(monkeypatch: pytest.Monk
     host = CountingHost()
     jobs = [gevent.spawn(remote.run_script, cast(Host, host), "facts", {}) for _ in range(45)]
     assert all(job.get(timeout=LIMIT).succeeded for job in jobs)
-    assert host.most == remote.SESSIONS
+    assert host.most == remote.MAX_SSH_SESSIONS

@@ -42,7 +42,7 @@ def test_two_runs_that_wait_for_the_same_lock_both_finish(
         assert taken(run) == WELL
         assert locked.holders(run) == {run.lease.id}
         if not ended:
-            held = locking._holding_of(run).lock.sentence()
+            held = locking._held_locks_of(run).lock.sentence()
             wait_until(lambda: f"{WAITS}{held}" in caplog.text)
         ended.append(run)
         release(run)

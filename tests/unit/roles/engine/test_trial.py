@@ -6,11 +6,11 @@ import pytest
 from pyinfra.api.exceptions import ConnectError
 
 from roles.engine.ssh.sudo import reconnect
-from roles.engine.steps.changes import confirm, trial_place
+from roles.engine.steps.changes import confirm, trial_folder
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.scripted_hosts import ScriptedHosts
 
-TRIAL = trial_place("firewall")
+TRIAL = trial_folder("firewall")
 
 
 class Connector:

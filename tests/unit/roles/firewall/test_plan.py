@@ -8,7 +8,7 @@ import pytest
 from roles.firewall.facts import FirewallFacts, FoundFirewall
 from roles.firewall.plan import (
     Service,
-    asks_for_firewall,
+    enables_firewall,
     has_firewall,
     lockout_error,
     no_firewall_reason,
@@ -34,7 +34,7 @@ def reason(host: FirewallFacts, port: int = 8080, **changes: object) -> str | No
 
 def test_new_host_gets_firewall() -> None:
     assert reason(found()) is None
-    assert asks_for_firewall(settings(), [], found())
+    assert enables_firewall(settings(), [], found())
 
 
 @pytest.mark.parametrize(
@@ -54,7 +54,7 @@ def test_auto_enables_no_firewall_that_would_affect_others(
 ) -> None:
     assert message in (reason(found(**changes)) or "")
     for mode, is_enabled in {"auto": False, "on": True, "off": False}.items():
-        assert asks_for_firewall(settings(firewall=mode), [], found(**changes)) is is_enabled
+        assert enables_firewall(settings(firewall=mode), [], found(**changes)) is is_enabled
 
 
 def test_ports_of_cluster_and_firewall_open_allow_firewall() -> None:

@@ -49,8 +49,8 @@ def run_steps(
 ) -> list[tuple[str, list[str]]]:
     """Run the steps for app1 before and after the rollout; return each action with its rules."""
     host, actions = run.host(APP1), []
-    before = firewall.let_in._inner(run, APP1, SERVICES)
-    after = firewall.shut_out._inner(run, APP1, SERVICES, lambda: is_postponed)
+    before = firewall.allow_new_hosts._inner(run, APP1, SERVICES)
+    after = firewall.block_other_hosts._inner(run, APP1, SERVICES, lambda: is_postponed)
     with ctx_host.use(host):
         for step in (*before, *after):
             calls.clear()

@@ -6,11 +6,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from roles.agent.hold.backends import Backend, backends_in
-from roles.agent.hold.choosing import ANY, Question, address_for
-from roles.agent.hold.holds import Moment, held, next_holds
+from roles.agent.hold.backends import UpstreamEntry, backends_in
+from roles.agent.hold.choosing import ANY, RoutingQuery, address_for
+from roles.agent.hold.holds import HoldContext, held, next_holds
 from roles.agent.hold.probes import Queues
-from roles.agent.hold.questions import Questions, listen
+from roles.agent.hold.questions import RoutingQueryServer, listen
 from roles.agent.limits import QUEUE_SECONDS, RELEASED_AT_ONCE, STOP_SECONDS
 from roles.lb import backends as written
 from roles.profile import Profile
@@ -20,14 +20,16 @@ START = 20
 
 
 def backend(name, profile="sticky", state="active", until=0, held_by=""):
-    return Backend(name, name, Profile(profile), state, until, held_by)
+    return UpstreamEntry(name, name, Profile(profile), state, until, held_by)
 
 
 def held_seconds(slot, closed=(), alive=(), first=0):
     """Return the seconds in which a slot is held, if it is `closed` and its run `alive` in some."""
     holds, found = {}, []
     for now in range(first, 100):
-        moment = Moment(now, lambda _, now=now: now not in closed, lambda _, now=now: now in alive)
+        moment = HoldContext(
+            now, lambda _, now=now: now not in closed, lambda _, now=now: now in alive
+        )
         holds = next_holds([slot], holds, moment, START)
         found += [now] if held(holds) else []
     return found
@@ -72,20 +74,20 @@ def test_end_of_linger_that_is_long_past_holds_nothing():
 @pytest.mark.parametrize(
     ("question", "profile", "restarting", "closed", "address"),
     [
-        (Question("a"), "sticky", "", "a", "a"),
-        (Question("a", has_failed=True), "sticky", "", "", "a"),
-        (Question("a", has_failed=True), "sticky", "", "a", "b"),
-        (Question("a"), "sticky", "a", "", None),
-        (Question("a"), "clustered", "a", "", "b"),
-        (Question("a"), "clustered", "a", "b", None),
-        (Question("unknown"), "sticky", "a", "", "b"),
-        (Question("unknown"), "sticky", "ab", "", None),
-        (Question("unknown"), "sticky", "", "ab", ANY),
+        (RoutingQuery("a"), "sticky", "", "a", "a"),
+        (RoutingQuery("a", has_failed=True), "sticky", "", "", "a"),
+        (RoutingQuery("a", has_failed=True), "sticky", "", "a", "b"),
+        (RoutingQuery("a"), "sticky", "a", "", None),
+        (RoutingQuery("a"), "clustered", "a", "", "b"),
+        (RoutingQuery("a"), "clustered", "a", "b", None),
+        (RoutingQuery("unknown"), "sticky", "a", "", "b"),
+        (RoutingQuery("unknown"), "sticky", "ab", "", None),
+        (RoutingQuery("unknown"), "sticky", "", "ab", ANY),
     ],
 )
 def test_request_goes_where_its_session_is(question, profile, restarting, closed, address):
     backends = [backend("out", profile, "out"), backend("a", profile), backend("b", profile)]
-    moment = Moment(0, lambda name: name not in closed, lambda _: True)
+    moment = HoldContext(0, lambda name: name not in closed, lambda _: True)
     holding = [each for each in backends if each.id in restarting]
     assert address_for(question, backends, holding, moment) == address
 
@@ -93,7 +95,7 @@ def test_request_goes_where_its_session_is(question, profile, restarting, closed
 def test_waiting_requests_leave_in_groups_and_others_at_once(tmp_path):
     clock = SimpleNamespace(now=lambda: 1)
     with ExitStack() as stack:
-        questions = Questions(stack.enter_context(listen(f"{tmp_path}/hold")), clock)
+        questions = RoutingQueryServer(stack.enter_context(listen(f"{tmp_path}/hold")), clock)
 
         def ask(address):
             asking = [socket.socket(socket.AF_UNIX) for _ in range(RELEASED_AT_ONCE + 1)]
@@ -136,12 +138,12 @@ def test_next_group_waits_until_the_backend_has_emptied_its_queue():
 
 def test_old_worker_that_asks_for_a_stopped_slot_gets_the_one_with_its_sessions():
     backends = [backend("other"), backend("abc2")._replace(families=("abc",))]
-    moment = Moment(0, lambda _: True, lambda _: False)
-    assert address_for(Question("abc1", has_failed=True), backends, (), moment) == "abc2"
+    moment = HoldContext(0, lambda _: True, lambda _: False)
+    assert address_for(RoutingQuery("abc1", has_failed=True), backends, (), moment) == "abc2"
 
 
 def test_held_visitor_of_a_slot_that_has_swapped_in_place_goes_to_redis():
     backends = [backend("in memory"), backend("swapped", "clustered")]
-    moment = Moment(0, lambda address: True, lambda run: True)
-    assert address_for(Question("0123456789"), backends, [], moment) == "swapped"
-    assert address_for(Question("any"), backends, [], moment) == "in memory"
+    moment = HoldContext(0, lambda address: True, lambda run: True)
+    assert address_for(RoutingQuery("0123456789"), backends, [], moment) == "swapped"
+    assert address_for(RoutingQuery("any"), backends, [], moment) == "in memory"

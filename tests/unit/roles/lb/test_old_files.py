@@ -4,7 +4,7 @@ from base64 import b64decode, b64encode
 
 import pytest
 
-from roles.agent.adoption.nginx_files import NginxPaths, put_back, rewritten_mark
+from roles.agent.adoption.nginx_files import NginxPaths, restore_original_files, rewritten_mark
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.commands import Commands
 from roles.agent.machine.errors import FailedError
@@ -90,10 +90,10 @@ def test_way_back_restores_nginx_conf_and_keeps_later_edits(host, monkeypatch, i
     machine, adopting = machine_of(Clock(), Files(), Commands(), print), host.files()
     paths = (adopted, host.state / "edited", host.folder / "sites-enabled/own", link, upstream)
     if is_accepted:
-        put_back(machine, NginxPaths(*map(str, paths)), {})
+        restore_original_files(machine, NginxPaths(*map(str, paths)), {})
         assert before.items() <= host.files().items() and not link.exists()
         assert edited in [each.read_text() for each in (host.state / "edited").iterdir()]
     else:
         with pytest.raises(FailedError, match="so the kit's stay"):
-            put_back(machine, NginxPaths(*map(str, paths)), {})
+            restore_original_files(machine, NginxPaths(*map(str, paths)), {})
         assert host.files() == adopting

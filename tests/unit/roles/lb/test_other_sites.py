@@ -4,7 +4,7 @@ import pytest
 
 from roles.lb.editing import edited
 from roles.lb.leaving import InstalledSite
-from roles.lb.other_sites import default_sockets, other_sites, servers_in, stating_defaults
+from roles.lb.other_sites import default_sockets, explicit_default_edits, other_sites, servers_in
 from roles.lb.paths import LbPaths
 
 PATHS = LbPaths("my-shop")
@@ -79,7 +79,7 @@ def test_first_block_stays_the_default_server_however_its_port_is_written(own, o
 
     def adopted(file):
         files = (MAIN, ("/etc/nginx/sites-enabled/all", file))
-        return edited(old, stating_defaults(servers_in(old), files))[0]
+        return edited(old, explicit_default_edits(servers_in(old), files))[0]
 
     assert adopted(wiki + old) == old
     assert default_sockets(servers_in(adopted(old + wiki))) == {"80"}

@@ -4,7 +4,7 @@ import pytest
 
 from roles.engine.errors import RefusedError
 from roles.lb.conflicts import nginx_clashes
-from roles.lb.contradictions import edge_contradiction
+from roles.lb.contradictions import lb_settings_contradiction
 from roles.lb.existing_sites import read_nginx
 from roles.lb.facts import LbFacts
 from roles.lb.own_routes import visitors_path
@@ -106,7 +106,7 @@ def test_certificate_may_be_anywhere_in_the_hosts_configuration(settings, files,
     found = settings(
         f"server {{ listen 443 ssl; server_name a.example; include snippets/*.conf; {ROOT} }}"
     )
-    assert found.uses_tls and edge_contradiction(found) is None
+    assert found.uses_tls and lb_settings_contradiction(found) is None
     errors = "".join(nginx_clashes(found, role_facts(LbFacts, nginx_files=files)))
     assert ("has HTTPS but no ssl_certificate" in errors) == is_refused
     assert "ssl_certificate" not in completed(found).text
@@ -114,8 +114,8 @@ def test_certificate_may_be_anywhere_in_the_hosts_configuration(settings, files,
 
 def test_own_certificate_needs_no_host_name_but_the_kits_does(settings):
     block = f"server {{ listen 443 ssl; server_name _; %s {ROOT} }}"
-    assert edge_contradiction(settings(block % CERTIFICATE)) is None
-    assert "has no full name" in edge_contradiction(settings(block % "", tls="self_signed"))
+    assert lb_settings_contradiction(settings(block % CERTIFICATE)) is None
+    assert "has no full name" in lb_settings_contradiction(settings(block % "", tls="self_signed"))
 
 
 def test_ssl_on_means_https(settings):
@@ -130,9 +130,9 @@ def test_missing_file_is_refused():
 
 def test_static_folder_and_its_variable_need_each_other(settings):
     serves = f"server {{ root $image_studio_static; {ROOT} }}"
-    assert "static_folder is not set" in edge_contradiction(settings(serves))
-    assert "nothing serves it" in edge_contradiction(lb_settings(static_folder="dist"))
-    assert edge_contradiction(settings(serves, static_folder="dist")) is None
+    assert "static_folder is not set" in lb_settings_contradiction(settings(serves))
+    assert "nothing serves it" in lb_settings_contradiction(lb_settings(static_folder="dist"))
+    assert lb_settings_contradiction(settings(serves, static_folder="dist")) is None
 
 
 def test_each_line_of_the_completed_file_leads_to_the_operators(settings):

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from roles.app.files import render_environment
-from roles.redis.access import SYSTEM_CAS, redis_access, redis_listing
+from roles.redis.access import SYSTEM_CAS, redis_access, redis_listing_access
 from roles.redis.paths import RedisPaths
 from tests.unit.doubles.redis_group import APP1, HOSTS, REDIS1, app_of, redis_group
 
@@ -29,7 +29,7 @@ def test_own_redis_is_queried_on_its_host() -> None:
         'REDISCLI_AUTH="$(cat /etc/redis/shop.password)" redis-cli --user shop -h 192.0.2.21 '
         "-p 6380 GET 'a b'"
     )
-    assert redis_listing(redis_group()).command("--scan") == (
+    assert redis_listing_access(redis_group()).command("--scan") == (
         'REDISCLI_AUTH="$(cat /etc/redis/admin.password)" redis-cli -p 6379 --scan'
     )
 
@@ -37,7 +37,7 @@ def test_own_redis_is_queried_on_its_host() -> None:
 def test_redis_with_tls_is_queried_with_tls() -> None:
     with_tls = redis_group(redis_tls=True)
     assert " --tls --insecure --cacert " in redis_access(with_tls).command("PING")
-    assert redis_listing(with_tls).command("--scan").endswith(" -p 6380 --scan")
+    assert redis_listing_access(with_tls).command("--scan").endswith(" -p 6380 --scan")
 
 
 REDIS_CLI = f"""#!/bin/sh
@@ -64,14 +64,14 @@ def test_primary_is_queried_with_several_redis_hosts(
         "5e55ion --user shop -p 26379 sentinel get-master-addr-by-name sessions",
         f"5e55ion --user shop -p 6379 -h {HOSTS[1]} GET a b",
     ]
-    assert redis_listing(several).command("--scan") == (
+    assert redis_listing_access(several).command("--scan") == (
         'REDISCLI_AUTH="$(cat /etc/redis/admin.password)" redis-cli -p 6379 --scan'
     )
 
 
 def test_external_redis_is_queried_from_app_server() -> None:
     access = redis_access(EXTERNAL)
-    assert access == redis_listing(EXTERNAL) and access.member == APP1
+    assert access == redis_listing_access(EXTERNAL) and access.member == APP1
     assert access.command("PING").endswith(
         ')" redis-cli --user shop -h redis.example.org -p 7000 --tls --cacert '
         f"{SYSTEM_CAS} --sni redis.example.org PING"

@@ -26,7 +26,7 @@ def test_all_hosts_accept_new_passwords_before_any_uses_them(
         for replication in (f"slave {HOSTS[1]} up", "master")
     )
     redis = redis_run(redis_group(3), replica, primary, replica)
-    for operation in (password_rotation.renew_passwords, password_rotation.forget_passwords):
+    for operation in (password_rotation.renew_passwords, password_rotation.disable_old_passwords):
         for member in redis.group.members:
             host = redis.run.host(member)
             with ctx_host.use(host):
@@ -59,14 +59,14 @@ def test_rotation_is_announced(
     work: str, lines: list[str], data: dict[str, Any], message: str
 ) -> None:
     redis = redis_run(redis_group(**data), redis_facts(*lines), work=work)
-    sentences = password_rotation.announced_renewal(redis)
+    sentences = password_rotation.rotation_messages(redis)
     assert len(sentences) == bool(message) and message in "".join(sentences)
 
 
 @pytest.mark.parametrize(("without", "forgets"), [("", True), ("app2", False)])
 def test_old_passwords_stay_valid_if_a_host_is_left_out(without: str, forgets: bool) -> None:
     redis = redis_run(redis_group(without=without), redis_facts(SECRETS, ROTATING))
-    steps = password_rotation.forget_passwords._inner(redis, REDIS1)
+    steps = password_rotation.disable_old_passwords._inner(redis, REDIS1)
     assert len(list(steps)) == forgets
 
 

@@ -14,7 +14,7 @@ from roles.redis.restart import (
     RedisRestart,
     read_restart,
     restart_sentences,
-    several_restart,
+    rolling_restart_message,
 )
 from roles.redis.steps import announced_restart, configure
 from roles.redis.variables import RedisAction, redis_variables
@@ -47,7 +47,7 @@ def test_restart_is_announced_with_reasons_and_duration(
 
 def test_announcement_covers_several_hosts_that_restart_one_by_one() -> None:
     restart = RedisRestart((PORT,), 7, 1)
-    assert several_restart({"redis1": restart, "redis2": restart}) == (
+    assert rolling_restart_message({"redis1": restart, "redis2": restart}) == (
         f"Redis on redis1, redis2 restarts ({PORT}), one host after the other. Before the primary "
         "restarts, a replica takes over, and writes wait for a second."
     )

@@ -1,6 +1,6 @@
 """An older Redis never replicates from a newer one, because it would lose its data."""
 
-from roles.redis.primary import announced_mixture, failover_priority, replication_error
+from roles.redis.primary import failover_priority, mixed_version_messages, replication_error
 from tests.unit.doubles.redis_group import redis_facts
 
 OLD = redis_facts(redis_version="7.0.15")
@@ -22,9 +22,9 @@ def test_host_with_oldest_version_stays_primary() -> None:
     hosts = {"redis1": OLD, "redis2": NEW, "redis3": NOT_INSTALLED}
     first, *others = (failover_priority(host, hosts) for host in hosts.values())
     assert all(first < other for other in others)
-    assert announced_mixture(hosts) == [
+    assert mixed_version_messages(hosts) == [
         "Redis 7.0 on redis1 is older than on the others and can't replicate from them, so an "
         "old one stays the primary: replace it last."
     ]
-    assert announced_mixture({"redis1": NEW, "redis2": NOT_INSTALLED}) == []
+    assert mixed_version_messages({"redis1": NEW, "redis2": NOT_INSTALLED}) == []
     assert failover_priority(NEW, {"redis1": NEW}) == first

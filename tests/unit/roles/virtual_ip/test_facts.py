@@ -8,9 +8,9 @@ from roles.engine.member import Member
 from roles.system.facts import HostAddress
 from roles.virtual_ip.facts import FoundKeepalived, VirtualAddress, VirtualIpFacts
 from roles.virtual_ip.plan import (
-    Links,
+    VrrpInterfaces,
     address_in_use,
-    find_links,
+    find_vrrp_interfaces,
     router_id,
     virtual_address_error,
 )
@@ -31,9 +31,11 @@ def reason(found: VirtualIpFacts) -> str:
 
 
 def test_address_is_added_to_the_interface_in_its_network() -> None:
-    assert find_links(ADDRESS, LB, lb(OWN, VIRTUAL)) == Links("eth0", "eth0")
+    assert find_vrrp_interfaces(ADDRESS, LB, lb(OWN, VIRTUAL)) == VrrpInterfaces("eth0", "eth0")
     public = HostAddress("eth1", ip_interface("203.0.113.5/24"))
-    assert find_links("203.0.113.10", LB, lb(OWN, public)) == Links("eth0", "eth1")
+    assert find_vrrp_interfaces("203.0.113.10", LB, lb(OWN, public)) == VrrpInterfaces(
+        "eth0", "eth1"
+    )
 
 
 @pytest.mark.parametrize(

@@ -9,15 +9,15 @@ from roles.engine.member import Member
 from roles.engine.templates import TEMPLATES
 from roles.virtual_ip.files import keepalived_files
 from roles.virtual_ip.paths import VirtualIpPaths, keepalived_file
-from roles.virtual_ip.plan import Links
+from roles.virtual_ip.plan import VrrpInterfaces
 from tests.unit.doubles.lb import lb_settings, site_text
 
 CHECK = TEMPLATES / "keepalived/session-cluster/nginx-answers.sh"
 
 
-def text_of(lbs: list[str], address: str, lb: int = 0, links: Links | None = None) -> str:
+def text_of(lbs: list[str], address: str, lb: int = 0, links: VrrpInterfaces | None = None) -> str:
     members = [Member(each, each) for each in lbs]
-    files = keepalived_files(address, members, members[lb], links or Links("eth0", "eth0"))
+    files = keepalived_files(address, members, members[lb], links or VrrpInterfaces("eth0", "eth0"))
     own = {
         VirtualIpPaths.keepalived_check,
         VirtualIpPaths.keepalived_let_go,
@@ -39,7 +39,7 @@ def test_load_balancers_send_vrrp_messages_only_to_each_other() -> None:
 
 
 def test_interface_of_virtual_address_is_tracked() -> None:
-    text = text_of(["192.0.2.1"], "203.0.113.10", links=Links("eth0", "eth1"))
+    text = text_of(["192.0.2.1"], "203.0.113.10", links=VrrpInterfaces("eth0", "eth1"))
     assert "    interface eth0\n" in text
     assert "track_interface {\n        eth1\n" in text and "203.0.113.10 dev eth1\n" in text
 

@@ -6,7 +6,7 @@ import pytest
 
 from roles.engine.errors import RefusedError
 from session_cluster.commands.backups import backing_up
-from session_cluster.commands.backups.stored import Stored
+from session_cluster.commands.backups.stored import BackupHosts
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.role import FRESH_HOST
 
@@ -29,7 +29,7 @@ def back_up(hosts, tmp_path, monkeypatch):
     def run(output, keep):
         hosts.streamed = output.encode()
         site = inventory(app_name="shop", backup_folder=str(tmp_path), keep_backups=keep)
-        return backing_up.back_up(Stored(site))
+        return backing_up.back_up(BackupHosts(site))
 
     return run
 

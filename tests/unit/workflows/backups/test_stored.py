@@ -12,7 +12,7 @@ from session_cluster.commands.backups.archive import Manifest, Snapshot, write_a
 from session_cluster.commands.backups.backing_up import plan
 from session_cluster.commands.backups.encryption import written
 from session_cluster.commands.backups.restoring import read_backup
-from session_cluster.commands.backups.stored import Stored
+from session_cluster.commands.backups.stored import BackupHosts
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.role import FRESH_HOST
@@ -38,7 +38,7 @@ def hosts(monkeypatch: pytest.MonkeyPatch) -> AnsweringHosts:
 def test_backup_prefers_a_replica_in_sync(
     hosts: AnsweringHosts, replication: tuple[str | None, ...], source: str
 ) -> None:
-    stored = Stored(inventory())
+    stored = BackupHosts(inventory())
     stored.cluster = replace(stored.cluster, every_redis=tuple(map(stored.cluster.member, HOSTS)))
     for name, state in zip(HOSTS, replication, strict=True):
         hosts.all_facts[name] = [
@@ -50,15 +50,15 @@ def test_backup_prefers_a_replica_in_sync(
 
 def test_backup_plan_names_its_sources_or_refuses_if_there_are_none(hosts: AnsweringHosts) -> None:
     hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "redis_replication master"]
-    assert plan(Stored(inventory(server_names=["shop.example"], tls="acme"))) == (
+    assert plan(BackupHosts(inventory(server_names=["shop.example"], tls="acme"))) == (
         "Copies the sessions from redis1 and the certificates of 192.0.2.1 to backups, "
         "not encrypted (backup_public_key)."
     )
     with pytest.raises(RefusedError, match="There is nothing to back up: "):
-        plan(Stored(inventory(session_profile="sticky")))
+        plan(BackupHosts(inventory(session_profile="sticky")))
     hosts.all_facts["redis1"] = FRESH_HOST.splitlines()
     with pytest.raises(RefusedError, match=r"No Redis responds on redis1\."):
-        plan(Stored(inventory()))
+        plan(BackupHosts(inventory()))
 
 
 def test_restore_refuses_missing_encrypted_or_foreign_backup(
@@ -75,7 +75,7 @@ def test_restore_refuses_missing_encrypted_or_foreign_backup(
         str(foreign): "is a backup of blog, but this inventory's app is image-studio",
     }.items():
         with pytest.raises(RefusedError, match=error):
-            read_backup(Stored(inventory(backup=backup)).cluster.settings)
+            read_backup(BackupHosts(inventory(backup=backup)).cluster.settings)
 
 
 def test_sessions_are_restored_once_a_deploy_has_installed_redis(hosts: AnsweringHosts) -> None:
@@ -83,9 +83,9 @@ def test_sessions_are_restored_once_a_deploy_has_installed_redis(hosts: Answerin
     manifest = Manifest(app_name="image-studio", sessions=snapshot, certificates={})
     backup = restoring.Backup(Path("site.tar"), None, manifest, {})
     with pytest.raises(RefusedError, match="no Redis yet for the sessions: deploy, then run this"):
-        restoring._plan(Stored(inventory()), backup)
+        restoring._plan(BackupHosts(inventory()), backup)
     deploy = hosts.run()
     assert deploy.redis.group.deploys(deploy.redis.primary())
     hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "redis sum", "redis_replication master"]
-    (line,) = restoring._plan(Stored(inventory()), backup)
+    (line,) = restoring._plan(BackupHosts(inventory()), backup)
     assert line.startswith("Restores the sessions") and "on redis1" in line

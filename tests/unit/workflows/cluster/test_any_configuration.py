@@ -13,11 +13,11 @@ from roles.app.artifact import read_artifact
 from roles.app.configuration import Configuration
 from roles.app.documents import read_properties
 from roles.app.environment import packaged_exclusions
-from roles.app.limits import MB, Allowance
+from roles.app.limits import MB, SizeBudget
 from roles.app.migrations.reading import read_migrations
 from roles.app.spring_yaml import read_yaml
 from roles.engine.errors import RefusedError
-from session_cluster.commands.init.app import open_properties
+from session_cluster.commands.init.app import placeholder_advice
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.database_urls import address, database_name, databases
 from session_cluster.shared.cluster.jar_checks import other_profiles, refuse_packaged_contradictions
@@ -78,7 +78,7 @@ def messages_about(path: Path) -> list[str]:
         (address(url) + database_name(url)).encode()
     "".join(packaged_exclusions(artifact, SETTINGS)).encode()
     read_migrations(artifact, configuration)
-    found = [*open_properties(artifact), *other_profiles(artifact, SETTINGS)]
+    found = [*placeholder_advice(artifact), *other_profiles(artifact, SETTINGS)]
     try:
         refuse_packaged_contradictions(artifact, SETTINGS)
     except RefusedError as error:
@@ -105,7 +105,7 @@ def test_lines_are_joined_as_by_javaproperties(text: str) -> None:
         expected = javaproperties.loads(text)
     except javaproperties.InvalidUEscapeError:
         return
-    assert read_properties(text, Allowance(MB)) == ([expected], None)
+    assert read_properties(text, SizeBudget(MB)) == ([expected], None)
 
 
 def test_yaml_is_read_as_by_pyyaml() -> None:
@@ -113,4 +113,4 @@ def test_yaml_is_read_as_by_pyyaml() -> None:
         "a: &a {x: a, z: [~, '', 'null']}\nb: &b {x: b, w: }\nc: {w: own, <<: [*a, *b]}\n"
         "d: {<<: *b}\ne: |\n  text\n---\n- f\n---\n"
     )
-    assert read_yaml(text, Allowance(MB)) == list(yaml.safe_load_all(text))
+    assert read_yaml(text, SizeBudget(MB)) == list(yaml.safe_load_all(text))

@@ -23,7 +23,7 @@ from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import HOST_KEYS, SMOKE_DEFAULTS
 from session_cluster.shared.startup import inputs
-from session_cluster.shared.startup.local_files import with_files_of
+from session_cluster.shared.startup.local_files import resolve_file_paths
 from tests.unit.doubles.examples import defaults
 from tests.unit.doubles.lb import nginx, upstream_text
 
@@ -118,7 +118,7 @@ def refusal(read: Callable[[], dict[str, Any]]) -> str | None:
 
 def from_a_file(key: str, value: object) -> str | None:
     refusal(lambda: {key: value})
-    return refusal(lambda: with_files_of(HERE, {key: value}))
+    return refusal(lambda: resolve_file_paths(HERE, {key: value}))
 
 
 def from_the_command_line(key: str, text: str) -> str | None:
@@ -171,7 +171,7 @@ def test_refusal_of_typed_text_names_the_cause(key: str, text: str, message: str
 def test_pyinfra_gets_plain_paths_and_names() -> None:
     data = {"ssh_key": Path("~/key"), "app_jar": Path(Path(__file__).name), "without": ["a", " b"]}
     plain = {"ssh_key": f"{Path.home()}/key", "app_jar": __file__, "without": "a,b"}
-    assert with_files_of(HERE, data) == plain
+    assert resolve_file_paths(HERE, data) == plain
 
 
 def test_typed_names_keep_their_digits_and_can_be_unset() -> None:

@@ -5,7 +5,7 @@ import pytest
 from roles.app.environment import app_environment
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from session_cluster.rollout.announcement import announced_left_behind
+from session_cluster.rollout.announcement import announced_skipped_hosts
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.peers import app_peers
 from tests.unit.doubles.examples import site_of
@@ -77,6 +77,6 @@ def test_redis_hosts_can_be_excluded_if_a_majority_remains() -> None:
     cluster = site_of(LBS, SERVERS, redis, without="192.0.2.22")
     assert names(cluster.redis) == ["192.0.2.21", "192.0.2.23"]
     assert cluster.redis_group.majority == 2
-    assert "Redis hosts left: 2 of 3, required: 2" in " ".join(announced_left_behind(cluster))
+    assert "Redis hosts left: 2 of 3, required: 2" in " ".join(announced_skipped_hosts(cluster))
     with pytest.raises(RefusedError, match="and 1 of 3 Redis hosts is no majority"):
         site_of(LBS, SERVERS, redis, without="192.0.2.22,192.0.2.21")

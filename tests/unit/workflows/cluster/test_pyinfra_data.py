@@ -5,7 +5,12 @@ from pyinfra.api.arguments import ConnectorArguments, all_argument_meta, auth_ar
 from pyinfra.connectors.ssh import connector_data_meta
 
 from roles.engine.errors import RefusedError
-from roles.engine.pyinfra_data import CONNECTION_KEYS, SHELL_KEYS, STEERING_KEYS, shell_error
+from roles.engine.pyinfra_data import (
+    CONNECTION_KEYS,
+    EXECUTION_CONTROL_KEYS,
+    SHELL_KEYS,
+    shell_error,
+)
 from session_cluster.shared.cluster.cluster import build_cluster
 from session_cluster.shared.cluster.validation import build_settings, is_cluster_setting
 from tests.unit.doubles.examples import defaults
@@ -21,7 +26,7 @@ def refusal(**data: Any) -> str:
 def test_option_names_and_types_match_pyinfra() -> None:
     assert {*auth_argument_meta, "_env", "_shell_executable", "_temp_dir"} == SHELL_KEYS
     assert SHELL_KEYS | connector_data_meta.keys() == CONNECTION_KEYS
-    assert all_argument_meta.keys() - CONNECTION_KEYS == STEERING_KEYS
+    assert all_argument_meta.keys() - CONNECTION_KEYS == EXECUTION_CONTROL_KEYS
     types = get_type_hints(ConnectorArguments)
     for key in SHELL_KEYS - {"_env"}:
         assert shell_error({key: types[key]()}) is None, key

@@ -4,7 +4,7 @@ from pathlib import Path
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import build_settings, is_cluster_setting
 from setup.setting_values import adapter_of
@@ -63,7 +63,7 @@ def test_group_data_has_a_default_for_every_setting_and_no_others() -> None:
 
 def test_default_settings_are_accepted() -> None:
     given = defaults()
-    steps = [Step.model_validate(step) for step in UPLOAD]
+    steps = [JourneyStep.model_validate(step) for step in UPLOAD]
     assert dict(build_settings(given)) == given | {"journey": steps}
 
 

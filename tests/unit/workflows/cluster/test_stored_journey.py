@@ -2,7 +2,7 @@
 
 import pytest
 
-from session_cluster.shared.cluster.journey import StartPage, read_journey
+from session_cluster.shared.cluster.journey import StartPageStep, read_journey
 from session_cluster.shared.cluster.stored_journey import (
     UnusableJourneyError,
     restored,
@@ -45,8 +45,10 @@ def test_journey_without_literal_secrets_needs_nothing_of_todays():
 
 
 def test_start_page_stays_one():
-    (step,) = restored(stored_text([StartPage.model_validate({"get": "/a/"})]), read_journey(LAST))
-    assert isinstance(step, StartPage) and step.path == "/a/"
+    (step,) = restored(
+        stored_text([StartPageStep.model_validate({"get": "/a/"})]), read_journey(LAST)
+    )
+    assert isinstance(step, StartPageStep) and step.path == "/a/"
 
 
 def logins(path, *passwords):

@@ -9,7 +9,12 @@ import pytest
 from roles.engine.errors import RefusedError
 from session_cluster.commands.check import processes
 from session_cluster.commands.check.nginx import running_nginx, write_configuration
-from session_cluster.commands.check.processes import LOOPBACK, MOST_MARKS, reserve, unused_port
+from session_cluster.commands.check.processes import (
+    LOOPBACK,
+    MAX_RESERVED_PORTS,
+    reserve,
+    unused_port,
+)
 
 
 def test_port_is_chosen_only_once(monkeypatch):
@@ -19,7 +24,7 @@ def test_port_is_chosen_only_once(monkeypatch):
 
 def test_oldest_reservation_ends_so_that_open_files_stay_few():
     oldest = unused_port()
-    later = [unused_port() for _ in range(MOST_MARKS)]
+    later = [unused_port() for _ in range(MAX_RESERVED_PORTS)]
     assert not reserve(later[0])
     assert reserve(oldest)
 

@@ -8,7 +8,7 @@ from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
 from session_cluster.commands.init import writing
 from session_cluster.shared.cluster.database import bypass_errors
-from session_cluster.shared.startup.local_files import with_files_of
+from session_cluster.shared.startup.local_files import resolve_file_paths
 from tests.unit.doubles.environments import app_settings
 from tests.unit.doubles.jars import write_app
 from tests.unit.workflows.commands.test_init import HOSTS, LIBRARIES, init
@@ -30,7 +30,7 @@ def test_next_version_needs_no_edit_and_two_versions_are_listed(target, tmp_path
     first = write_app(target / "shop-1.2.0-SNAPSHOT.jar", *LIBRARIES)
     init({**HOSTS, "jar": "."})
     written = {"app_jar": runpy.run_path("group_data/production.py")["app_jar"]}
-    settings = app_settings(**with_files_of(tmp_path, written))
+    settings = app_settings(**resolve_file_paths(tmp_path, written))
     second = write_app(target / "shop-1.3.0.jar", *LIBRARIES)
     with pytest.raises(RefusedError, match=f"found {first.name}, {second.name}"):
         read_artifact(settings.jar)

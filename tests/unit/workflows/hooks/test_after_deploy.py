@@ -8,7 +8,7 @@ import gevent
 import pytest
 
 from roles.engine.steps import holding
-from roles.engine.steps.holding import Holding
+from roles.engine.steps.holding import HeldLocks
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import LockedSite
 from tests.unit.doubles.examples import KEPT_REVISIONS
@@ -37,7 +37,7 @@ def end(
         **data: object,
     ) -> list[str]:
         run = locked.run(work, **{"after_deploy": PRINT_RESULT, **data})
-        lock = Holding(run)
+        lock = HeldLocks(run)
         for member in run.cluster.members if gets_lock else ():
             lock.take(member, abandoned="")
         monkeypatch.setattr(holding, "_changed", lambda state: changed)

@@ -164,7 +164,7 @@ def test_lock_is_renewed_while_before_roll_runs(
         f": >{renewed}; until [ $(wc -l <{renewed}) -ge 10 ]; do sleep 0.05; done",
         hook_timeout=20,
     )
-    holder = holding.Holding(run)
+    holder = holding.HeldLocks(run)
     monkeypatch.setattr(Lease, "renew", renew)
     holder.take(run.cluster.members[0], abandoned="")
     try:

@@ -89,7 +89,7 @@ def test_command_is_stopped_with_its_children_after_the_timeout(tmp_path: Path) 
 def test_command_that_ignores_sigterm_is_killed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(command, "PATIENCE", 0.2)
+    monkeypatch.setattr(command, "EXIT_WAIT_SECONDS", 0.2)
     pid_file = tmp_path / "own"
     text = f"trap '' TERM; echo $$ >{pid_file}; while :; do sleep 0.1; done"
     assert run(text, timeout=1).exit_code is None

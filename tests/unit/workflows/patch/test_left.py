@@ -3,11 +3,11 @@
 import pytest
 
 from session_cluster.commands.patch.facts import Updates
-from session_cluster.commands.patch.left import notes, obstacles, undone
+from session_cluster.commands.patch.left import notes, obstacles, pending_work_errors
 
 
 def failures(found):
-    return [*obstacles("app1", found), *undone("app1", found)]
+    return [*obstacles("app1", found), *pending_work_errors("app1", found)]
 
 
 @pytest.mark.parametrize("reason", ["on_hold", "pinned", "phased"])

@@ -8,12 +8,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from roles.agent.entrance.requests import Entrance, Patience, Request, responses
-from roles.agent.machine.commands import Ended
-from roles.agent.machine.network import Response
+from roles.agent.entrance.requests import Entrance, ProbeRequest, ProbeTimeouts, responses
+from roles.agent.machine.commands import ProgramResult
+from roles.agent.machine.network import ProbeResponse
 from roles.engine.errors import RefusedError
-from session_cluster.adoption.comparison import Comparison
-from session_cluster.adoption.questions import Questions, questions_for
+from session_cluster.adoption.comparison import SiteComparison
+from session_cluster.adoption.questions import ComparisonRequests, comparison_requests_for
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.certificates import make_certificate
@@ -29,7 +29,7 @@ SITE = """server {
     location /admin/ { deny all; }
 }"""
 FILES = ("upstream.conf", "site.conf")
-PATIENT = Patience(10, 60)
+PATIENT = ProbeTimeouts(10, 60)
 
 
 @dataclass
@@ -61,9 +61,9 @@ def compare(here, tmp_path):
             facts = parse_facts([f"nginx_files {b64encode(printed.encode()).decode()}"])
             own = {"nginx_site": site.folder / "own.conf", "adopt_nginx": [OLD_FILE]}
             run = here.run(**own, **data)
-            questions = questions_for(run.settings, facts, [])
+            questions = comparison_requests_for(run.settings, facts, [])
             ask = partial(ask_site, run)
-            comparison = Comparison(run.settings, run.cluster.lb[0], questions, ask, Mock())
+            comparison = SiteComparison(run.settings, run.cluster.lb[0], questions, ask, Mock())
             comparison.ask_old_site()
             load(site, kits)
             yield Compared(site, comparison.differences(), list(comparison.summary(0)))
@@ -122,13 +122,15 @@ def test_rate_limits_cause_no_difference(compare):
 
 def scripted(hosts, *rounds):
     """Return the comparison of one request, with its status in each round; None is not sent."""
-    request, statuses = Request(Entrance("a", "127.0.0.1", 80), "/"), iter(rounds)
+    request, statuses = ProbeRequest(Entrance("a", "127.0.0.1", 80), "/"), iter(rounds)
 
     def ask(lb, requests, patience):
         status = next(statuses) if requests else None
-        return {} if status is None else {request: Response(status)}
+        return {} if status is None else {request: ProbeResponse(status)}
 
-    comparison = Comparison(hosts.run().settings, None, Questions([request]), ask, Mock())
+    comparison = SiteComparison(
+        hosts.run().settings, None, ComparisonRequests([request]), ask, Mock()
+    )
     comparison.ask_old_site()
     return comparison
 
@@ -162,7 +164,7 @@ def test_request_has_the_name_in_tls_and_uses_the_proxy_protocol(here, agent, tm
         absolute_redirect off;
         return 302 /$ssl_server_name/$http_session_cluster_test/$http_cookie;
     }}"""
-    request = Request(Entrance("shop.invalid", "127.0.0.1", port, True, True), "/")
+    request = ProbeRequest(Entrance("shop.invalid", "127.0.0.1", port, True, True), "/")
     with running_nginx(tmp_path, "", site):
         (response,) = ask_site(run, run.cluster.lb[0], [request], PATIENT).values()
         handshake = {"shown_at": port, "shown_name": "", "has_proxy_protocol": "yes"}
@@ -177,7 +179,9 @@ def test_sessions_that_the_requests_have_made_in_redis_are_deleted(here, tmp_pat
     run.first_facts[run.cluster.app[0]] = parse_facts(["blue_state active", "blue_cookie OWN"])
     cookies = f'add_header Set-Cookie "{name}=YWJj; Path=/"; add_header Set-Cookie theme=dark;'
     with running_nginx(tmp_path, "", f"server {{ listen {port}; {cookies} return 200; }}"):
-        ask_site(run, run.cluster.lb[0], [Request(Entrance("a", "127.0.0.1", port), "/")], PATIENT)
+        ask_site(
+            run, run.cluster.lb[0], [ProbeRequest(Entrance("a", "127.0.0.1", port), "/")], PATIENT
+        )
     keys = here.given["redis_forget"]["keys"].split()
     assert [key.rpartition(":")[2] for key in keys] == ["YWJj", "abc"]
 
@@ -185,10 +189,12 @@ def test_sessions_that_the_requests_have_made_in_redis_are_deleted(here, tmp_pat
 def test_nothing_is_sent_to_another_host_or_after_the_time():
     machine = Mock(**{"clock.now.side_effect": [0, 1, 31]})
     machine.commands.output.return_value = "2: eth0 inet 192.0.2.1/24 brd 192.0.2.255"
-    machine.commands.run.return_value = Ended(0, b"\n200")
+    machine.commands.run.return_value = ProgramResult(0, b"\n200")
     addresses = ("192.0.2.10", "192.0.2.1", "127.0.0.1")
-    requests = [Request(Entrance("a", address, 80), "/") for address in addresses]
-    assert list(responses(machine, requests, Patience(4, 30))) == [(1, Response(200, "", "", []))]
+    requests = [ProbeRequest(Entrance("a", address, 80), "/") for address in addresses]
+    assert list(responses(machine, requests, ProbeTimeouts(4, 30))) == [
+        (1, ProbeResponse(200, "", "", []))
+    ]
     assert machine.commands.run.call_count == 1
 
 
@@ -196,4 +202,6 @@ def test_load_balancer_that_cannot_ask_is_an_error_without_responses(hosts):
     run, hosts.failing = hosts.run(), {"ask_site"}
     hosts.answers["ask_site"] = ["out of memory", 'response [0, [302, "/?key=s3cret"]]']
     with pytest.raises(RefusedError, match=r"could not request the site \(out of memory\)"):
-        ask_site(run, run.cluster.lb[0], [Request(Entrance("a", "127.0.0.1", 80), "/")], PATIENT)
+        ask_site(
+            run, run.cluster.lb[0], [ProbeRequest(Entrance("a", "127.0.0.1", 80), "/")], PATIENT
+        )

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from roles.agent.entrance.requests import Entrance, Request
-from roles.agent.machine.network import Response
+from roles.agent.entrance.requests import Entrance, ProbeRequest
+from roles.agent.machine.network import ProbeResponse
 from session_cluster.rollout.proof.differences import (
     changed_parts,
     common_parts,
@@ -13,12 +13,12 @@ from session_cluster.rollout.proof.differences import (
     parts_of,
 )
 
-REQUEST = Request(Entrance("shop.example", "127.0.0.1", 443, has_tls=True), "/account")
+REQUEST = ProbeRequest(Entrance("shop.example", "127.0.0.1", 443, has_tls=True), "/account")
 LOGIN = "https://id.example/auth?client=s3cret&state={}&redirect_uri={}%3A%2F%2Fshop.example%2Fback"
 
 
 def to(*locations):
-    return common_parts([Response(302, each) for each in locations])
+    return common_parts([ProbeResponse(302, each) for each in locations])
 
 
 @pytest.mark.parametrize(
@@ -51,9 +51,9 @@ def test_any_other_change_of_a_redirect_is_one(after):
 
 
 def test_content_type_counts_with_its_charset_but_not_with_its_spelling():
-    before = parts_of(Response(200, "", "text/html; charset=UTF-8"))
-    assert not changed_parts(before, parts_of(Response(200, "", "text/html;charset=utf-8")))
-    assert changed_parts(before, parts_of(Response(200, "", "text/html"))) == ["type"]
+    before = parts_of(ProbeResponse(200, "", "text/html; charset=UTF-8"))
+    assert not changed_parts(before, parts_of(ProbeResponse(200, "", "text/html;charset=utf-8")))
+    assert changed_parts(before, parts_of(ProbeResponse(200, "", "text/html"))) == ["type"]
 
 
 def test_difference_shows_the_page_in_a_parameter_but_no_other_value():

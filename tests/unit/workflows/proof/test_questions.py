@@ -4,7 +4,7 @@ from base64 import b64encode
 
 import pytest
 
-from session_cluster.adoption.questions import MOST_REQUESTS, questions_for
+from session_cluster.adoption.questions import MOST_REQUESTS, comparison_requests_for
 from session_cluster.rollout.proof.differences import described
 from session_cluster.shared.cluster.facts import parse_facts
 
@@ -29,7 +29,7 @@ def questions(hosts, tmp_path):
             "journey": [{"get": "/"}],
         }
         run = hosts.run(nginx_site=tmp_path / "site.conf", **{**old, **data})
-        return questions_for(run.settings, facts, ["192.0.2.11"])
+        return comparison_requests_for(run.settings, facts, ["192.0.2.11"])
 
     return choose
 

@@ -6,16 +6,16 @@ from unittest.mock import Mock
 
 import pytest
 
-from roles.agent.entrance.requests import Entrance, Request
+from roles.agent.entrance.requests import Entrance, ProbeRequest
 from roles.agent.entrance.start_pages import (
-    Excuses,
-    StartPage,
+    IgnoredStatuses,
+    ProbedStartPage,
     has_failed,
     record_text,
     recorded_pages,
 )
 from roles.agent.health.symptoms import Symptom
-from roles.agent.machine.network import NO_RESPONSE, Response
+from roles.agent.machine.network import NO_RESPONSE, ProbeResponse
 from roles.agent.machine.systemd import Systemd
 from roles.agent.queries.lb_health import HealthPage
 from roles.engine.agent import variables_of
@@ -38,7 +38,7 @@ from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after
 
-PAGE = StartPage("/", Request(Entrance("shop.example", "127.0.0.1", 80), "/"))
+PAGE = ProbedStartPage("/", ProbeRequest(Entrance("shop.example", "127.0.0.1", 80), "/"))
 FRONT_END = """server {
     listen PORT;
     location /api/ { proxy_pass http://image-studio/; }
@@ -63,18 +63,21 @@ FRONT_END = """server {
     ],
 )
 def test_page_fails_if_it_works_less_well_than_before(before, after, fails):
-    assert has_failed(PAGE._replace(status=before), Response(after), Excuses(False, ())) == fails
+    assert (
+        has_failed(PAGE._replace(status=before), ProbeResponse(after), IgnoredStatuses(False, ()))
+        == fails
+    )
 
 
 def test_redirect_to_the_page_itself_fails_unless_it_sets_a_cookie():
-    page, loop = PAGE._replace(status=200), Response(301, "http://shop.example/")
-    assert has_failed(page, loop, Excuses(False, ()))
-    assert not has_failed(page, loop._replace(cookies=["seen=1"]), Excuses(False, ()))
+    page, loop = PAGE._replace(status=200), ProbeResponse(301, "http://shop.example/")
+    assert has_failed(page, loop, IgnoredStatuses(False, ()))
+    assert not has_failed(page, loop._replace(cookies=["seen=1"]), IgnoredStatuses(False, ()))
 
 
 def test_maintenance_mode_and_removed_pages_excuse_only_their_own_statuses():
-    page, excuses = PAGE._replace(status=200), Excuses(True, ["/"])
-    failing = [each for each in (404, 500, 503) if has_failed(page, Response(each), excuses)]
+    page, excuses = PAGE._replace(status=200), IgnoredStatuses(True, ["/"])
+    failing = [each for each in (404, 500, 503) if has_failed(page, ProbeResponse(each), excuses)]
     assert failing == [500]
 
 
@@ -108,7 +111,7 @@ class Site:
         if requests and self.statuses[0] is None:
             raise RefusedError(f"{lb.name}: no connection")
         self.asked += requests
-        return {each: Response(self.statuses.pop(0)) for each in requests}
+        return {each: ProbeResponse(self.statuses.pop(0)) for each in requests}
 
     def write(self, lb, text):
         self.written += [each.status for each in recorded_pages(text)]

@@ -3,7 +3,7 @@
 import pytest
 
 from roles.firewall import steps
-from session_cluster.commands.deploy.firewall import announced_firewall, shut_out
+from session_cluster.commands.deploy.firewall import announced_firewall, block_other_hosts
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.role import FRESH_HOST
 
@@ -20,7 +20,11 @@ from tests.unit.doubles.role import FRESH_HOST
 def test_firewall_stays_open_while_a_draining_release_needs_redis(
     hosts, monkeypatch, redis, closed
 ):
-    found, inner, commands = [*FRESH_HOST.splitlines(), "ssh_port 22"], steps.shut_out._inner, {}
+    found, inner, commands = (
+        [*FRESH_HOST.splitlines(), "ssh_port 22"],
+        steps.block_other_hosts._inner,
+        {},
+    )
     running = [line.replace("sticky", "clustered" if redis else "sticky") for line in RUNNING]
     if redis:
         running.append(f"blue_session_store spring:session plain {redis}:6379")
@@ -29,10 +33,10 @@ def test_firewall_stays_open_while_a_draining_release_needs_redis(
     def record(run, member, *rest):
         commands[member.name] = list(inner(run, member, *rest))
 
-    monkeypatch.setattr(steps, "shut_out", record)
+    monkeypatch.setattr(steps, "block_other_hosts", record)
     run = hosts.run(session_profile="sticky")
     for name in ("app1", "redis1"):
-        shut_out(run, run.cluster.member(name))
+        block_other_hosts(run, run.cluster.member(name))
     assert [name for name in commands if commands[name]] == closed
 
 

@@ -6,7 +6,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 
 from roles.certificates.pem import missing_issuer
-from session_cluster.commands.deploy.warnings import announced_doubts
+from session_cluster.commands.deploy.warnings import announced_app_warnings
 from tests.unit.doubles.jars import write_jar
 
 NAME = "shop.example"
@@ -43,7 +43,7 @@ def test_missing_intermediate_is_named(hosts, tmp_path, has_intermediate):
         tls_key=str(file),
     )
     warning = "lacks the certificate of OU=Testing CA"
-    assert (warning in " ".join(announced_doubts(run))) != has_intermediate
+    assert (warning in " ".join(announced_app_warnings(run))) != has_intermediate
 
 
 def test_certificate_of_a_known_root_needs_no_intermediate(tmp_path, monkeypatch):

@@ -15,7 +15,7 @@ from roles.system.entries import read_entries
 from roles.system.facts import Listener
 from session_cluster.commands.deploy import hosts as checks
 from session_cluster.commands.deploy.preflight import ownership_errors, preflight_errors
-from session_cluster.commands.deploy.warnings import announced_doubts
+from session_cluster.commands.deploy.warnings import announced_app_warnings
 from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.examples import KEPT_REVISIONS, cluster, facts
 from tests.unit.doubles.retired_host import MARK, SITE, RetiredHost
@@ -245,4 +245,4 @@ def test_plan_warns_a_site_that_is_the_default_only_by_its_order(hosts, monkeypa
     blog = NginxSite("/etc/nginx/blog", frozenset({80}), frozenset(), ("blog.example",))
     for site, warns in ((blog, True), (replace(blog, default_at=blog.ports), False)):
         monkeypatch.setattr(run, "facts", lambda _, site=site: facts(nginx_sites=(site,)))
-        assert ("/etc/nginx/blog will get only" in " ".join(announced_doubts(run))) is warns
+        assert ("/etc/nginx/blog will get only" in " ".join(announced_app_warnings(run))) is warns

@@ -7,7 +7,7 @@ from zipfile import ZipFile
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.commands.deploy.warnings import announced_doubts
+from session_cluster.commands.deploy.warnings import announced_app_warnings
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import UPLOAD
 from tests.unit.doubles.jars import write_jar
@@ -48,16 +48,16 @@ def test_new_app_that_would_fail_is_refused(
 ) -> None:
     run = hosts.run(app_jar=app(tmp_path, *files), **data)
     if message is None:
-        announced_doubts(run)
+        announced_app_warnings(run)
         return
     with pytest.raises(RefusedError) as refused:
-        announced_doubts(run)
+        announced_app_warnings(run)
     assert str(refused.value).startswith(message)
 
 
 def test_running_app_is_accepted_with_a_warning(hosts: AnsweringHosts, tmp_path: Path) -> None:
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "healthy 0123"]
-    message = " ".join(announced_doubts(hosts.run(app_jar=app(tmp_path, PROFILES, BOOT))))
+    message = " ".join(announced_app_warnings(hosts.run(app_jar=app(tmp_path, PROFILES, BOOT))))
     assert "runs with the profile prod, not with secure" in message
     assert "journey" not in message
 
@@ -65,21 +65,21 @@ def test_running_app_is_accepted_with_a_warning(hosts: AnsweringHosts, tmp_path:
 def test_new_app_with_the_sample_apps_journey_gets_a_warning(
     hosts: AnsweringHosts, tmp_path: Path
 ) -> None:
-    (message,) = announced_doubts(hosts.run(app_jar=app(tmp_path), journey=UPLOAD))
+    (message,) = announced_app_warnings(hosts.run(app_jar=app(tmp_path), journey=UPLOAD))
     assert message.startswith("The journey is the sample app's, which uploads a picture to /image.")
 
 
 def test_new_app_without_a_journey_is_told_what_one_would_add(
     hosts: AnsweringHosts, tmp_path: Path
 ) -> None:
-    (message,) = announced_doubts(hosts.run(app_jar=app(tmp_path)))
+    (message,) = announced_app_warnings(hosts.run(app_jar=app(tmp_path)))
     assert message.startswith("The health checks only request the start page.")
 
 
 def test_upgrade_warns_of_new_limits_and_ignored_proxies(hosts: AnsweringHosts) -> None:
     nginx = ["lacks_limits yes", "trusts_any_proxy yes", "buffers_responses yes"]
     hosts.all_facts["192.0.2.1"] = [*FRESH_HOST.splitlines(), *nginx]
-    message = " ".join(announced_doubts(hosts.run()))
+    message = " ".join(announced_app_warnings(hosts.run()))
     assert (
         "(connections_per_address, uploads_per_address)" in message and "trusted_proxies" in message
     )

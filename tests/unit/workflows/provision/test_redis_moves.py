@@ -12,8 +12,8 @@ from roles.app.files import render_environment
 from roles.profile import Profile
 from roles.redis.facts import RedisUser
 from session_cluster.commands.deploy.redis_moves import (
+    full_replacement_warnings,
     redis_move_error,
-    replaced_at_once,
     rollback_move_error,
 )
 from session_cluster.shared.cluster.cluster import Cluster
@@ -224,7 +224,7 @@ def test_plan_warns_if_only_new_app_servers_miss_the_sessions(redis_keys, warnin
     if redis_keys:
         user = RedisUser(new.settings.app_name, (redis_keys,))
         found[new.redis[0]] = facts(redis="sum", redis_users=(user,))
-    sentences = replaced_at_once(new, found)
+    sentences = full_replacement_warnings(new, found)
     assert warning in sentences[0] if warning else not sentences
 
 

@@ -6,7 +6,7 @@ import pytest
 from lab.topology import PROJECT
 from roles.engine.member import Member
 from session_cluster.rollout.rehearsal.comparison import Rehearsal
-from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
+from session_cluster.rollout.rehearsal.pages import AppAddress, PageRequester
 from session_cluster.rollout.rehearsal.steps import rehearse_with_copies
 from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.visits.sessions import session_keys
@@ -52,7 +52,7 @@ def test_missing_class_is_found_without_running_a_page(site, tmp_path, jar, jour
                 visitor.arrive()
         *_, key = session_keys(run.settings, visitor.cookies)
         site.redis.ask("eval", f"redis.call('HSET', KEYS[1], 'sessionAttr:x', {gone})", "1", key)
-        pages = Pages(run, visitor.walk.last_path, "SESSION", is_encoded=True)
+        pages = PageRequester(run, visitor.walk.last_path, "SESSION", is_encoded=True)
         app = AppAddress(Member("app1", "127.0.0.1"), httpx.URL(url).port)
         verdict = rehearse_with_copies(Rehearsal(pages, app, None), "own")
     assert verdict.error == "2 of 3 sessions can be read; 1 contains kit.Gone of another version."

@@ -11,8 +11,8 @@ import pytest
 from roles.engine.steps.run import Outcome
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.reports.measuring import Measured, sentence
-from session_cluster.shared.reports.record import Check, record_of
-from session_cluster.shared.reports.requests import sort_requests, timeline
+from session_cluster.shared.reports.record import HealthCheckResult, record_of
+from session_cluster.shared.reports.requests import classify_requests, timeline
 from session_cluster.shared.reports.steps import write_report
 from tests.unit.doubles.access_logs import requests
 from tests.unit.doubles.held_lock import HELD
@@ -40,7 +40,7 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     for member in run.members:
         run.facts(member)
     hosts.all_facts["redis1"] = ["sessions_in_redis 8"]
-    record_of(run).checks.append(Check("app1", "readiness", 2.5, False))
+    record_of(run).checks.append(HealthCheckResult("app1", "readiness", 2.5, False))
     record_of(run).begin_phase("Start")
     record_of(run).fail_phase()
     record_of(run).lost_sessions += [2, None]
@@ -159,7 +159,7 @@ def test_timeline_follows_an_address_from_one_release_to_the_next():
         requests(2, 503, time=101, to="-"),
         requests(7, 499, time=101),
     ]
-    seen = sort_requests(seen, [], 100)
+    seen = classify_requests(seen, [], 100)
     assert timeline(seen, [(0, "a:1", "old"), (102.5, "a:1", "new")], 100, 3)["releases"] == {
         "old": {"served": [3, 0, 0, 0], "failed": [0, 0, 0, 0]},
         "nginx alone": {"served": [0, 0, 0, 0], "failed": [0, 2, 0, 0]},

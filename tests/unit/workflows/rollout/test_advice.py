@@ -7,13 +7,13 @@ import pytest
 
 from roles.agent.slots.session_store import SessionStore
 from roles.agent.steps.slot import Actions
-from roles.app.revisions import revision_to_stay_with
+from roles.app.revisions import require_running_revision
 from roles.profile import Profile
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import Goal, Problem, Slot, StepError
 from session_cluster.rollout.plan.planner import plan_rollout
-from session_cluster.rollout.slots import Slots
+from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.catalog import DRAIN
 from tests.advice import command_in, settings_in
 from tests.unit.doubles.examples import RUNNING, cluster
@@ -60,7 +60,7 @@ def test_run_succeeds_once_the_draining_slot_has_stopped(profile, problem, waits
         site.wait(600)
     else:
         advised = cluster(**advised_settings(refusal, "drain", session_profile=profile))
-        revision_to_stay_with(site.facts, advised.settings.session_profile)
+        require_running_revision(site.facts, advised.settings.session_profile)
         run = Mock(command=DRAIN, cluster=advised, settings=advised.settings)
         assert site.run(draining=goal_of(run).draining)
     assert len(jvms(site)) == 1
@@ -125,6 +125,8 @@ def test_failed_sticky_deploy_restores_a_revision_with_its_own_redis(hosts, old_
     kept = f"session_store_of 0ld.1 {store.text()}"
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *RUNNING, kept]
     run = hosts.run(session_profile="sticky", redis_key_prefixes=["cache:"])
-    Slots(run, is_recovery=True).act(Actions.start, Slot("app1", "blue", "active", "0ld.1"))
+    SlotController(run, is_recovery=True).act(
+        Actions.start, Slot("app1", "blue", "active", "0ld.1")
+    )
     order = hosts.given["slot"]
     assert bool(order["redis_place"]) == bool(order["redis_password"]) == is_adapted

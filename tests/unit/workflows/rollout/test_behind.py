@@ -1,6 +1,6 @@
 """The plan lists the hosts that `without` skips, and the consequences."""
 
-from session_cluster.rollout.announcement import announced_left_behind, lost_on_skipped
+from session_cluster.rollout.announcement import announced_skipped_hosts, lost_on_skipped
 from tests.unit.doubles.examples import site_of
 
 LBS, SERVERS = ["192.0.2.1", "192.0.2.2"], ["192.0.2.11", "192.0.2.12", "192.0.2.13"]
@@ -8,7 +8,7 @@ LBS, SERVERS = ["192.0.2.1", "192.0.2.2"], ["192.0.2.11", "192.0.2.12", "192.0.2
 
 def report(without: str, profile: str = "clustered") -> list[str]:
     site = site_of(LBS, SERVERS, ["192.0.2.21"], without=without, session_profile=profile)
-    return announced_left_behind(site) + lost_on_skipped(site)
+    return announced_skipped_hosts(site) + lost_on_skipped(site)
 
 
 def test_plan_reports_nothing_if_no_host_is_skipped() -> None:

@@ -11,7 +11,7 @@ import pytest
 
 from roles.app import steps as app
 from roles.engine.scripts import script_text
-from roles.engine.steps.holding import render_rotation
+from roles.engine.steps.holding import render_audit_logrotate
 from roles.lb import steps as lb
 from roles.lb.upstream import ProxiedApp
 from session_cluster.commands.deploy.differences import show_differences
@@ -101,7 +101,7 @@ def test_diff_shows_only_files_that_change(
         *app.installed_files(run, server, run.decision.app_files(server), set()),
     ]
     texts = {file.path: file.text for file in files}
-    texts[run.paths.rotation_file] = render_rotation(run.paths)
+    texts[run.paths.rotation_file] = render_audit_logrotate(run.paths)
     hosts.answers["files"] = script_output(texts.items())
     diff = printed_diff(run, caplog)
     # All hosts return the first server's files here, but each environment has its own address.

@@ -9,7 +9,7 @@ from roles.app.facts import SlotFacts
 from roles.profile import Profile
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.progress import Progress, count_lost_sessions
-from session_cluster.shared.reports.record import Record
+from session_cluster.shared.reports.record import RunRecord
 
 
 @pytest.mark.parametrize("actions", [["start", "accept"], ["revert"], ["stop"]])
@@ -23,7 +23,7 @@ from session_cluster.shared.reports.record import Record
     ],
 )
 def test_sessions_without_a_count_are_an_unknown_loss(actions, before, lost):
-    record = Record()
+    record = RunRecord()
     for action in actions:
         count_lost_sessions(record, action, Slot("app1", "blue"), before, defaultdict(list))
     assert record.lost_sessions == [lost]
@@ -31,7 +31,7 @@ def test_sessions_without_a_count_are_an_unknown_loss(actions, before, lost):
 
 def test_start_in_a_slot_that_the_run_has_freed_loses_nothing():
     record, before = (
-        Record(),
+        RunRecord(),
         SlotFacts(profile=Profile.STICKY, listens=True, process=7, sessions=3),
     )
     for action, counts in (("stop", ["3 0"]), ("start", []), ("accept", [])):

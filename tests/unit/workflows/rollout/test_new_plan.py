@@ -35,7 +35,7 @@ class WaitingSite(LockedSite):
         if waits:
             self.hold(run, new_lock("deploy"), LB)
         with ctx_host.use(run.inventory.get_host(LB)):
-            job = gevent.spawn(locking._taking_of(run).take, run.cluster.members[0])
+            job = gevent.spawn(locking._lock_acquirer_of(run).take, run.cluster.members[0])
             wait_until(lambda: job.ready() or locking.has_waited(run))
             self.change_hosts(changed)
             if waits:

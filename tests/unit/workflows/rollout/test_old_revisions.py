@@ -1,16 +1,16 @@
 """A rollback on a host that has changed, and what failed releases leave there."""
 
-from roles.agent.slots.outdated import PROXIES, SECURE, for_todays_network, other_access
+from roles.agent.slots.outdated import PROXIES, SECURE, other_access, with_current_network
 from tests.unit.workflows.rollout.model import Model
 
 
 def test_revision_gets_todays_address_proxies_and_protocol():
     old = f'SERVER_ADDRESS="192.0.2.1"\n{SECURE}="true"\n{PROXIES}="a"\nOWN="old"\n'
     running = f'{PROXIES}="a|b\\\\.c"\nOWN="new"\n'
-    assert for_todays_network(old, running, "192.0.2.2") == (
+    assert with_current_network(old, running, "192.0.2.2") == (
         f'SERVER_ADDRESS="192.0.2.2"\nOWN="old"\n{PROXIES}="a|b\\\\.c"\n'
     )
-    assert for_todays_network(old, old, "192.0.2.1") == old
+    assert with_current_network(old, old, "192.0.2.1") == old
 
 
 def test_changed_passwords_are_named():

@@ -19,7 +19,7 @@ from session_cluster.shared.comparison.front import desired_front
 from session_cluster.shared.reports.measuring import returning_sentences
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits import health_checks, retrying, through_nginx
-from session_cluster.shared.visits.in_redis import Forgotten
+from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from session_cluster.shared.visits.journeys import Journeys
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.examples import SENDING
@@ -96,7 +96,9 @@ class Rollout:
         for module in (health_checks, through_nginx):
             patch.setattr(module, "transport_of", lambda host: None)
         for module in (health_checks, followed_session):
-            patch.setattr(module, "forget", lambda run, keys: Forgotten(frozenset(keys)))
+            patch.setattr(
+                module, "forget", lambda run, keys: SessionDeletionResult(frozenset(keys))
+            )
         patch.setattr(visitor_routes, "running_front", lambda *_: desired_front(self.run.settings))
         patch.setattr(Journeys, "_own_journey", lambda journeys, *_: journeys.today)
         patch.setattr(retrying, "RETRY_SECONDS", 0.1)

@@ -9,8 +9,8 @@ from uuid import uuid4
 import pytest
 
 from roles.agent.hold.backends import backends_in
-from roles.agent.hold.choosing import Question, address_for
-from roles.agent.hold.holds import Moment
+from roles.agent.hold.choosing import RoutingQuery, address_for
+from roles.agent.hold.holds import HoldContext
 from roles.agent.steps.slot import Actions
 from roles.lb.cookies import CookieNames, SessionCookies
 from roles.lb.routes import routes_to_slots
@@ -61,11 +61,14 @@ def test_next_deploy_finishes_a_killed_swap(host, steps):
 
 def test_hold_service_finds_a_slot_by_its_old_id_until_nginx_has_reloaded():
     site = site_after("clustered", servers=2, obstacle="memory")
-    old_backends, moment = site.lbs[0].backends, Moment(0, lambda address: True, lambda run: True)
+    old_backends, moment = (
+        site.lbs[0].backends,
+        HoldContext(0, lambda address: True, lambda run: True),
+    )
     for step in filter(lambda step: step.backends, plan(site, "sticky").steps):
         backends = backends_in("".join(f"# Backend: {each}\n" for each in step.backends))
         for old in old_backends:
-            assert address_for(Question(old.id), backends, (), moment) == old.address
+            assert address_for(RoutingQuery(old.id), backends, (), moment) == old.address
 
 
 def test_restart_in_place_returns_to_redis_if_the_release_cannot_load_the_sessions():

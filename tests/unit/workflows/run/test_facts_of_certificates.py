@@ -4,7 +4,7 @@ import trustme
 
 from roles.certificates.certificate import read_certificate
 from roles.certificates.facts import FoundAcme
-from roles.certificates.plan import shown_or_found, shows_another
+from roles.certificates.plan import served_or_installed_certificate, serves_other_certificate
 from roles.certificates.settings import LETS_ENCRYPT
 from roles.certificates.steps import hook_sum, render_renewal_hook, render_renewal_retry
 from session_cluster.commands.check.processes import unused_port
@@ -29,13 +29,15 @@ def test_served_certificate_takes_precedence_over_file(host: FolderHost) -> None
     host.write("certificate.pem", new.cert_chain_pems[0].bytes().decode())
     with named_server(old) as server:
         found = host.facts(shown_at=str(server.port))
-        assert shows_another(found)
-        assert shown_or_found(found) == read_certificate(old.cert_chain_pems[0].bytes())
+        assert serves_other_certificate(found)
+        assert served_or_installed_certificate(found) == read_certificate(
+            old.cert_chain_pems[0].bytes()
+        )
         host.write("certificate.pem", old.cert_chain_pems[0].bytes().decode())
-        assert not shows_another(host.facts(shown_at=str(server.port)))
+        assert not serves_other_certificate(host.facts(shown_at=str(server.port)))
     # If nginx does not respond, the certificate in its file counts.
     silent = host.facts(shown_at=str(unused_port()))
-    assert not shows_another(silent) and shown_or_found(silent)
+    assert not serves_other_certificate(silent) and served_or_installed_certificate(silent)
 
 
 def test_facts_have_certificate_and_only_public_part_of_key(host: FolderHost) -> None:

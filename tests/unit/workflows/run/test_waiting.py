@@ -108,7 +108,7 @@ def test_rollback_reads_no_facts_while_it_takes_the_lock(
     locked.asked.clear()
     assert taken(run) == WELL
     assert not any(locked.asked[name, "facts"] for name in NAMES)
-    purpose = locking._holding_of(run).lock.what
+    purpose = locking._held_locks_of(run).lock.what
     assert purpose == f"rollback of image-studio to {release_id or 'what ran before'}"
     release(run)
 

@@ -14,7 +14,7 @@ from roles.app import steps as app
 from roles.app.migrations.migration import Migration
 from roles.baseline import steps as baseline
 from roles.engine.folders import PACKAGES
-from roles.engine.scripts import AGENT_CALL, AROUND_ENTRY, PART, script_text
+from roles.engine.scripts import AGENT_CALL, ENTRY_WRAPPERS, PART, script_text
 from roles.engine.steps import changes, holding, waiting
 from roles.engine.steps.lock import LockAction, new_lock
 from roles.firewall import steps as firewall
@@ -23,7 +23,7 @@ from roles.lb.access_log import AccessLog
 from roles.lb.upstream import ProxiedApp
 from roles.redis import steps as redis
 from roles.redis import tls_steps as redis_tls
-from roles.redis.steps import keep_room
+from roles.redis.steps import install_cache_eviction
 from roles.system import steps as package_lists
 from session_cluster.commands.deploy import differences
 from session_cluster.commands.deploy.surroundings import surroundings_error
@@ -108,7 +108,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     changes.run_step(host.state, host, run, "command", {"command": "true"})
     monkeypatch.setattr(changes, "reconnect", lambda host: None)
     with ctx_host.use(host):
-        (apply_rules,) = firewall.shut_out._inner(
+        (apply_rules,) = firewall.block_other_hosts._inner(
             run, server, services(run.cluster, server), lambda: False
         )
         apply_rules.execute(host.state, host, {})
@@ -148,7 +148,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         list(redis.configure._inner(run.redis, redis_host, position=0))
         (set_protocols,) = redis_tls.set_protocols._inner(encrypted.redis, redis_host, is_last=True)
         set_protocols.execute(host.state, host, {})
-        (eviction,) = keep_room._inner(run.redis, redis_host)
+        (eviction,) = install_cache_eviction._inner(run.redis, redis_host)
         eviction.execute(host.state, host, {})
     return hosts.given
 
@@ -186,5 +186,5 @@ def test_every_part_is_included_by_a_script() -> None:
         for each in PACKAGES
         for path in each.glob("**/scripts/**/*.sh")
     ]
-    texts += AROUND_ENTRY.values()
+    texts += ENTRY_WRAPPERS.values()
     assert {part for text in texts for part in PART.findall(text) if "/parts/" in part} == parts

@@ -9,10 +9,10 @@ import pytest
 from roles.engine.folders import PACKAGES
 from roles.engine.scripts import PART, script_file
 from roles.engine.steps.lock import ABANDONED, FREED, HELD, LOST, LockAction
-from roles.firewall.files import ASKS
+from roles.firewall.files import ENABLED_BY_MARKER
 from roles.firewall.steps import FirewallAction
-from roles.redis.password_rotation import RenewalStep
-from roles.redis.restart import HOLDS, OCCUPIES, RESTART
+from roles.redis.password_rotation import RotationStep
+from roles.redis.restart import DATA_SIZE_PREFIX, KEY_COUNT_PREFIX, RESTART
 from roles.redis.variables import RedisAction
 from roles.system import steps as package_lists
 from session_cluster.commands.backups.restoring import READY, WHOLE
@@ -56,8 +56,8 @@ def test_lock_sh_supports_every_action() -> None:
 
 def test_redis_sh_prints_the_reasons_and_the_data_size_of_a_restart() -> None:
     assert re.findall(r"sed 's/\^/(.*)/' \"\$work/reasons\"$", REDIS, re.MULTILINE) == [RESTART]
-    assert re.findall(r'echo "(.*)\$\(ask_redis dbsize\)"', REDIS) == [HOLDS]
-    assert re.findall(r'echo "(.*)\$\(dataset_bytes\)"', REDIS) == [OCCUPIES]
+    assert re.findall(r'echo "(.*)\$\(ask_redis dbsize\)"', REDIS) == [KEY_COUNT_PREFIX]
+    assert re.findall(r'echo "(.*)\$\(dataset_bytes\)"', REDIS) == [DATA_SIZE_PREFIX]
 
 
 def test_redis_sh_supports_every_action() -> None:
@@ -74,12 +74,12 @@ def test_firewall_sh_supports_every_action() -> None:
 def test_firewall_scripts_find_apps_that_enable_the_firewall() -> None:
     for part in ("facts", "firewall"):
         text = part_text(f"firewall/scripts/parts/{part}.sh")
-        assert f"grep -q '^{ASKS}'" in text.replace("-qs", "-q")
+        assert f"grep -q '^{ENABLED_BY_MARKER}'" in text.replace("-qs", "-q")
 
 
 def test_rotate_passwords_sh_supports_every_step() -> None:
     known = re.findall(r"^(\w+)\)", text_of("rotate_passwords.sh"), re.MULTILINE)
-    assert known == list(RenewalStep)
+    assert known == list(RotationStep)
 
 
 def test_retire_sh_prints_every_keyword_that_python_reads() -> None:
@@ -112,7 +112,15 @@ def test_receive_sessions_sh_prints_its_progress() -> None:
         (USER, 2),
         *(
             (keyword, 1)
-            for keyword in (ABANDONED, FREED, LOST, RESTART, HOLDS, OCCUPIES, *RETIRE_KEYWORDS)
+            for keyword in (
+                ABANDONED,
+                FREED,
+                LOST,
+                RESTART,
+                KEY_COUNT_PREFIX,
+                DATA_SIZE_PREFIX,
+                *RETIRE_KEYWORDS,
+            )
             if keyword != USER
         ),
     ],

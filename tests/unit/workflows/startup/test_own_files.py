@@ -41,7 +41,7 @@ def test_own_roles_and_the_kits_can_have_the_same_modules(folder, has_init):
     folder.write("roles/app.py", 'from .database import NAME as OF\nNAME = f"my app with {OF}"')
     folder.write("roles/redis/steps.py", 'NAME = "my cache"')
     # As in a copy of the kit's defaults.
-    folder.configure("from roles.engine.ssh.transport import prompt_transport as _transport")
+    folder.configure("from roles.engine.ssh.transport import nodelay_transport as _transport")
     folder.write(
         "site_of_mine.py",
         """import roles.redis.steps

@@ -27,7 +27,7 @@ def check(tmp_path):
         script = f"""
         . {PARTS}/health.sh
         date() {{ echo {1_800_000_000 + 60 * minute}; }}
-        ask_redis_for() {{
+        query_redis_with_password() {{
             REDISCLI_AUTH={redis.admin_password} redis-cli -p {redis.port} "$2" | sed '{edit}'
         }}
         redis_evictions_file={tmp_path}/evictions

@@ -19,7 +19,7 @@ def error_page(request, text="Something went wrong"):
 
 def arrive(steps, answer):
     guest, requests = visitor(steps, answer)
-    guest.arrive_for_sure()
+    guest.arrive_and_reject_error_pages()
     return guest.walk.doubt, [request.url.path for request in requests]
 
 

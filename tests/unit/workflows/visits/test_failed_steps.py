@@ -19,7 +19,7 @@ def test_failure_message_contains_no_secret() -> None:
 
 
 @pytest.mark.parametrize(
-    ("step", "answer", "expected", "found", "is_passing"),
+    ("step", "answer", "expected", "found", "is_retryable"),
     [
         ({}, httpx.Response(404), "status 200", "status 404", False),
         ({}, httpx.Response(503), "status 200", "status 503", True),
@@ -57,7 +57,7 @@ def test_failure_message_contains_no_secret() -> None:
     ],
 )
 def test_failed_step_reports_expected_and_found(
-    step: dict[str, object], answer: httpx.Response, expected: str, found: str, is_passing: bool
+    step: dict[str, object], answer: httpx.Response, expected: str, found: str, is_retryable: bool
 ) -> None:
     shopper, _ = visitor([{"get": "/"} | step], lambda request: answer)
     with pytest.raises(StepFailedError) as failed:
@@ -66,9 +66,9 @@ def test_failed_step_reports_expected_and_found(
         failed.value.number,
         failed.value.expected,
         failed.value.found,
-        failed.value.is_passing,
+        failed.value.is_retryable,
     )
-    assert reported == (1, expected, found, is_passing)
+    assert reported == (1, expected, found, is_retryable)
 
 
 def test_step_without_response_can_be_retried() -> None:
@@ -78,4 +78,4 @@ def test_step_without_response_can_be_retried() -> None:
     shopper, _ = visitor([{"get": "/"}], refuse)
     with pytest.raises(StepFailedError, match="a response, found ConnectError nothing") as failed:
         shopper.arrive()
-    assert failed.value.is_passing
+    assert failed.value.is_retryable

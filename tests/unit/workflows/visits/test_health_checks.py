@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from session_cluster.shared.cluster.journey import StartPage
+from session_cluster.shared.cluster.journey import StartPageStep
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits import health_checks as visits
 from session_cluster.shared.visits.health_checks import Visits, is_warm
-from session_cluster.shared.visits.in_redis import Forgotten, forget
+from session_cluster.shared.visits.in_redis import SessionDeletionResult, forget
 from session_cluster.shared.visits.retrying import keep_trying
 from session_cluster.shared.visits.walk import StepFailedError
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
@@ -44,9 +44,9 @@ class Site:
         patch.setattr(visits, "transport_of", lambda host: self.transport)
         patch.setattr(visits, "forget", self.forget)
 
-    def forget(self, run: Run, keys: set[str]) -> Forgotten:
+    def forget(self, run: Run, keys: set[str]) -> SessionDeletionResult:
         self.forgotten |= keys
-        return Forgotten(frozenset(keys) if self.kept_in_redis else frozenset())
+        return SessionDeletionResult(frozenset(keys) if self.kept_in_redis else frozenset())
 
     def play(self, release: str, behaviour: str = "does well") -> None:
         """Run a release with the given behaviour."""
@@ -124,13 +124,13 @@ def test_checks_are_repeated_if_a_release_is_slow_at_first(site: Site) -> None:
 
 
 def test_first_requests_that_use_up_the_timeout_are_repeated(monkeypatch):
-    clock, step = [0], StartPage.model_validate({"get": "/"})
+    clock, step = [0], StartPageStep.model_validate({"get": "/"})
     monkeypatch.setattr("time.monotonic", lambda: clock[0])
 
     def attempt():
         if clock[0] < 20:
             clock[0] += 10
-            raise StepFailedError(1, step, "a response", "ReadTimeout", is_passing=True)
+            raise StepFailedError(1, step, "a response", "ReadTimeout", is_retryable=True)
 
     tried = keep_trying("smoke", 10, "smoke_timeout", attempt)
     assert not tried.failed and tried.said[0].startswith("passed on attempt 3")

@@ -83,7 +83,7 @@ def test_no_password_is_sent_without_a_login_page():
     assert "step 1 (GET /shop/my/page): expected a login form, found none on" in str(error)
     assert {(each.method, each.url.host) for each in requests} == {("GET", "shop.example")}
     assert "/blogindex" not in {each.url.path for each in requests}
-    assert not error.is_passing
+    assert not error.is_retryable
 
 
 def test_search_ends_on_a_site_with_endless_links():
@@ -94,7 +94,7 @@ def test_search_ends_on_a_site_with_endless_links():
 
 
 def test_server_error_is_worth_another_attempt():
-    assert failure(JOURNEY, lambda _: httpx.Response(503))[0].is_passing
+    assert failure(JOURNEY, lambda _: httpx.Response(503))[0].is_retryable
 
 
 def test_single_page_app_gets_springs_login():

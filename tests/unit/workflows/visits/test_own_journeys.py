@@ -17,7 +17,7 @@ from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.cluster.stored_journey import stored_text
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits import health_checks
-from session_cluster.shared.visits.in_redis import Forgotten
+from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.mocked_runner import runner_for
 
@@ -63,7 +63,7 @@ class Site:
             "app1", "green", "active", "", Profile.STICKY, port=self.new_app.server_port
         )
         patch.setattr(health_checks, "transport_of", lambda host: self.hosts.transport)
-        patch.setattr(health_checks, "forget", lambda run, keys: Forgotten(frozenset()))
+        patch.setattr(health_checks, "forget", lambda run, keys: SessionDeletionResult(frozenset()))
         patch.setattr(health_checks, "clear_caches", lambda run: [])
         for name in ("log", "log_styled"):
             patch.setattr(Host, name, lambda host, line, **_: self.said.append(line))

@@ -11,8 +11,8 @@ ADDRESS = "192.0.2.9"
 def test_app_server_checks_address_that_this_machine_cannot_reach(
     hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(virtual_ip, "_ask_here", lambda run: "timed out")
-    monkeypatch.setattr(virtual_ip, "PATIENCE", 0)
+    monkeypatch.setattr(virtual_ip, "_error_from_control_machine", lambda run: "timed out")
+    monkeypatch.setattr(virtual_ip, "VIRTUAL_IP_WAIT_SECONDS", 0)
     run = hosts.run(virtual_ip=ADDRESS)
     hosts.answers["ask_address"] = ["204"]
     assert virtual_ip.unanswered(run) is None

@@ -79,7 +79,7 @@ def test_lost_session_is_reported_with_the_page_shown_instead() -> None:
         "step 4 (GET /shop/cart): expected a page that shows {unique}, "
         'found one that does not from /shop/login on the page "Please sign in"'
     )
-    assert not failed.value.is_passing
+    assert not failed.value.is_retryable
 
 
 def test_picture_is_uploaded_with_its_form_and_found_again() -> None:

@@ -11,8 +11,8 @@ from roles.agent.machine.clock import Clock
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import machine_of
 from roles.engine.facts import lines_after
-from session_cluster.rollout.watch.watching import Comparison
-from session_cluster.shared.reports.requests import counts_of, sort_requests
+from session_cluster.rollout.watch.watching import TrafficComparison
+from session_cluster.shared.reports.requests import classify_requests, counts_of
 from tests.unit.doubles.access_logs import line, requests
 
 REMOVED = ["/old/*"]
@@ -43,7 +43,7 @@ def visits(path, answer, seconds):
 
 
 def verdict(path, old, new, witness=NO_WITNESS, **options):
-    comparison = Comparison(witness, visits(path, old, range(30)), REMOVED, **options)
+    comparison = TrafficComparison(witness, visits(path, old, range(30)), REMOVED, **options)
     looks = (comparison.add(visits(path, new, [s])) or comparison.verdict() for s in range(30, 60))
     return next(filter(None, looks), None)
 
@@ -56,7 +56,7 @@ def test_watch(path, old, new, counts):
 @each_case
 def test_summary(path, old, new, counts):
     during, before = visits(path, new, range(30, 60)), visits(path, old, range(30))
-    assert counts_of(sort_requests(during, before, 30, REMOVED))["failed"] == 120 * counts
+    assert counts_of(classify_requests(during, before, 30, REMOVED))["failed"] == 120 * counts
 
 
 @each_case

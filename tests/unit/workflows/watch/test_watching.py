@@ -8,7 +8,7 @@ from unittest.mock import Mock
 import pytest
 
 from session_cluster.rollout.watch import watching
-from session_cluster.rollout.watch.witness import Look, Watched
+from session_cluster.rollout.watch.witness import SlotSnapshot, Watched
 from session_cluster.shared.reports.record import record_of
 from tests.unit.doubles.access_logs import requests
 
@@ -25,12 +25,16 @@ class FailingRelease:
     crashes: bool
     sessions: int | None
     suspicions: int = 0
-    at_first: Look = field(default_factory=Look)
+    at_first: SlotSnapshot = field(default_factory=SlotSnapshot)
 
     def look(self, run, instance):
         # A failed journey counts only the second time.
         is_seen = self.suspicions >= {"errors": 1, "journey": 2}[self.symptom]
-        return Look(0) if self.crashes and is_seen else Look(4711, sessions=self.sessions)
+        return (
+            SlotSnapshot(0)
+            if self.crashes and is_seen
+            else SlotSnapshot(4711, sessions=self.sessions)
+        )
 
     def read(self, back, since, until):
         if back or self.symptom != "errors":
@@ -56,10 +60,10 @@ def test_crash_between_two_looks_is_named_and_its_sessions_count(
 ):
     release = FailingRelease(symptom, crashes, sessions)
     monkeypatch.setattr(watching, "look_at", release.look)
-    monkeypatch.setattr(watching, "Slots", lambda *_: release)
+    monkeypatch.setattr(watching, "SlotWitness", lambda *_: release)
     monkeypatch.setattr(Watched, "visits", release.visits)
     monkeypatch.setattr(watching, "AccessLog", lambda _, lb, end: Mock(lb=lb, read=release.read))
-    monkeypatch.setattr(watching, "LOOK_SECONDS", 0)
+    monkeypatch.setattr(watching, "WATCH_POLL_SECONDS", 0)
     run = Mock(first_facts={}, cluster=Mock(lb=["lb1"]), lease=Mock(lost_on=None))
     run.settings.removed_pages = []
 

@@ -4,7 +4,7 @@ from collections import Counter, defaultdict
 from math import exp, sqrt
 from random import Random
 
-from session_cluster.rollout.watch.watching import Comparison
+from session_cluster.rollout.watch.watching import TrafficComparison
 from tests.unit.doubles.access_logs import requests
 
 WATCH_SECONDS, READ_TIMEOUT, BASELINE = 60, 60, 5000
@@ -108,7 +108,9 @@ class VariedSite:
     def watch(self):
         self.first = -min(int(BASELINE / self.rate), self.random.choice([120, 600]))
         seconds = range(self.first - READ_TIMEOUT, 0)
-        comparison = Comparison(self, [each for second in seconds for each in self._logged(second)])
+        comparison = TrafficComparison(
+            self, [each for second in seconds for each in self._logged(second)]
+        )
         for second in range(WATCH_SECONDS + 2 * READ_TIMEOUT):
             hangs = comparison.hangs
             if second >= WATCH_SECONDS and not (

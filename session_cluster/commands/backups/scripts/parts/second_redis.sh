@@ -18,7 +18,7 @@ as_redis_writes_it() { # as_redis_writes_it COMMAND...: prints it in the format 
 
 # Redis moves keys over TLS only if tls-cluster is on, even without a cluster.
 tls_options() {
-    certificate=$(of_redis_tls tls-cert-file)
+    certificate=$(redis_tls_value tls-cert-file)
     [ -z "$certificate" ] || echo "--tls-cluster yes --tls-cert-file $certificate" \
         "--tls-key-file $certificate --tls-ca-cert-file $certificate"
 }

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from roles.engine.errors import RefusedError
-from roles.engine.ssh.route import Route, read_route
+from roles.engine.ssh.route import SshRoute, read_route
 
 CONFIGURATION = """\
 Host front
@@ -27,7 +27,9 @@ Host command
 """
 
 
-def route(folder: Path, hostname: str, configuration: str = CONFIGURATION, **data: object) -> Route:
+def route(
+    folder: Path, hostname: str, configuration: str = CONFIGURATION, **data: object
+) -> SshRoute:
     path = folder / "config"
     path.write_text(configuration)
     return read_route("app1", {"ssh_hostname": hostname, "ssh_config_file": str(path), **data})

@@ -6,20 +6,20 @@ from hashlib import sha256
 
 import pytest
 
-from roles.engine.ssh.route import Route
-from roles.engine.ssh.transport import ProxyError, open_socket, prompt_transport
+from roles.engine.ssh.route import SshRoute
+from roles.engine.ssh.transport import ProxyError, nodelay_transport, open_socket
 from tests.unit.doubles.ssh_server import LOOPBACK
 
 
 def through(script, seconds=20):
-    return open_socket(Route("app1", {"proxycommand": [f"sh -c '{script}'"]}), seconds)
+    return open_socket(SshRoute("app1", {"proxycommand": [f"sh -c '{script}'"]}), seconds)
 
 
 def test_small_packets_are_sent_at_once():
     with socket.create_server((LOOPBACK, 0)) as listener:
-        route = Route(LOOPBACK, {"port": [str(listener.getsockname()[1])]})
+        route = SshRoute(LOOPBACK, {"port": [str(listener.getsockname()[1])]})
         with open_socket(route, 20) as connection:
-            assert prompt_transport(connection).sock is connection
+            assert nodelay_transport(connection).sock is connection
             assert connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY)
 
 
