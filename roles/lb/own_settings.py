@@ -78,7 +78,7 @@ def _certificate(server: Directive) -> dict[str, str]:
 def certificate_error(settings: LbSettings, own: OwnSite) -> str | None:
     """Return an error if the app's server block has HTTPS but no certificate, else None.
 
-    `own` must come from `with_host_files`, because another file on the host may set the certificate.
+    `own` must come from `with_host_files`, because another nginx file may set the certificate.
     """
     main = own.app_servers[0]
     if settings.tls_certificate != KNOWN_TO_NGINX or not needs_certificate(main):

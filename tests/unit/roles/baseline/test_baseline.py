@@ -34,6 +34,8 @@ def test_baseline_is_applied_or_removed_as_configured(
 
 
 def test_documentation_lists_every_baseline_setting() -> None:
-    documented = DOCUMENT.partition("## What is left out")[0].replace(" = ", " ").lower()
+    documented = (
+        DOCUMENT[: DOCUMENT.index("### Rules that are not applied")].replace(" = ", " ").lower()
+    )
     for name, value in {**sshd_options(), **kernel_settings()}.items():
         assert f"`{name} {value}`".lower() in documented
