@@ -1,4 +1,4 @@
-"""Kill a server, fail Redis over, move the virtual address and restore a backup, with visitors.
+"""Test a server crash, a Redis failover, a virtual IP move and a restore, using test visitors.
 
 pyinfra -y INVENTORY drill.py [--data drill_confirm=APP_NAME]
 """

@@ -166,8 +166,9 @@ def shutdown_error(*settings: Mapping[str, Any]) -> str | None:
     for value in configured_values(SHUTDOWN_PHASE, *settings):
         if _spring_seconds(value) is None:
             return (
-                f"spring.lifecycle.timeout-per-shutdown-phase is {shown(value)}: expected a time "
-                "as Spring reads it, such as 45s, 2m or PT1M, because systemd must wait as long."
+                f"spring.lifecycle.timeout-per-shutdown-phase is {shown(value)}: expected a "
+                "duration with a unit, such as 45s, 2m or PT1M, because the kit derives systemd's "
+                "stop timeout from it."
             )
     return None
 

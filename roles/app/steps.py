@@ -190,7 +190,7 @@ def create_app_folders(run: AppRun, member: Member) -> Commands:
         yield script_step(run, "app_folders", {**folders, "creates": "yes"}, FOLDER_SECONDS)
 
 
-@step("Let the app use the folders of the old one")
+@step("Give the app access to the old app's folders")
 def share_old_folders(run: AppRun, member: Member) -> Commands:
     folders = {"folders": " ".join(run.settings.adopt_folders)}
     if not run.ask(member, "share_folders", {**folders, "shares": ""}, FOLDER_SECONDS).succeeded:

@@ -59,9 +59,9 @@ def certificate_warnings(facts: CertificateFacts, tls: Tls, now: datetime) -> li
         return []
     warnings = []
     if certificate.ends <= now:
-        warnings.append("its certificate has ended")
+        warnings.append("its certificate has expired")
     elif certificate.ends_soon(now, ENDS_SOON):
-        warnings.append(f"its certificate ends on {certificate.ends:%Y-%m-%d}")
+        warnings.append(f"its certificate expires on {certificate.ends:%Y-%m-%d}")
     if tls == "acme" and certificate.is_self_signed:
         warnings.append("no CA has issued its certificate yet")
     return warnings

@@ -90,8 +90,8 @@ def no_firewall_reason(
     unknown = [app for app, word in found.other_apps.items() if word == "unknown"]
     if unknown:
         return (
-            f"{' and '.join(unknown)} on the same host has no firewall rules yet: deploy it again, "
-            "with a firewall too"
+            f"{' and '.join(unknown)} on the same host has no firewall rules yet and would be "
+            "blocked: deploy that app again with firewall set to auto or on"
         )
     return None
 

@@ -75,8 +75,9 @@ def displaced_defaults(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
         if others and not any(port in site.default_at for site in facts.nginx_sites):
             yield (
                 f"nginx's site {others[0].file} will get only the requests for its own names at "
-                f"port {port}. Now it gets all others too: to keep that, make it the "
-                f"default_server{'' if settings.server_names else ', and set server_names'}."
+                f"port {port}. It currently also gets the requests for unknown host names. To keep "
+                "that, make it the default_server"
+                f"{'' if settings.server_names else ', and set server_names'}."
             )
 
 

@@ -113,7 +113,9 @@ class InstalledSite:
     def retiring_sentences(self) -> Iterator[str]:
         if self.kept_text:
             sites = described(self.other_servers) or "its maps, zones and upstreams"
-            yield f"What other sites need of nginx_site ({sites}) stays, in {self.kept_file}."
+            yield (
+                f"The parts of nginx_site that other sites need ({sites}) move to {self.kept_file}."
+            )
         for server in self.app_servers:
             locations = (each for each in server.named("location") if each.named(*CONTENT))
             others = [each.values[-1] for each in locations if not self._belongs_to_app(each)]

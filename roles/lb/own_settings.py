@@ -85,7 +85,8 @@ def certificate_error(settings: LbSettings, own: OwnSite) -> str | None:
         return None
     return (
         f"{own.place(main)}: this server block has HTTPS but no ssl_certificate, nor have the "
-        'files that it includes on this host: add one, or set tls, such as "acme", for the kit\'s.'
+        "files that it includes on this host: add ssl_certificate, or set tls (for example to "
+        '"acme") so that the kit provides a certificate.'
     )
 
 

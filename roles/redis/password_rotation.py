@@ -45,7 +45,10 @@ def rotation_messages(redis: RedisRun) -> list[str]:
         return ["Redis refuses the old passwords once every app server has the new one."]
     interrupted = "An interrupted run has started to change Redis's passwords"
     if redis.group.without:
-        return [f"{interrupted}: the old ones stay valid until a run without `without` succeeds."]
+        return [
+            f"{interrupted}: the old passwords stay valid until a deploy succeeds with no host "
+            "skipped (`without` unset)."
+        ]
     return [f"{interrupted}: this run sets the new ones everywhere, then disables the old ones."]
 
 

@@ -41,7 +41,7 @@ def existing_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -
     found, files = facts.found_redis, foreign_settings(group, facts)
     password_file = group.settings.paths.redis_admin_password_file
     elsewhere = (
-        f"If it is this app's, {AS_EXTERNAL}. "
+        f"If this app already uses that Redis, {AS_EXTERNAL}. "
         f"Otherwise use another Redis host, or deploy with {group.settings.options_without_redis}."
     )
     if found and found.state == "stopped":
@@ -109,9 +109,10 @@ def renewal_error(group: RedisGroup) -> str | None:
         )
     if group.without:
         return (
-            f"{' and '.join(sorted(group.without))} would keep the old passwords: run this "
-            "without `without` once all hosts are back, or remove retired hosts from the inventory "
-            "and deploy. The group redis needs one host, or at least three."
+            f"{' and '.join(sorted(group.without))} would keep the old passwords: repeat this "
+            "command with no host skipped (`without` unset) once all hosts are back, or remove "
+            "retired hosts from the inventory and deploy. The group redis needs one host, or at "
+            "least three."
         )
     return None
 
@@ -202,6 +203,7 @@ def _shared_sentinel(group: RedisGroup, facts: RedisFacts, names: str) -> str | 
     if group.replicates or facts.sentinel_primary is None:
         return None
     return (
-        f"its Redis, which also serves {names}, is one of several: put the same hosts into the "
-        "group redis, or retire these hosts for the other apps first."
+        f"its Redis also serves {names} and replicates with other hosts, but this inventory lists "
+        "only one Redis host: list all of those hosts in the group redis, or retire them for the "
+        "other apps first."
     )

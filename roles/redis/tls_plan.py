@@ -178,5 +178,5 @@ def redis_certificate_warnings(found: FoundRedisTls | None, now: datetime) -> li
     certificate = found_redis_certificate(found)
     if certificate is None or certificate.ends - now >= ENDS_SOON:
         return []
-    ends = "has ended" if certificate.ends <= now else f"ends on {certificate.ends:%Y-%m-%d}"
+    ends = "has expired" if certificate.ends <= now else f"expires on {certificate.ends:%Y-%m-%d}"
     return [f"Redis' certificate {ends}"]

@@ -44,7 +44,7 @@ def _sentences(run: Run) -> Iterator[str]:
     yield f"Brings back the old app and its nginx files, and stops {settings.app_name}."
     if crowded := _hosts_without_room(run):
         names = " and ".join(member.name for member in crowded)
-        yield f"Requests wait for its start, because only one app can run on {names}."
+        yield f"Requests wait for the old app to start, because only one app can run on {names}."
     counts = _in_memory(run)
     if any(count != 0 for count in counts):
         total = "all" if None in counts else sum(filter(None, counts))

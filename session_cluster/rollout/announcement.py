@@ -32,7 +32,7 @@ def _watch(settings: Settings, changes: Changes, plan: Plan) -> Iterator[str]:
     if not (watched := plan.slots("watch")):
         return
     standby = ", while the previous release keeps running" if plan.standby else ""
-    result = "If the new release is worse, the run goes back."
+    result = "If the new release is worse, the run rolls it back."
     if reason := reason_to_stay(settings, changes):
         result = f"If the new release is worse, the run fails, but the release stays: {reason}."
     yield f"{settings.watch_seconds} s{standby}. {result}"

@@ -257,8 +257,8 @@ class Visitors:
         if not is_breaking:
             journeys.use_stored_journey(member, revision)
         line = (
-            f"{revision} fails today's journey before the migration ({error}), so that journey "
-            "can't tell whether the migration harms it"
+            f"{revision} fails the configured journey before the migration ({error}), so that "
+            "journey can't tell whether the migration harms it"
         )
         self.progress.warn(slot.server, [line])
 

@@ -14,7 +14,10 @@ from session_cluster.shared.cluster.journey import proves_sessions
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
 
-WEAK_JOURNEY = "the journey proves too little to tell whether the previous one fits the database"
+WEAK_JOURNEY = (
+    "the journey's last step checks no page content, so it can't show that the previous release "
+    "works with the migrated database"
+)
 
 
 def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:

@@ -22,7 +22,7 @@ from session_cluster.shared.run.run import Run
 
 MOST_ROUNDS = 10
 ROLLBACK_NEEDS_REDIS = (
-    "any server that has swapped already could lose its sessions in a Redis that fails"
+    "Redis is failing, and a rollback could lose the sessions that have already moved into memory"
 )
 KEEP_APPEARING = "new sessions keep appearing in Redis"
 

@@ -42,7 +42,8 @@ def sessions(
         risks.append("Any that can't leave Redis, or that the release can't load, will end.")
     if command.installs_jar and (slots := _leaving_redis_in_place(site, plan)):
         risks.append(
-            f"If the run has to go back, those on {listed(slots)} end unless all fit into Redis."
+            f"If the run has to roll back, the sessions on {listed(slots)} end unless all of them "
+            "can be stored in Redis."
         )
     lines = [
         *_in_redis(settings, command, site, plan),
@@ -111,7 +112,7 @@ def _handovers(command: Command, site: Site, plan: Plan) -> Iterator[str]:
 def _moves_into_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str]:
     if moving := plan.slots("move"):
         when = " after the watch" if plan.slots("watch") else ""
-        others = "" if is_forced else " Any that can't will stay with the old JVM."
+        others = "" if is_forced else " Sessions that can't move will stay with the old JVM."
         yield (
             f"{_of_slots(site, moving)} will move into Redis{when}. Until then, a crash of their "
             f"JVM ends them.{others}"
@@ -132,7 +133,7 @@ def _moves_out_of_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str
     when, others = " during the restart", ""
     if plan.slots("move_out"):
         when = " after the watch" if plan.slots("watch") else ""
-        others = "" if is_forced else " Any that can't will stay with the old JVM."
+        others = "" if is_forced else " Sessions that can't move will stay with the old JVM."
     yield (
         f"{_counted(site.sessions_in_redis)} will move from Redis into memory{when}. From then on, "
         f"a crash of their JVM ends them.{others}"

@@ -65,7 +65,8 @@ def test_rollback_works_without_its_java_and_names_an_earlier_password(rig, tmp_
     rig.deploy_well(releases.light(tmp_path / "next.jar"), password("later"))
     rig.run("app1", "rm /opt/old-java")
     output = rig.deploy_well(script="rollback.py").output
-    assert "/opt/old-java, so it gets today's Java" in output and "values of DB_PASSWORD" in output
+    assert "/opt/old-java, so the restored revision will use the same Java" in output
+    assert "values of DB_PASSWORD" in output
     assert rig.releases() == before
 
 

@@ -65,7 +65,7 @@ def test_init_follows_options_and_imports_with_the_apps_permissions(move):
 
 def test_server_without_the_folder_is_refused(move):
     output = move.run("deploy", "app_working_directory=/home/admin/other", exit_code=1)
-    assert "/home/admin/other, which is missing or closed to admin" in output
+    assert "/home/admin/other, which is missing or not accessible to admin" in output
 
 
 def test_app_keeps_its_surroundings_and_the_agent_its_work(move):

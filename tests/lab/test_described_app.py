@@ -53,7 +53,7 @@ def test_kit_asks_the_app(cluster, seen, tmp_path):
         in_state = logging_to("app.log")
         output = loans.deploy_well(second, in_state).output
         assert "New migrations, compatible with the running release: V2__add.sql." in output
-        assert "drop" not in output and "The kit takes" not in output
+        assert "drop" not in output and "The kit assumes that" not in output
         loans.verify_well(second, in_state, only="sessions")
 
         output = loans.deploy(second, in_state, "release_label=v3", flags=["--dry"]).output

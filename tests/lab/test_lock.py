@@ -103,7 +103,7 @@ def test_unlock_frees_lock_and_its_deploy_changes_nothing_more(hosts: Rig) -> No
     java_opts = new_java_opts()
     with started_deploy(hosts, java_opts, until="Start: app2") as suspended:
         suspended.process.send_signal(signal.SIGSTOP)
-        assert "freed from " in hosts.deploy_well(script="unlock.py").output
+        assert "released the lock held by " in hosts.deploy_well(script="unlock.py").output
         assert locked_hosts(hosts) == []
         hosts.deploy_well(java_opts)
         after = hosts.started()

@@ -119,7 +119,7 @@ def test_each_release_is_judged_by_its_own_journey(rig, site):
     # As if an earlier kit had deployed it.
     rig.run("app1", "find /var/lib/session-cluster -name journey -delete")
     output = library.deploy("add", data=[newer])
-    assert "fails today's journey before the migration" in output
+    assert "fails the configured journey before the migration" in output
     assert "fails after the migration" not in output
     assert_says(library.run(newer, script="rollback.py", exit_code=1), "`--data journey=…`")
 

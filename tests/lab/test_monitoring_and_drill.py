@@ -44,7 +44,7 @@ def test_drill_survives_failures_and_restores_a_tested_backup(rig: Rig, tmp_path
         for _ in range(3):
             visitor.post(rig.page, content="a note")
         backup = commands.backup(rig.topology, *data).output
-        assert "An empty Redis has restored 3 sessions" in backup, backup
+        assert "A test restore recovered 3 sessions" in backup, backup
         assert check_status(rig) == (0, "OK: all hosts are healthy")
         redis.ask(redis.leading(), "flushall")
         refused = rig.deploy(*data, script="drill.py")

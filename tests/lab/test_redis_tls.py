@@ -31,7 +31,7 @@ def test_redis_tls_is_enabled_renewed_and_disabled_unnoticed(cluster: Rig, seen:
     assert "Redis uses TLS; its certificate expires in 39" in verified
     cluster.run("redis1", ABOUT_TO_END)
     old_end = cluster.run("redis1", CERTIFICATE_END)
-    assert "Redis' certificate ends on " in cluster.status("--data", TLS).output
+    assert "Redis' certificate expires on " in cluster.status("--data", TLS).output
     with unnoticed_at("TLS to Redis", cluster, seen, "a new certificate"):
         cluster.run("redis1", f"systemctl start {Paths.redis_renewal}")
         assert cluster.run("redis1", CERTIFICATE_END) != old_end

@@ -74,7 +74,7 @@ def test_status_shows_drift_until_the_next_deploy(cluster: Rig) -> None:
     found = rows(cluster)
     assert found["app1"]["drift"] == [
         "its files are not what the last deploy left",
-        "its process is older than its files",
+        "the app's files have changed since its JVM started",
     ]
     assert found["lb1"]["drift"] == ["nginx' files are not what the last deploy loaded"]
     assert found["redis1"]["drift"] == ["Redis' files are not what the last deploy loaded"]

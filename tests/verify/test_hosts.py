@@ -139,7 +139,7 @@ def test_nginx_accepts_its_configuration(target: Target, lb: Member) -> None:
 
 def test_default_site_of_nginx_is_gone(target: Target, lb: Member) -> None:
     if target.host(lb).run("test -e %s", f"{target.paths.adopted}/state").succeeded:
-        pytest.skip("it stays next to an adopted site")
+        pytest.skip("the kit does not disable the default nginx site on an adopted host")
     query = f"{NGINX_FUNCTIONS}\nis_debians_site {Paths.default_site_link}"
     check(
         lb.name,

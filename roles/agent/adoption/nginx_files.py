@@ -81,7 +81,10 @@ def restore_original_files(
         for path in hidden:
             files.move(_hidden_name(path), path)
         report = tested.errors.decode(errors="replace").strip()
-        raise FailedError(f"nginx rejects the old site's files, so the kit's stay: {report}")
+        raise FailedError(
+            "nginx rejects the old site's files, so the kit's configuration remains in place: "
+            f"{report}"
+        )
     files.remove(*map(_hidden_name, hidden))
 
 

@@ -130,9 +130,9 @@ def _app_drift(facts: ReportedFacts) -> Iterator[str]:
     if facts["exposed"]:
         yield "other users can read its environment or its properties"
     if facts["active"] == "active" and not facts["fresh"]:
-        yield "its process is older than its files"
+        yield "the app's files have changed since its JVM started"
     if facts["release"] not in ("", *facts.all("whole")):
-        yield f"release {facts['release']} is not whole"
+        yield f"release {facts['release']} has missing or modified files"
     if facts["old_app"] and facts["adoption"] == "done" and not facts["old_draining"]:
         yield "the app from before the adoption still runs: deploy again"
 
@@ -143,4 +143,6 @@ def _redis_drift(facts: ReportedFacts) -> Iterator[str]:
     if facts["redis_room"] == "stopped":
         yield f"{REDIS_ROOM_UNIT} does not run: caches may take the sessions' memory"
     if facts["rotates_passwords"]:
-        yield "its passwords have begun to change, and the old ones still count"
+        yield (
+            "a rotation of the Redis passwords is unfinished, so the old passwords are still valid"
+        )

@@ -5,8 +5,8 @@ from typing import NamedTuple
 SENTENCES = {
     "not_serving": "nginx does not serve the site",
     "not_serving_rejected": (
-        "nginx does not serve the site, and rejects its files: `nginx -t` says which, and a deploy "
-        "writes the kit's again"
+        "nginx does not serve the site, and its configuration is invalid: `nginx -t` shows the "
+        "error, and a deploy rewrites the kit's files"
     ),
     "request": "a request through nginx gets {0}",
     "start_page": "the start page {0} gets {rest}",

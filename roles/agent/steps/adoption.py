@@ -45,7 +45,8 @@ def main(machine: Machine, layout: Layout, adoption: Adoption, order: AdoptionOr
     elif order.action == "confirm":
         if files.text(adoption.state_file) != trial:
             raise FailedError(
-                "the host has brought the old site back, because this run was silent for too long"
+                "the host has restored the old site, because this run did not renew its deploy "
+                "lock in time"
             )
         files.write(adoption.state_file, "done\n")
     elif order.action == "drain_old":

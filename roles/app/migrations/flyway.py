@@ -45,7 +45,10 @@ def flyway_migrations(
         # search the whole class path.
         paths = [path for path in files.ending_with(".sql") if pattern.fullmatch(basename(path))]
         folders = ", ".join(sorted(set(map(dirname, paths)))[:3])
-        doubt = f"The kit takes the files in {folders} for Flyway's migrations. If not, {ADVICE}"
+        doubt = (
+            f"The kit assumes that the files in {folders} are Flyway's migrations. If they are "
+            f"not, {ADVICE}"
+        )
         if not paths:
             yield replace(opaque("flyway:", ""), doubt=NONE_FOUND)
     callbacks = list(_callbacks(files, configuration, paths))

@@ -48,7 +48,7 @@ def _judge_together(
         if migration.is_opaque:
             batch.report("unknown", "can't be read from the JAR")
         elif not migration.text:
-            batch.report("unknown", "is code")
+            batch.report("unknown", "is Java code, which the kit can't analyse")
         else:
             is_conditional = migration.may_be_skipped or migration.is_baseline
             with batch.perhaps_skipped() if is_conditional else nullcontext():

@@ -56,8 +56,9 @@ class Changelogs:
             is_blind = all(each.is_opaque for each in found) and ":" not in self._first
             yield from (replace(each, doubt=NONE_FOUND if is_blind else "") for each in found)
         doubt = (
-            f"The kit takes {', '.join(guessed[:3])} for Liquibase's changelog. If the app's code "
-            "names another, set spring.liquibase.change-log in spring_properties."
+            f"The kit assumes that {', '.join(guessed[:3])} is Liquibase's changelog. If the app's "
+            "code names a different changelog, set spring.liquibase.change-log in "
+            "spring_properties."
         )
         for path in guessed:
             yield from (replace(each, doubt=doubt) for each in self._read(path))

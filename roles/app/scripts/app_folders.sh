@@ -6,7 +6,7 @@
 
 create() { # create FOLDER
     if ! create_and_enter "$1" 0750 "$user:$group"; then
-        say "app_folders has $1, which is missing and behind a link: create it for the user $user."
+        say "app_folders has $1, which doesn't exist and has a symlink in its path: create it for the user $user."
         exit 1
     fi
 }

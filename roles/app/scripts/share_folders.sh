@@ -8,8 +8,8 @@
 share() { # share FOLDER
     # On a server that was added later, the folder doesn't exist yet and is created empty.
     if ! create_and_enter "$1" 0755 "$app_name:$app_name"; then
-        say "adopt_folders has $1, which is no folder or behind a link: it leads to $(realpath -m "$1")." \
-            "Name the folder itself, if the app should have it."
+        say "adopt_folders has $1, which is not a folder or has a symlink in its path: it resolves to $(realpath -m "$1")." \
+            "If the app should have access, list the resolved path."
         exit 1
     fi
     above=${1%/*}

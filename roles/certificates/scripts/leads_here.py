@@ -26,7 +26,8 @@ NO_ROUTE = (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 FIX_DNS = "point its DNS record to the load balancers only, or remove the name"
 FIX_ACCESS = (
     "allow that port in the firewalls, and point the DNS record to the load balancers only. If "
-    "they can't reach their own public address, add the name with a private one to /etc/hosts"
+    "they can't reach their own public address, map the name to a private address in their "
+    "/etc/hosts"
 )
 
 

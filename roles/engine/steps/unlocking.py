@@ -13,7 +13,7 @@ def _free(state: State, host: Host, paths: EnginePaths) -> bool:
     result = lock_script(host, paths, lock, LockAction.FREE, audit_entry(lock, "unlock"))
     for line in result.lines:
         held = read_lock(line.removeprefix(FREED))
-        host.log(f"freed from {held.sentence()}" if held else line)
+        host.log(f"released the lock held by {held.sentence()}" if held else line)
     return result.succeeded
 
 

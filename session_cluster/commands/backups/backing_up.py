@@ -140,7 +140,7 @@ def back_up(stored: BackupHosts) -> str:
     if snapshot and is_untested:
         said += f" Only its format was tested: {snapshot.host} lacks the memory for a restore."
     elif snapshot:
-        said += f" An empty Redis has restored {snapshot.restored} sessions from it."
+        said += f" A test restore recovered {snapshot.restored} sessions."
     known = map(stored.facts_or_error, stored.members)
     try:
         return " ".join([said, *remove_old(stored.settings, known, file)])

@@ -34,7 +34,7 @@ def check(
     strict: bool,
     allow_database: bool,
 ) -> None:
-    """Run the journey with one server, in sticky and in clustered, and explain what would break.
+    """Run the journey on two local servers, in sticky and clustered, and explain what breaks.
 
     Needs a JDK, nginx and Redis on this machine. Exits with 0 if nothing breaks, with 1 if
     something does, and with 2 if the check could not run.

@@ -36,7 +36,7 @@ RECREATE = "create the scratch database again, empty or as a copy of the site's"
 UNFIT = f"If an earlier check has changed the schema, {RECREATE}."
 
 OVERRIDE = (
-    " If nothing outside the journey uses what changes either, deploy with --data "
+    " If the rest of the previous release also works with the new schema, deploy with --data "
     "migrations=compatible."
 )
 

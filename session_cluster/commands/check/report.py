@@ -70,7 +70,7 @@ class Previous:
         answer = {
             True: "Yes, it still passes the journey.",
             False: "No, it fails the journey.",
-            None: "That stays open: see the error below.",
+            None: "The check was inconclusive: see the error below.",
         }[self.survives]
         none = [] if self.migrations else ["The kit sees no new migrations."]
         question = f"Does {self.jar} survive the new release's migrations?"

@@ -69,7 +69,12 @@ def ownership_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iter
     ]
     if foreign:
         is_deployed = is_app_server(paths, entries) or is_load_balancer(paths, entries)
-        repair = " Delete only what is a damaged file of the kit's own." if is_deployed else ""
+        repair = (
+            " If a listed file was created by the kit and has been damaged since, delete it. "
+            "Don't delete the other files."
+            if is_deployed
+            else ""
+        )
         yield (
             f"the app {paths.app_name} would take over what the kit has not made: "
             f"{', '.join(dict.fromkeys(foreign))}. To deploy next to it, choose another app_name."
@@ -193,8 +198,9 @@ def _port_in_use(listener: Listener, setting: str, advice: str) -> str:
         return f"{problem}. If that is the app's Redis, {AS_EXTERNAL}. Otherwise {advice}."
     if setting in SHARED_PORTS and listener.is_container:
         return (
-            f"{problem}. If that serves this site, deploy at another port first, and then hand "
-            f"this one over: `session-cluster docs containers`. Otherwise {advice}."
+            f"{problem}. If that container serves this site, deploy on another port first, and "
+            "switch to this port afterwards: `session-cluster docs containers`. Otherwise "
+            f"{advice}."
         )
     return f"{problem}: {advice}."
 

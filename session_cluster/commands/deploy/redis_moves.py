@@ -21,8 +21,8 @@ from session_cluster.shared.cluster.redis_sessions import (
 )
 
 KEEP_BY_REPLICATION = (
-    "New Redis hosts keep the sessions if they join the old primary first, and it leaves last: "
-    "docs/patching.md."
+    "To keep the sessions, first add the new Redis hosts as replicas of the old primary, and "
+    "remove the old primary last: docs/patching.md."
 )
 
 

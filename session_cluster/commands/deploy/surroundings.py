@@ -35,8 +35,9 @@ def surroundings_error(server: tuple[Run, Member]) -> str | None:
         "user": f"app_user names the user {user}, whom this host lacks. Create that user as on the "
         "other app servers, and copy the files that the app needs.",
         "group": f"app_user names the group {group}, which this host lacks: create it.",
-        "directory": f"app_working_directory is {directory}, which is missing or closed to {user}. "
-        "Copy it from another app server, with the app's configuration and its owners.",
+        "directory": f"app_working_directory is {directory}, which is missing or not accessible "
+        f"to {user}. Copy it from another app server, with the app's configuration and its "
+        "owners.",
         "java": f"java_command is {settings.java_command!r}: there is no such program that {user} "
         "can run. Install it, or set another path.",
     }
@@ -56,7 +57,7 @@ def announced_surroundings(run: Run) -> Iterator[str]:
         yield (
             f"The app runs as {settings.app_user} in {settings.working_directory}, without a "
             "sandbox, and reads its files there. It gets an empty /tmp and /var/tmp of its own at "
-            f"each start, and the further group {settings.app_name}."
+            f"each start, and the supplementary group {settings.app_name}."
         )
     if any(others):
         yield "The app's user changes, so running slots can't hand sessions over to the new ones."

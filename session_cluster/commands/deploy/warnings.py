@@ -184,7 +184,10 @@ def _tcp_timeout_warnings(run: Run) -> Iterator[str]:
             "connections to a Redis on another host still end after 6 s without an answer."
         )
         for app in sorted({each.app for each in facts.neighbours if each.setting == "app_port"}):
-            yield f"If {app} on {server.name} uses such a Redis, deploy it with this version too."
+            yield (
+                f"If {app} on {server.name} uses a Redis on another host, deploy {app} with this "
+                "kit version too, to keep its short timeout."
+            )
 
 
 def _other_sites(run: Run) -> list[str]:
@@ -260,8 +263,9 @@ def announced_warnings(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
     if others and not (settings.session_cookie or configured_cookie_value(settings, "name")):
         yield (
             f"Browsers share this site's cookies with {' and '.join(sorted(others))}, because only "
-            "the port differs. With the same session cookie, a login at one ends that at the "
-            f"other: set {COOKIE}.name in spring_properties, or other server_names."
+            "the port differs. With the same session cookie, logging in to one site logs the "
+            f"visitor out of the other: set {COOKIE}.name in spring_properties, or other "
+            "server_names."
         )
 
 
@@ -279,7 +283,10 @@ def announced_old_revision(cluster: Cluster, facts: FactsOf, revision: str) -> I
     """Warn if a rollback's target needs a Java that is gone, or has older passwords or URLs."""
     for server in cluster.app:
         if java := facts(server).missing_java.get(revision):
-            yield f"{server.name} no longer has that revision's {java}, so it gets today's Java."
+            yield (
+                f"{server.name} no longer has {java}, so the restored revision will use the same "
+                "Java as the running one."
+            )
     names = {n for each in cluster.app for n in facts(each).other_access.get(revision, "").split()}
     if names:
         yield (

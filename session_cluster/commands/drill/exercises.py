@@ -55,7 +55,11 @@ def exercises(run: Run) -> list[Exercise]:
             _move_virtual_ip,
             "" if has_spare_lb else "no shared virtual_ip",
         ),
-        Exercise("Restore the last backup", _restore, "" if has_sessions else "no sessions in one"),
+        Exercise(
+            "Restore the last backup",
+            _restore,
+            "" if has_sessions else "this site's backups contain no sessions",
+        ),
     ]
 
 

@@ -161,7 +161,8 @@ def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
     jar = for_any_version(artifact.path)
     if VERSION.search(jar.name):
         click.echo(
-            "app_jar names one version, because its folder has others: edit it for the next."
+            "app_jar names this exact version, because the folder contains several versions. "
+            "Update app_jar for each release."
         )
     site = NewSite(name, str(jar), hosts.by_name, hosts.groups, "", domains=domains, tls=tls)
     site, profiles = _ask_login(answers, site), own_profiles(artifact)

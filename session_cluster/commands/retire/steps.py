@@ -175,7 +175,7 @@ def apply(retirement: Retirement) -> None:
     """Remove the app from a host; every host calls this."""
     # Print the plan outside the operation: with -y, pyinfra doesn't evaluate operations in advance.
     announce(retirement)
-    retire(name=f"Stop {retirement.app_name} and take its secrets", retirement=retirement)
+    retire(name=f"Stop {retirement.app_name} and delete its secrets", retirement=retirement)
 
 
 @cache

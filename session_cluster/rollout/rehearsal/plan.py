@@ -106,7 +106,10 @@ def verdict(reading: ReadabilityResult, tolerated: int, notes: tuple[str, ...]) 
         )
         return RehearsalVerdict(notes, f"{reading.sentence}.", advice)
     if not reading.tested:
-        reason = "no copy got a page that proves its session. Set rehearsal_path"
+        reason = (
+            "no response showed whether the release can read the copied sessions. Set "
+            "rehearsal_path"
+        )
         return RehearsalVerdict((f"No rehearsal: {reason}.", *notes))
     lines = [f"Rehearsal: {reading.sentence}."]
     if reading.unreadable:

@@ -48,7 +48,10 @@ def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> RehearsalVerd
         if run.command.goes_back:
             return without_veto(result)
         if old and (error := Visits(run, old.member, old.port).unreadable(visitor)):
-            line = f"{ROLLBACK_BREAKS_SESSIONS}: the running release can't read a new visitor's ({error})."
+            line = (
+                f"{ROLLBACK_BREAKS_SESSIONS}: the running release can't read a session that the "
+                f"new release has created ({error})."
+            )
             return replace(result, lines=(*result.lines, line))
         return result
     finally:

@@ -11,8 +11,8 @@ from session_cluster.rollout.plan.model import IN_REDIS, Action, Plan, Site, Slo
 # Reasons that complete the message "Sessions were not checked: …".
 ANNOUNCED = "the run has announced that sessions end, or may end"
 NOT_CARRIED = (
-    "the JVM did not take the test session along, as with one that version 0.4.0 has started, or "
-    "with an attribute that can't be serialized"
+    "the JVM did not move or save the test session, for example because kit 0.4.0 started the JVM, "
+    "or an attribute can't be serialized"
 )
 NO_REAL_SESSIONS = "the test session did not survive, but no real visitor had a session there"
 

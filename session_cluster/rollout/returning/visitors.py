@@ -47,7 +47,10 @@ from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 NOTHING_TO_KEEP = "no slot was serving sessions that the plan keeps"
 IN_MAINTENANCE = "maintenance mode turns the test visitor away"
 OTHER_FRONT = "nginx was not serving the site with the configured names and ports"
-ONE_LOGIN = "the test visitor made way for another, as the app may allow one session per user"
+ONE_LOGIN = (
+    "the test visitor was logged out for another test login, as the app may allow only one session "
+    "per user"
+)
 TIMED_OUT = "the test session was idle for longer than session_timeout"
 OTHER_JOURNEY = "the two releases have different journeys"
 LOST_EARLIER = "the running release lost the test session before the run had changed its slot"

@@ -206,7 +206,10 @@ class Watch:
             waits = [each for log in self.logs for each in log.open_requests(ports).waits]
             self._is_prolonged = sum(each >= STUCK_SECONDS for each in waits) >= STUCK_REQUESTS
             if self._is_prolonged:
-                logger.warning(f"Watching longer: requests are waiting, and {missed[0]} is silent.")
+                logger.warning(
+                    f"Watching longer: requests are waiting, and {missed[0]} has not responded "
+                    "since the cutover."
+                )
         return self._is_prolonged
 
     def _final_verdict(self, journey_error: str | None) -> WatchVerdict | None:

@@ -137,21 +137,21 @@ def skipped_hosts_error(settings: Settings, groups: Mapping[str, Sequence[str]])
         if name not in hosts:
             near = get_close_matches(name, hosts, n=1)
             hint = f"did you mean {near[0]}?" if near else f"it has {', '.join(hosts)}."
-            return f"without has {name!r}, which is not in the inventory: {hint}"
+            return f"The setting `without` names {name!r}, which is not in the inventory: {hint}"
     for group, names in groups.items():
         is_needed = group != "redis" or settings.uses_redis
         if is_needed and names and without.issuperset(names):
             return (
-                f"without has all hosts of the group {group} ({', '.join(names)}): a run needs at "
-                "least one."
+                f"The setting `without` names all hosts of the group {group} ({', '.join(names)}): "
+                "a run needs at least one."
             )
     redis = groups["redis"]
     left = sorted(without.intersection(redis))
     remaining = len(redis) - len(left)
     if settings.uses_redis and left and 2 * remaining <= len(redis):
         return (
-            f"without has {' and '.join(left)}, and {remaining} of {len(redis)} Redis hosts is no "
-            "majority: they could not elect a primary, and would accept no writes. Bring one up "
-            "first."
+            f"The setting `without` names {' and '.join(left)}, and {remaining} of {len(redis)} "
+            "Redis hosts is no majority: they could not elect a primary, and would accept no "
+            "writes. Bring one up first."
         )
     return None

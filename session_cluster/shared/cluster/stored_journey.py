@@ -97,7 +97,10 @@ def _value_from_configured_journey(field: Field, turn: int, known: Sequence[Fiel
         return in_same_request[turn].value
     if named and all(each.value == named[0].value for each in named):
         return named[0].value
-    raise UnusableJourneyError(f"today's journey doesn't tell the {field.name} for {field.request}")
+    raise UnusableJourneyError(
+        f"secrets aren't stored, and the configured journey has no unambiguous {field.name} for "
+        f"{field.request}"
+    )
 
 
 def _is_secret(field: Field) -> bool:

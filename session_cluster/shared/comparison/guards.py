@@ -77,6 +77,7 @@ def _emptied_secrets(run: Run, changes: list[AppChange]) -> str:
     return (
         f"The running app has a secret in {', '.join(sorted(refused))}, which would become empty."
         f"{cause} Nothing was changed.\n"
-        "Check how this machine gets it: a pipeline makes a misspelt secret an empty string. "
-        f"If it should be empty, add --data allow_empty={','.join(sorted(emptied))}."
+        "Check where the value comes from: CI pipelines pass an empty string if a secret's name is "
+        "misspelt. If the value should be empty, add --data "
+        f"allow_empty={','.join(sorted(emptied))}."
     )

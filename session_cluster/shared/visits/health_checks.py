@@ -51,7 +51,8 @@ WARM_UP_WINDOW, MAX_WARM_UP_REQUESTS = 4, 30
 WARM_DURATION_RATIO = 0.9
 OLD_SESSION = "a session of the previous release can't be read"
 OTHER_JOURNEY = (
-    "This is today's journey, which may not fit that release: `--data journey=…` sets one that does"
+    "The check used the currently configured journey, which may not fit the older release. Set "
+    "another journey with `--data journey=…`"
 )
 CHECK_THE_USER = "Check that the user exists, and its password"
 NO_USER_YET = (
@@ -263,9 +264,9 @@ class Visits:
             except StepFailedError as again:
                 error.is_retryable = again.is_retryable
                 raise error from None
-            passed, failed = "today's journey", "its own"
+            passed, failed = "the configured journey", "its stored journey"
             if first == self.settings.journey:
-                passed, failed = "its own journey", "today's"
+                passed, failed = "its stored journey", "the configured journey"
             line = f"{self.revision or 'the release'} passes {passed}, but not {failed}: {error}"
             journeys_of(self.run).say_once(self.member, line)
             return visitor

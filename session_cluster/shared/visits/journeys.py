@@ -99,7 +99,11 @@ class Journeys:
             text = "".join(lines_after("journey ", result.lines))
             return self._usable(text) if text else None
         except UnusableJourneyError as error:
-            self.say_once(member, f"{revision} gets today's journey instead of its own: {error}")
+            self.say_once(
+                member,
+                f"{revision} is tested with the configured journey, because its stored journey is "
+                f"unusable: {error}",
+            )
             return None
 
     def _usable(self, text: str) -> list[JourneyStep]:
@@ -108,7 +112,10 @@ class Journeys:
         # to obtain any environment variable of the control machine.
         allowed = variables(self.today)
         if others := [name for name in variables(journey) if name not in allowed]:
-            raise UnusableJourneyError(f"it needs {others[0]}, which today's journey doesn't use")
+            raise UnusableJourneyError(
+                f"it needs the environment variable {others[0]}, which the configured journey "
+                "doesn't use"
+            )
         return journey
 
 

@@ -186,9 +186,9 @@ class Walk:
         text = substitute(last.shows, self._values)
         if text and missing.is_success and contains_text(missing, text):
             self.doubt = (
-                f"the journey proves little: a page that doesn't exist shows {last.shows} too, "
-                f"with status {missing.status_code}. Let its last step look for a text that only "
-                "the working page has (docs/journey.md)."
+                "the journey may miss errors: a page that doesn't exist also contains "
+                f"{last.shows}, with status {missing.status_code}. Let its last step look for a "
+                "text that only the working page has (docs/journey.md)."
             )
 
     @property

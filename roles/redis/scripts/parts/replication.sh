@@ -48,7 +48,7 @@ configure_replication() {
             ask_redis config rewrite >/dev/null
         fi
         is_primary || await "$rewrite_timeout" link_is_up || {
-            say "Redis on $address did not follow $(replication_info master_host) within" \
+            say "Redis on $address did not start replicating from $(replication_info master_host) within" \
                 "$rewrite_timeout s; the last lines of its log:"
             tail -n 12 "$redis_log"
             return 1

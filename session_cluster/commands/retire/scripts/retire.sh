@@ -19,7 +19,7 @@
 . monitoring/scripts/parts/metrics.sh
 
 has_adoption() { [ -e "$guard_unit_file" ]; }
-print_adoption() { say "delete $guard_unit; the old site's files stay, and an old app that still runs"; }
+print_adoption() { say "delete $guard_unit; the old site's files are kept, and a running old app is not stopped"; }
 remove_adoption() {
     systemctl disable --quiet --now "$guard_unit"
     rm "$guard_unit_file"

@@ -92,5 +92,5 @@ def test_existing_folder_keeps_its_owner(script, tmp_path):
 def test_nothing_is_created_behind_a_link(script, tmp_path, name, folder):
     (tmp_path / "link").symlink_to(tmp_path)
     (tmp_path / "dangling").symlink_to(tmp_path / "new")
-    assert "behind a link" in script(tmp_path / folder, name=name).stdout
+    assert "has a symlink in its path" in script(tmp_path / folder, name=name).stdout
     assert not (tmp_path / "new").exists() and not (tmp_path / "owned").exists()

@@ -74,8 +74,8 @@ def test_renewal_needs_running_timer_and_current_hook(
     [
         (None, None, "off", []),
         (pem(), RENEWING, "acme", []),
-        (pem(left=13), None, "files", ["its certificate ends on 2026-12-10"]),
-        (pem(left=-1), RENEWING, "acme", ["its certificate has ended"]),
+        (pem(left=13), None, "files", ["its certificate expires on 2026-12-10"]),
+        (pem(left=-1), RENEWING, "acme", ["its certificate has expired"]),
         (pem(**SELF_SIGNED), None, "self_signed", []),
         (pem(**SELF_SIGNED), None, "acme", ["no CA has issued its certificate yet"]),
         (b"broken", None, "files", []),

@@ -94,6 +94,6 @@ def test_way_back_restores_nginx_conf_and_keeps_later_edits(host, monkeypatch, i
         assert before.items() <= host.files().items() and not link.exists()
         assert edited in [each.read_text() for each in (host.state / "edited").iterdir()]
     else:
-        with pytest.raises(FailedError, match="so the kit's stay"):
+        with pytest.raises(FailedError, match="so the kit's configuration remains in place"):
             restore_original_files(machine, NginxPaths(*map(str, paths)), {})
         assert host.files() == adopting

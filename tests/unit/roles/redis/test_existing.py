@@ -20,12 +20,10 @@ def reason(found: FoundRedis | None, host: Member = REDIS1, **settings: Any) -> 
 def test_redis_in_use_is_refused_unless_adopted() -> None:
     assert reason(IN_USE) == (
         "it has a Redis that the kit has not set up, with 12 keys and clients from 10.0.0.5, "
-        "127.0.0.1. If it is this app's, keep its sessions: leave the group redis empty, and set "
-        "redis_address to use it. "
-        "Otherwise use another Redis host, or deploy with --data session_profile=sticky. "
-        "Only if no running app "
-        "needs it, set adopt_redis=true: it gets the kit's settings, and locks out all clients "
-        "without the password in "
+        "127.0.0.1. If this app already uses that Redis, keep its sessions: leave the group redis "
+        "empty, and set redis_address to use it. Otherwise use another Redis host, or deploy with "
+        "--data session_profile=sticky. Only if no running app needs it, set adopt_redis=true: it "
+        "gets the kit's settings, and locks out all clients without the password in "
         f"{RedisPaths.redis_admin_password_file} there."
     )
     assert reason(IN_USE, adopt_redis=True) is None

@@ -51,7 +51,7 @@ def test_all_hosts_accept_new_passwords_before_any_uses_them(
         ("deploy", [SECRETS], {}, ""),
         ("rollback", [SECRETS, ROTATING], {}, ""),
         ("deploy", [SECRETS, ROTATING], {}, "this run sets the new ones everywhere, then"),
-        ("deploy", [SECRETS, ROTATING], {"without": "app2"}, "the old ones stay valid until a run"),
+        ("deploy", [SECRETS, ROTATING], {"without": "app2"}, "the old passwords stay valid until"),
         ("rotation", [SECRETS], {}, "Redis refuses the old passwords once every app server has"),
     ],
 )

@@ -49,8 +49,9 @@ def test_memory_limit_of_shared_redis_changes_only_in_its_file() -> None:
 
 def test_shared_redis_stays_one_of_several() -> None:
     assert reason(found={"sentinel_primary": "192.0.2.22"}) == (
-        "its Redis, which also serves shop and blog, is one of several: put the same hosts into "
-        "the group redis, or retire these hosts for the other apps first."
+        "its Redis also serves shop and blog and replicates with other hosts, but this inventory "
+        "lists only one Redis host: list all of those hosts in the group redis, or retire them for "
+        "the other apps first."
     )
     found = redis_facts(**SHARED | {"sentinel_primary": "192.0.2.22"})
     assert redis_error(redis_group(3), REDIS1, found) is None

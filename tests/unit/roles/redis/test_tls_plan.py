@@ -81,7 +81,10 @@ def test_certificate_that_timer_did_not_renew_is_replaced_or_reported() -> None:
     problems = [
         redis_certificate_warnings(TLS_ONLY, NOW + timedelta(days=days)) for days in (87, 100)
     ]
-    assert problems == [[f"Redis' certificate ends on {ends}"], ["Redis' certificate has ended"]]
+    assert problems == [
+        [f"Redis' certificate expires on {ends}"],
+        ["Redis' certificate has expired"],
+    ]
 
 
 @pytest.mark.parametrize("wants_tls", [True, False])

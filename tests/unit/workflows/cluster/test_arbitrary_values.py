@@ -160,7 +160,7 @@ def test_arbitrary_values(key: str, value: object, text: str) -> None:
         ("ssh_port", "ssh", "ssh_port is 'ssh': expected a port from 1 to 65535."),
         ("ssh_key", "~nosuchuser/key", "this machine has no user 'nosuchuser'."),
         ("virtual_ip", "https://me:secret@shop.example", "virtual_ip is 'https://…@shop.example'"),
-        ("without", "192.0.2.1 , app9", "without has 'app9', which is not in the inventory"),
+        ("without", "192.0.2.1 , app9", "`without` names 'app9', which is not in the inventory"),
     ],
     ids=lambda value: ascii(value[:20]),
 )

@@ -44,21 +44,23 @@ def test_excluding_a_load_balancer_keeps_the_app_environment() -> None:
     [
         (
             "192.0.2.21",
-            "without has all hosts of the group redis (192.0.2.21): a run needs at least one.",
+            "The setting `without` names all hosts of the group redis (192.0.2.21): a run needs "
+            "at least one.",
         ),
         (
             f"192.0.2.1,{PUBLIC_LB}",
-            "without has all hosts of the group lb (192.0.2.1, 203.0.113.7): a run needs at least "
-            "one.",
+            "The setting `without` names all hosts of the group lb (192.0.2.1, 203.0.113.7): a "
+            "run needs at least one.",
         ),
         (
             ",".join(SERVERS),
-            "without has all hosts of the group app (192.0.2.11, 192.0.2.12, 192.0.2.13): a run "
-            "needs at least one.",
+            "The setting `without` names all hosts of the group app (192.0.2.11, 192.0.2.12, "
+            "192.0.2.13): a run needs at least one.",
         ),
         (
             "192.0.2.133",
-            "without has '192.0.2.133', which is not in the inventory: did you mean 192.0.2.13?",
+            "The setting `without` names '192.0.2.133', which is not in the inventory: did you "
+            "mean 192.0.2.13?",
         ),
     ],
 )

@@ -54,7 +54,7 @@ def test_supported_values_are_unchanged_after_reading_yaml(properties: dict[str,
 
 def test_unusable_shutdown_timeout_and_actuator_port_are_refused() -> None:
     timeout = {"spring.lifecycle.timeout-per-shutdown-phase": "1min"}
-    assert "expected a time as Spring reads it" in refusal(timeout)
+    assert "expected a duration with a unit" in refusal(timeout)
     assert refusal({"management.server.port": 80}).startswith("management.server.port is 80: ")
 
 

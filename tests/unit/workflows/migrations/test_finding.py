@@ -31,7 +31,7 @@ def test_tool_without_migrations_gets_a_line_with_the_setting(tmp_path, library,
 
 def test_flyways_location_in_code_is_guessed(tmp_path):
     said = plan(tmp_path, {"sql/V1__a.sql": CREATE}, {"sql/V2__b.sql": DROP})
-    assert "drops loan" in said and "takes the files in sql for" in said
+    assert "drops loan" in said and "assumes that the files in sql are" in said
 
 
 def test_changelog_in_code_is_guessed(tmp_path):
@@ -44,7 +44,7 @@ def test_changelog_in_code_is_guessed(tmp_path):
 def test_reported_location_replaces_the_guess(tmp_path, properties):
     old, new = {"sql/V1__a.sql": CREATE}, {"sql/V2__b.sql": DROP, "unused/V3__c.sql": DROP}
     said = plan(tmp_path, old, new, reported=("flyway classpath:sql",), properties=properties)
-    assert "V2__b.sql" in said and "V3" not in said and "The kit takes" not in said
+    assert "V2__b.sql" in said and "V3" not in said and "The kit assumes that" not in said
 
 
 @pytest.mark.parametrize(

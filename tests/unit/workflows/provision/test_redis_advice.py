@@ -224,9 +224,9 @@ REFUSALS = {
         on_redis(**SHARED) | {"session_namespace": "shop"},
         {"another prefix": {"session_namespace": "blog"}},
     ),
-    "is one of several": (
+    "replicates with other hosts": (
         on_redis(**SHARED, sentinel_primary=REDIS),
-        {"put the same hosts": {"redis": SEVERAL}},
+        {"list all of those hosts": {"redis": SEVERAL}},
     ),
     "the Redis hosts use 26380": (
         on_redis(sentinel_listens=26380) | {"redis": SEVERAL},
@@ -259,7 +259,7 @@ REFUSALS = {
     ),
     "would keep the old passwords": (
         {"work": "rotation", "redis": SEVERAL, "without": SEVERAL[2]},
-        {"without `without`": {"without": ""}, "one host": {"without": "", "redis": [REDIS]}},
+        {"with no host skipped": {"without": ""}, "one host": {"without": "", "redis": [REDIS]}},
     ),
     "runs with session_profile clustered": (
         {"work": "drain", "session_profile": "sticky"},

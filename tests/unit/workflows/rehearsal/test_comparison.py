@@ -114,7 +114,7 @@ def test_without_an_old_release_the_log_decides(site):
     site.add(1, PRIVATE)
     new = site.release(fails_with("Cart", 500))
     for release in (new, site.release(fails_with("Cart", 302))):
-        assert site.rehearse(release, None).lines[0].startswith("No rehearsal: no copy")
+        assert site.rehearse(release, None).lines[0].startswith("No rehearsal: no response")
     site.log.write_text("java.lang.ClassNotFoundException: shop.Cart")
     assert "1 contains shop.Cart" in site.rehearse(new, None).error
 

@@ -54,14 +54,14 @@ def test_ordinary_release_names_each_topic_once(plan, monkeypatch):
     )
     assert others == [
         "Sessions  6 will move to the new release, unless one would not work there. None will end.",
-        f"{WATCH}, {STANDBY}. If the new release is worse, the run goes back.",
+        f"{WATCH}, {STANDBY}. If the new release is worse, the run rolls it back.",
     ]
 
 
 def test_watched_release_in_clustered_moves_everybody_at_the_cutover(plan):
     said = plan("clustered", "clustered")
     assert "keep their release" not in said and "30m" not in said
-    assert MOVE in said and f"{WATCH}, {STANDBY}." in said and "the run goes back" in said
+    assert MOVE in said and f"{WATCH}, {STANDBY}." in said and "the run rolls it back" in said
     assert "from the first start until 60 s after the cutover." in said
 
 
@@ -98,7 +98,7 @@ def test_maintenance_mode_starts_before_a_release_and_ends_after_it(plan, hosts)
 @pytest.mark.parametrize(("step", "goes_back"), [({}, False), ({"shows": "Cart"}, True)])
 def test_watch_promises_a_rollback_only_if_it_would_make_one(plan, step, goes_back):
     said = plan("clustered", "clustered", migrations="breaking", journey=[{"get": "/", **step}])
-    assert WATCH in said and ("goes back" in said) == goes_back
+    assert WATCH in said and ("rolls it back" in said) == goes_back
 
 
 @pytest.mark.parametrize("restarts", ["in_place", "auto"])

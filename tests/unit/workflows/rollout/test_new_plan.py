@@ -89,7 +89,7 @@ def test_new_plan_matches_the_current_state_of_the_hosts(
         "Visitors  Requests for app1 (blue) wait for one restart, or two if it fails.",
         "Sessions  If the release can't load the sessions on app1 (blue), they end.",
         "No others will end.",
-        "Watch     60 s. If the new release is worse, the run goes back.",
+        "Watch     60 s. If the new release is worse, the run rolls it back.",
     ]
 
 

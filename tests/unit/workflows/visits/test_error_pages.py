@@ -40,7 +40,7 @@ def test_text_that_the_error_page_has_too_is_doubted():
     doubt, paths = arrive(
         [LOANS], lambda each: page(WORKING) if "loans" in each.url.path else error_page(each)
     )
-    assert doubt.startswith("the journey proves little")
+    assert doubt.startswith("the journey may miss errors")
     assert paths == ["/app/loans", f"/app/{MISSING_PAGE}"]
 
 
@@ -55,7 +55,7 @@ def test_text_that_the_error_page_has_too_is_doubted():
 )
 def test_app_that_answers_every_path_alike_passes(response):
     doubt, _ = arrive([LOANS], lambda _: response)
-    assert doubt.startswith("the journey proves little")
+    assert doubt.startswith("the journey may miss errors")
 
 
 @pytest.mark.parametrize(

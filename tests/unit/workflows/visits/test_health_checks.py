@@ -244,7 +244,7 @@ def test_journey_that_proves_little_is_reported(site, monkeypatch):
     monkeypatch.setattr(ReleaseHandler, "do_GET", answer_with(b"<nav>reader</nav>"))
     visitors = site.visits(journey=[{"get": "/loans", "shows": "reader"}])
     assert visitors.failed_check(keeps_in_redis=False) is None
-    assert visitors.said[0].startswith("the journey proves little")
+    assert visitors.said[0].startswith("the journey may miss errors")
 
 
 def answer_with(html):

@@ -125,7 +125,10 @@ def test_witness_takes_its_own_journey(site):
 def test_todays_journey_decides_unless_the_own_gets_a_server_error(site, status, passes):
     site.old_app.pages |= {"/cart": [status], "/basket": [200]}
     assert (site.visitors(CART).failed_journey(site.old) is None) == passes
-    assert any("passes today's journey, but not its own" in line for line in site.said) == passes
+    assert (
+        any("passes the configured journey, but not its stored" in line for line in site.said)
+        == passes
+    )
 
 
 def test_host_gets_no_variable_that_todays_journey_does_not_use(site, monkeypatch):
@@ -137,7 +140,7 @@ def test_host_gets_no_variable_that_todays_journey_does_not_use(site, monkeypatc
 @pytest.mark.parametrize("own", [None, [{"get": "/"}]])
 def test_journey_that_has_failed_before_a_migration_is_no_sign_of_harm(site, own):
     assert site.recheck(own, {}) == []
-    assert "0ld.1 fails today's journey before the migration" in site.said[0]
+    assert "0ld.1 fails the configured journey before the migration" in site.said[0]
     assert site.checks.visitors.failed_journey(site.old) is None
 
 
