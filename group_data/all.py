@@ -11,7 +11,7 @@ from roles.engine.ssh.transport import nodelay_transport
 # Where sessions are stored. "clustered": round robin, sessions in Redis. "sticky": nginx ip_hash,
 # sessions in each server's memory. "local": round robin with sessions in memory, which loses them;
 # it exists only for comparison and needs allow_session_loss. allow_session_loss also lets `drain`
-# stop JVMs that still have sessions, and lets a deploy continue if a test visitor loses its
+# stop JVMs that still have sessions, and lets a command continue if a test visitor loses its
 # session.
 session_profile = "clustered"
 allow_session_loss = False
@@ -114,9 +114,9 @@ accept_differences = ""
 
 # Shell commands (hooks) that run on this machine; "" runs nothing. before_roll, such as a database
 # migration, runs just before the first app server changes, and its failure stops the run.
-# after_deploy, such as a notification, ends a run that changed something or failed. Both get the
-# release, profile, hosts and outcome as SESSION_CLUSTER_* variables, and time out after
-# hook_timeout seconds each. See docs/commands.md.
+# after_deploy, such as a notification, runs at the end of a command that changed something or
+# failed. Both hooks get the release, profile, hosts and outcome as SESSION_CLUSTER_* variables, and
+# time out after hook_timeout seconds each. See docs/commands.md.
 before_roll = ""
 after_deploy = ""
 hook_timeout = 600

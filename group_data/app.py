@@ -152,8 +152,8 @@ removed_pages: list[str] = []
 
 # Timeouts for updating one server, in seconds. In order: for open requests to finish; for systemd
 # to start the unit; for the readiness path to return 200; for a test visitor to complete the
-# journey; for reading a session of the previous release. A new JVM is slow, so after a 5xx or no
-# response, the last two checks are retried until their timeout, and at least twice.
+# journey; for reading a session of the previous release. A new JVM is slow at first, so after a 5xx
+# or no response, the last two checks are retried until their timeout, and at least twice.
 drain_timeout = 30
 start_timeout = 30
 readiness_timeout = 120
