@@ -27,9 +27,9 @@ from session_cluster.shared.run.run import Run
 
 
 def revised_files(run: Run, lb: Member) -> dict[str, str]:
-    """Return the text to restore, by path, for old nginx files that other sites share.
+    """Return, by path, the text that a rollback writes to nginx files shared with other sites.
 
-    A file is included only if the other sites prevent restoring its original text.
+    A file is included only if the other sites in that file prevent restoring its original text.
     """
     facts = run.facts(lb)
     if facts.adoption != "done":
@@ -51,7 +51,8 @@ def call_for(run: Run, member: Member, action: str) -> AgentCall:
         "session_seconds": settings.session_timeout_seconds,
         "lb_count": len(run.cluster.lb),
     }
-    # The guard service needs these values too. It restores the old site if this command dies.
+    # The guard, a systemd service on the host, needs these values too. The guard restores the
+    # hand-made site if this command dies.
     shared = {**run.paths.variables, **{name: str(value) for name, value in limits.items()}}
     order = adoption.AdoptionOrder(
         action,

@@ -25,7 +25,8 @@ OLD_SITE_TIMEOUTS, NEW_SITE_TIMEOUTS = ProbeTimeouts(4, 30), ProbeTimeouts(15, 6
 # The pause before each round of requests, in seconds. It lets timestamps in URLs change and
 # transient errors clear.
 PAUSES_OF_OLD, PAUSES_OF_NEW = (0, 1), (0, 1, 2)
-# These statuses hide the old site's normal response, so such a request is not compared.
+# If the old site responds with one of these statuses, its normal response is unknown, so the
+# request is not compared.
 UNANSWERED = (TIMED_OUT, 429, 502, 503, 504)
 MOST_NAMED = 5
 

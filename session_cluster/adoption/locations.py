@@ -27,7 +27,8 @@ CLOSES = 444
 def harmless_requests(location: Directive) -> list[tuple[str, str]]:
     """Return the (method, path) pairs that test a location without side effects.
 
-    A real path gets a GET only if nginx serves it without a backend.
+    A GET could trigger an action in a backend, so GET is used only for a made-up path, or for an
+    exact location that nginx serves itself. Other paths are requested with OPTIONS.
     """
     modifier, text = kind_of(location)
     path = _example(text) if modifier.startswith("~") else text

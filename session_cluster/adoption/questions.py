@@ -17,7 +17,8 @@ from session_cluster.shared.cluster.settings import Settings
 
 MOST_REQUESTS = 300
 UNKNOWN_HOST = f"{MADE_UP}.invalid"
-# The longest pause for a rate limit, in seconds, and a factor that allows for nginx's clock.
+# Requests are spaced out to stay within nginx's rate limits. The pause is the interval that the
+# limit requires, capped at LONGEST_INTERVAL seconds, times MARGIN to allow for nginx's clock.
 LONGEST_INTERVAL, MARGIN = 1, 1.1
 
 
@@ -26,11 +27,12 @@ class ComparisonRequests:
     """The requests for one load balancer, the most important first."""
 
     requests: list[ProbeRequest] = field(default_factory=list)
-    # The rejection status of each request whose rate limit needs more than the longest pause.
+    # The requests that a rate limit may reject despite the pause, each with its limit_req_status.
     refusals: dict[ProbeRequest, int] = field(default_factory=dict)
-    # The requests that nginx_site still proxies to an old app (`adopt_apps`).
+    # The requests that the new server blocks (the setting `nginx_site`) still proxy to the
+    # hand-made site's app (the setting `adopt_apps`).
     to_old_app: set[ProbeRequest] = field(default_factory=set)
-    # The locations that get no request, as they are written.
+    # The arguments of each nginx `location` for which a test request might have side effects.
     left_out: set[str] = field(default_factory=set)
     beyond_limit: int = 0
 

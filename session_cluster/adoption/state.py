@@ -10,8 +10,9 @@ from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.cluster.old_apps import OldAppEndpoint, old_apps
 from session_cluster.shared.run.run import Run
 
-# The length of an old app's backend ID. The IDs of the kit's JVMs, which session IDs carry as a
-# suffix, are longer, so no such suffix can match an old app.
+# The length of the ID that the hand-made site's app gets as an nginx backend. nginx routes a
+# session by the backend ID at the end of the session ID. The kit's JVMs have longer IDs, so their
+# sessions never match the hand-made site's app.
 ID_LENGTH = 8
 
 

@@ -74,7 +74,8 @@ def _go_back(state: State, host: Host, run: Run) -> bool:
 def go_back(run: Run, member: Member) -> Commands:
     if member != run.members[0]:
         return
-    # Another inventory may have deployed between the plan and the lock.
+    # Check again that the site belongs to this inventory. Someone may have deployed with another
+    # inventory after this command made its plan, but before it acquired the deploy lock.
     if destruction := destruction_error(run):
         yield FunctionCommand(refuse, (destruction,), {})
     else:

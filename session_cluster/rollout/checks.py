@@ -71,10 +71,10 @@ class Checks:
     def _after_rehearsal(
         self, new: Slot, old: Slot | None, failures: dict[Slot, str]
     ) -> dict[Slot, str]:
-        """Run the rehearsal if needed, and return the failures that apply afterwards.
+        """Run the rehearsal if needed, and return the updated `failures` of the health checks.
 
-        If the rehearsal tolerates unreadable real sessions, an unreadable test session is tolerated
-        too.
+        The setting `rehearsal_tolerance` may let the rollout continue although the new release
+        can't read some real sessions. A failure to read the test session is then ignored too.
         """
         if not all(failure.startswith(SESSIONS) for failure in failures.values()):
             return failures
@@ -239,9 +239,10 @@ class Visitors:
         return self._visits(slot).failed_attempt()
 
     def try_before_migration(self, slot: Slot, is_breaking: bool) -> None:
-        """Test whether a running revision passes the configured journey before a migration.
+        """Test whether a running revision passes the journey from the settings before a migration.
 
-        This is needed only if the revision has no stored journey, or a weaker journey.
+        The result shows whether a later failure can be blamed on the migration. The test is skipped
+        if the journey that was stored with the revision at its deploy will be used instead.
         """
         member, revision, journeys = self.cluster.member(slot.server), slot.revision, self.journeys
         if journeys.is_settled(revision) or not journeys.may_have_wrong_journey(member, revision):

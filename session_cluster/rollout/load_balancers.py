@@ -57,12 +57,17 @@ def longest_linger(settings: Settings, plan: Plan) -> str:
 
 
 class Router:
-    """Builds the routings of one rollout. A recovery's routing is never final."""
+    """Builds the routings (nginx's backends and related configuration) of one rollout.
+
+    A final routing describes the site after the cutover. The recovery from a failed rollout never
+    marks a routing as final.
+    """
 
     def __init__(self, run: Run, is_recovery: bool = False) -> None:
         self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
         self.is_recovery = is_recovery
-        # By slot ID, the cookie names of the slots that were accepted since the facts were read.
+        # The name of the session cookie, by slot ID, for the slots that have passed their health
+        # checks since the hosts' facts were read.
         self.accepted_cookies = record_of(run).cookies
         self._linger_ends = 0
 
@@ -153,7 +158,7 @@ class Router:
 class LoadBalancers:
     """Loads routings on the load balancers, and tracks what each of them has loaded.
 
-    `role` gives the lb role access to its settings, facts and hosts.
+    `role` is the context that the functions in roles/lb need: the settings, facts and hosts.
     """
 
     cluster: Cluster
@@ -177,8 +182,9 @@ class LoadBalancers:
     def load(self, routing: Routing) -> list[Problem]:
         """Load a routing on all load balancers.
 
-        New slots are announced first, so that no load balancer sends visitors to a slot that
-        another load balancer doesn't know yet.
+        The load balancers don't reload at the same instant, so one may receive a session from a new
+        slot that it doesn't know yet. To let it route such a session, the new routing is announced
+        (sent without a reload) before any load balancer reloads.
         """
         unaware = self._unaware_of(routing)
         problems = self._announce(unaware, routing) or self._load_with_bridge(routing)

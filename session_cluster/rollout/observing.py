@@ -44,9 +44,10 @@ class Observer:
         self.run.inspect_sessions(map(self.cluster.member, servers), self.run.decision.profile)
 
     def learn(self, obstacles: Mapping[str, str]) -> bool:
-        """Override the predicted obstacles to a second JVM with what a failed step has shown.
+        """Record, by server, why a second JVM can't run, as found out by a failed step.
 
-        Return False if the setting `restarts` doesn't let the kit choose the restart method.
+        These reasons replace the predictions of `objections`, and "" allows a second JVM. Return
+        False if the setting `restarts` doesn't let the kit choose the restart method.
         """
         if self.cluster.settings.restarts != "auto":
             return False
@@ -61,7 +62,9 @@ class Observer:
             lb.lb_installed != lb.lb_loaded or (cluster.settings.maintenance and not lb.maintenance)
             for lb in lbs
         ):
-            # Add an entry that matches no routing, to force a reload before the first restart.
+            # nginx hasn't loaded its installed files, or must enter maintenance mode. Add an empty
+            # list of backends, so that the planner sees a difference and reloads nginx before the
+            # first restart.
             loaded.append(())
         own_redis = () if cluster.settings.redis_address else cluster.redis
         in_redis = count_redis_sessions(cluster, self.facts)
@@ -118,7 +121,8 @@ class Observer:
 
 def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:
     """Return a slot as the planner sees it."""
-    # A host that was down at the end of `linger` has missed that deadline, and needs a new one.
+    # `until` is the time until which a draining slot may keep its release (the setting `linger`). A
+    # host that was down at that time has missed the deadline, and needs a new deadline.
     has_missed_linger = found.until < now and not found.is_past
     # A JVM in a crash loop can't report its session count, but has no sessions.
     is_starting = not found.listens and found.sessions is None
@@ -181,8 +185,8 @@ def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[
     if facts.log_file:
         shared = f"two instances would share the log file {facts.log_file}"
         return "", f"{shared} (log to the console instead, or {SIDE_BY_SIDE_ADVICE})"
-    # The new JVM will grow as large as the old JVM. Without a handover of the sessions, both JVMs
-    # keep running and either may grow further, so also reserve one full heap.
+    # The new JVM will grow as large as the old JVM. Unless the old JVM hands its sessions over to
+    # the new JVM, both keep running and either may grow further, so also reserve one full heap.
     may_hand_over = settings.handover and settings.linger is None and profile.saves_sessions
     hands_over = may_hand_over and active.can_share and not active.reason_to_stay
     needed += max(0, active.mb - start) + (0 if hands_over else heap_mb(settings, facts.memory_mb))

@@ -132,6 +132,7 @@ def _calls(run: Run) -> Iterator[tuple[Member, str, dict[str, str]]]:
             for host in hosts:
                 yield host, "redis_list_here", prefix | {"port": str(run.facts(host).redis_listens)}
             return
-        # Try every server, because a server loses the Redis login when it restarts as `sticky`.
+        # The Redis is external, so an app server must list the sessions. Try every server, because
+        # a server no longer has the Redis credentials once it has restarted as `sticky`.
         login = external_login(store, f"{run.paths.configuration}/{slot.name}.env")
         yield server, "redis_list_external", prefix | login

@@ -69,7 +69,8 @@ def count_lost_sessions(
     if lost is None and not had_sessions:
         lost = 0
     if action == "start":
-        # The loss counts only after "accept", because a revert would load the saved sessions again.
+        # Count the loss only once the new JVM has passed its checks (the action "accept"). If the
+        # JVM fails them, the previous release restarts and loads the saved sessions again.
         record.lost_by_candidate[slot.key] = lost
     elif action in ("revert", "stop"):
         record.lost_by_candidate.pop(slot.key, None)
@@ -82,7 +83,8 @@ def count_lost_sessions(
 def count_moved_sessions(record: RunRecord, action: str, slot: Slot, output: Found) -> None:
     """Record how many sessions a successful action has moved to another JVM."""
     kept = next((int(counts.split()[0]) for counts in output["sessions"]), 0)
-    # Store one count per place, so that sessions that move twice in a rollout count only once.
+    # Keep one count per server, plus one per draining JVM. A later count overwrites the earlier
+    # count, so sessions that move twice in a rollout count only once.
     place = slot.key if slot.state == "draining" else slot.server
     if action == "start":
         record.moved_by_candidate[slot.key] = kept

@@ -80,9 +80,11 @@ class Recovery:
 
     @property
     def _has_migrated_earlier(self) -> bool:
-        """Whether an interrupted deploy may have run a breaking migration.
+        """Whether an unfinished deploy may have run a migration that breaks the previous release.
 
-        Whether that migration was compatible is no longer known, unless `migrations` declares it.
+        The hosts show only that the deployed release has different migrations, not whether these
+        are backward compatible. So assume that they are not, unless the user has set `migrations =
+        "compatible"`.
         """
         return self.settings.migrations != "compatible" and self.observer.has_unfinished_migration()
 

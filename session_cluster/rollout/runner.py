@@ -366,9 +366,9 @@ class Runner:
             raise
 
     def _watch_moved_sessions(self, began: int) -> None:
-        """Monitor the errors again after sessions have moved into or out of Redis.
+        """Run the watch (error monitoring) again after sessions have moved into or out of Redis.
 
-        During the first watch, the visitors with these sessions were still on the old JVM.
+        During the first watch, right after the cutover, these sessions were still on the old JVM.
         """
         has_moved = self.plan.emptied and any(self.progress.record.moved_sessions.values())
         if not (self.goal.watches and has_moved):
@@ -388,8 +388,9 @@ class Runner:
     def _outage(self) -> str | None:
         """Return a description of an outage if all servers now fail the journey, or else None.
 
-        The journey (a test visitor's scripted requests) has just passed and bypasses nginx, so its
-        failure suggests an outage of the database or Redis.
+        The journey (a test visitor's scripted requests) passed on this release before the cutover,
+        and doesn't go through nginx. So a failure now points to an outage of the database or Redis,
+        rather than to the release or nginx's configuration.
         """
         errors = Group().map(self.checks.visitors.failed_journey, self.final_slots(self.plan))
         if not errors or not all(errors):

@@ -44,7 +44,8 @@ SlotAction = Callable[[Actions], None]
 # How a server's history records a change of its revision (a release plus its settings). "restore"
 # undoes a failed deploy.
 RevisionChangeKind = Literal["deploy", "rollback", "restore"]
-# The actions whose failure counts only as a refusal, because the slots keep serving as before.
+# The actions that move sessions or prepare a move. If such an action fails, the slots keep serving
+# as before, so the failure is reported as a refusal (`Problem.is_refusal`).
 REFUSABLE = (
     Actions.offer,
     Actions.share,

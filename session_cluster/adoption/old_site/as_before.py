@@ -1,4 +1,8 @@
-"""Writes nginx's defaults into a hand-made site's locations, so that the kit's don't apply."""
+"""Keeps a hand-made site's nginx locations behaving as before, once the kit manages them.
+
+The kit applies its own defaults to directives that a location doesn't set. To prevent that, this
+module writes nginx's default values into the location explicitly.
+"""
 
 from collections.abc import Collection, Iterator
 

@@ -50,7 +50,7 @@ READ_BY_THE_KIT = re.compile(
     r"|spring(data)?redis(connect)?timeout|springsession(data)?redisconfigureaction"
     r"|servermaxhttpheadersize"
 )
-# Files of an embedded database, which only one process can open at a time.
+# Matches the files of an embedded database, which only one process can open at a time.
 DATABASE = re.compile(r".*\.(db|sqlite3?|lck|lock)")
 OPTION_WITH_PORT = re.compile(
     r"-agentlib:jdwp|-Xrunjdwp|-Dcom\.sun\.management\.jmxremote\.port|-javaagent:[^=]*(?==.*\d{4})"
@@ -61,7 +61,8 @@ PLAIN_OPTION = re.compile(r"[\w@%+=:;,./*-]+")
 OPTIONS_FILE = "jvm.options"
 IN_OPTIONS_FILE = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
 DISTRIBUTIONS_JAVA = re.compile(r"/usr/lib/jvm/java-\d+-openjdk-\w+/bin/java")
-# systemd options that need no warning: the kit's unit covers them, or reading the process does.
+# Options of the old app's systemd unit that need no "Not carried over" note. Either the kit's unit
+# covers the option, or the kit reads the option's effect from the running process.
 UNIT_OPTIONS = re.compile(
     r"Description|Documentation|After|Wants|WantedBy|Type|User|Group|WorkingDirectory|ExecStart"
     r"|Environment(File)?|SuccessExitStatus|Restart(Sec)?|Standard\w+|SyslogIdentifier|LimitNOFILE"
@@ -118,7 +119,9 @@ def carry_over(
     _carry_locations(started, configuration)
     _carry_from_files(carried, started, files, configuration, defaults)
     _carry_defaults(carried, configuration, has_both_schemes)
-    # Arguments become spring_properties, which variables and options would override.
+    # The old app's arguments become the setting `spring_properties`, which has a lower precedence
+    # than environment variables and -D options. Remove the variables and options for the same
+    # properties, so that the arguments' values still win.
     started.remove_overridden()
     _carry_properties(carried, started)
     _carry_options(carried, started, defaults.paths.app_files_folder)
@@ -210,9 +213,10 @@ def _carry_from_files(
     configuration: Configuration,
     defaults: AppSettings,
 ) -> None:
-    """Copy the properties that the kit reads or would override from the files on the host.
+    """Copy the properties that the kit needs from the app's configuration files on the host.
 
-    A deploy doesn't read these files, so it would miss their values.
+    The kit needs the properties that it checks or would override. A deploy doesn't read the app's
+    files on the host, so these values must be in the kit's settings.
     """
     of_the_kit = {*plain_names(defaults, True, ()), canonical(ADDRESS)}
     on_host = [each for each in configuration.in_order if each.source.startswith("/")]

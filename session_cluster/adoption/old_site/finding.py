@@ -38,8 +38,9 @@ BY_HAND = (
 
 @dataclass(frozen=True)
 class OldSite:
-    """Each load balancer's routes to the app. nginx_site is built from the first load balancer.
+    """A hand-made site, as each load balancer's routes (proxy_pass directives) to the app.
 
+    The file for the setting `nginx_site` is built from the first load balancer's server blocks.
     `other_ports` holds the routes to other ports of the same JVMs, usually to Actuator.
     """
 
@@ -189,9 +190,10 @@ def running_site(inventory: Path) -> str | None:
 def _refuse_app_in_kits_site(
     fronts: Sequence[OldNginx], domains: Sequence[str], old_app: str
 ) -> None:
-    """Raise RefusedError if the app is served through the nginx_site of another app.
+    """Raise RefusedError if the app to adopt is proxied by an nginx file that the kit manages.
 
-    The other app's next deploy would undo any change to that file on the host.
+    Such a file is the `nginx_site` of another app that the kit already deploys. The other app's
+    next deploy would undo any change to that file on the host.
     """
     for front in fronts:
         for route in front.routes_in_kits_sites():

@@ -1,4 +1,8 @@
-"""Finds the app behind a hand-made nginx site, and converts its server blocks to nginx_site."""
+"""Finds the app behind a hand-made nginx site, so that the kit can adopt (take over) the site.
+
+This module also merges the site's server blocks into one file, called nginx_site after the setting
+that names the file. A route is a proxy_pass directive that leads to a running Java app.
+"""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -101,12 +105,16 @@ class OldNginx:
         self.routes = [route for route in self._routes() if route.instances]
 
     def upstream_names(self, routes: Sequence[ProxyRoute]) -> set[str]:
-        """Return the names of the upstreams that stay where they are."""
+        """Return the names of the upstreams in the files that the adoption doesn't delete."""
         gone = {self._leaving(f) for f in self.files_of(routes) if not self._staying(f, routes)}
         return {name for name, (file, _) in self._upstreams.items() if file not in gone}
 
     def _leaving(self, file: str) -> str:
-        """Return `file` if the takeover may delete it, or "" if only server blocks are removed."""
+        """Return `file` if the adoption may delete that file from the host, or else "".
+
+        Some files, such as nginx.conf, must continue to exist. Only server blocks can move from
+        such a file into nginx_site.
+        """
         return "" if must_exist(file, self._configuration) else file
 
     def _movable(self, file: str, text: str) -> str:
@@ -156,7 +164,11 @@ class OldNginx:
         )
 
     def routes_in_kits_sites(self) -> Iterator[ProxyRoute]:
-        """Yield the routes to running apps in the nginx_site of an app that the kit deploys."""
+        """Yield the routes to manually started apps from nginx files that the kit manages.
+
+        The kit may already deploy another site on this host, and the user may have put such a route
+        into that site's nginx_site.
+        """
         for file, text in self._files.items():
             tree = parse(text if file.endswith(OWN_SITE_SUFFIX) else "")
             for directive in tree.below("proxy_pass"):
@@ -229,7 +241,7 @@ class OldNginx:
         return "\n".join(parts)
 
     def other_servers(self, routes: Sequence[ProxyRoute]) -> list[Directive]:
-        """Return the server blocks of other sites that share a file with the app's."""
+        """Return other sites' server blocks that are in the same files as the app's blocks."""
         servers = [each for file in self._files_with(routes) for each in self._servers(file)]
         of_app = {server for route in routes if (server := route.directive.around("server"))}
         return other_sites(servers, of_app, self._configuration)
@@ -242,8 +254,9 @@ class OldNginx:
         logs = (
             log for s in self._servers(file) if s not in others for log in s.below("access_log")
         )
-        # nginx must read log formats and map sizes before their first use, and may read the kit's
-        # files before this file. In that case the whole file moves.
+        # nginx must read a log_format or a map_hash_* size before its first use, but may read the
+        # kit's files before this file. So if the app's server blocks use a log_format from this
+        # file, or if this file sets a map size, the whole file moves into nginx_site.
         depends_on_order = any(formats.intersection(each.values) for each in logs) or any(
             each.name in BEFORE_ALL_MAPS for each in shared
         )

@@ -4,9 +4,10 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-# The first two come before the command's options, and the last one overrides them.
+# Environment variables with JVM options. Java applies the first two variables before the options on
+# the command line, and _JAVA_OPTIONS after them.
 OPTION_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
-# -jar makes Java ignore these.
+# The class path options, which Java ignores if the command has -jar.
 CLASS_PATH = ("-cp", "-classpath", "--class-path")
 # Options whose value may be a separate argument.
 WITH_VALUE = (

@@ -65,7 +65,10 @@ def redis_notes(configuration: Configuration) -> Iterator[str]:
 
 
 def session_settings(artifact: Artifact, configuration: Configuration) -> dict[str, object]:
-    """Return the app's values for the settings whose defaults would override its properties."""
+    """Return kit settings that reproduce the old app's Spring profiles and session properties.
+
+    Without these settings, the kit's defaults would override the app's properties.
+    """
     profiles = ",".join(configuration.values("spring.profiles.active"))
     uses_spring_session = keeps_sessions_in_redis(artifact, configuration) or keeps_own_sessions(
         artifact

@@ -17,7 +17,8 @@ from roles.engine.errors import RefusedError
 from session_cluster.adoption.old_site.front import RunningApp
 
 LOCATION, MORE_LOCATIONS = "spring.config.location", "spring.config.additional-location"
-# Commas separate location groups. Within a group, profile-specific files override the other files.
+# Spring's default for spring.config.location. Commas separate groups, and semicolons separate the
+# locations of a group. Within a group, profile-specific files override the other files.
 DEFAULT_LOCATIONS = (
     "optional:classpath:/;optional:classpath:/config/,"
     "optional:file:./;optional:file:./config/;optional:file:./config/*/"
@@ -27,7 +28,7 @@ PLACE = re.compile(r"(?:optional:)?(?:([A-Za-z][\w-]*):(?://(?=/))?)?(.*?)(?:\[(
 # File extensions, from the lowest precedence to the highest.
 KIND_ORDER = (".yaml", ".yml", ".properties")
 TREE_DEPTH = 10
-# Returns the properties that apply with these documents.
+# A function that computes the app's effective properties from parsed configuration files.
 Configure = Callable[[Sequence[Document]], Configuration]
 
 

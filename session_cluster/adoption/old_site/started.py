@@ -14,7 +14,8 @@ from session_cluster.adoption.old_site.java_command import OPTION_VARIABLES
 from session_cluster.adoption.old_site.survey import Process
 
 VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
-# Variables of a login, a shell or systemd.
+# Environment variables that aren't copied to the new app, because they come from a login, a shell
+# or systemd.
 INCIDENTAL = re.compile(
     r"USER|LOGNAME|SHELL|(OLD)?PWD|SHLVL|_|TERM|COLORTERM|MAIL|HOSTNAME|MOTD_SHOWN|STY"
     r"|WINDOW|EDITOR|PAGER|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|JAVA_OPTS|LS_COLORS"
@@ -93,7 +94,8 @@ def configuration_of(
 ) -> Configuration:
     """Return the old app's effective properties, with `documents` as its configuration files."""
     of_the_jvm = {"user.home": process.home, "user.dir": process.folder, "user.name": process.user}
-    # Placeholders may name any variable.
+    # Include the variables that `read_started` omits, because a ${...} placeholder in a property
+    # may refer to them.
     variables = {n: value for n, value in process.variables.items() if n not in OPTION_VARIABLES}
     given = variables | of_the_jvm | read_started(process).given
 
@@ -107,7 +109,10 @@ def configuration_of(
 
 
 def differences(instances: Sequence[RunningApp]) -> Iterator[str]:
-    """Yield a message for each JVM that differs from the first, with names but no values."""
+    """Yield a message for each JVM that is configured differently from the first JVM.
+
+    The message names the differing properties, but doesn't show their values.
+    """
     first, *others = instances
     model = _compared(first)
     for each in others:

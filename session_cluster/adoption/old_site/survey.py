@@ -69,7 +69,7 @@ class Process:
 
     @property
     def account(self) -> str:
-        """Its user and group, as in app_user."""
+        """The process's user and group, in the format of the setting `app_user`."""
         return f"{self.user}:{self.group}" if self.group else self.user
 
     @property

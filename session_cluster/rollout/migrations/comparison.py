@@ -91,7 +91,8 @@ def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -
     due = [each for each in seen if each.key in new or each.always_runs]
     applied = {key: checksum for old in running for key, checksum in old.checksums.items()}
     repeated = [each for each in due if applied_checksum(each, applied) is not None]
-    # The JAR no longer has the text of the `left` migrations, so they are gaps in the history.
+    # The `left` migrations have run, but the new JAR doesn't contain them. Pass them to `judge`
+    # without text, as earlier migrations whose effect on the schema is unknown.
     gaps = [replace(each, text="") for each in left.values()]
     judged = judge(due, [*gaps, *earlier], repeated)
     return Changes(

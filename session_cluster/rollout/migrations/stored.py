@@ -71,8 +71,9 @@ def read_list(
 class DesiredMigrations:
     """The migrations of a deploy's JAR.
 
-    The plan knows only the migration locations that the `running` release has reported. Once the
-    new release has started, its own `reported` locations determine the list that the server stores.
+    An app reports its Flyway or Liquibase locations only once it has started. So the plan searches
+    the JAR with the locations of the running release (`running`). The list that a server stores
+    uses the locations that the new release has reported on that server (`reported`).
     """
 
     read: Callable[[Locations], Sequence[Migration]]

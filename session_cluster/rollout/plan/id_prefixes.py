@@ -14,7 +14,8 @@ from session_cluster.rollout.plan.model import Slot
 
 ALL_PREFIXES = "0123456789abcdef"
 TOMCAT_ID = r"[0-9A-F]{16,}\.[0-9a-f]{8,10}"
-# Matches version 4 UUIDs. Kit 0.4.0 derived UUIDs from Tomcat IDs, and most of them don't match.
+# Matches random (version 4) UUIDs, the only UUIDs that may be divided among several servers. This
+# excludes most of the UUIDs that kit version 0.4.0 derived from Tomcat's session IDs.
 RANDOM_UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
 
 

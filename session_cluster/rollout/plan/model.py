@@ -123,7 +123,7 @@ class Site:
     now: int
     sessions_in_redis: int | None = None
     redis_room_kb: int | None = None
-    # Why no session can move out of Redis, worded to follow "because".
+    # Why no session can move out of Redis, or "". Messages print this text after "because".
     reason_to_stay_in_redis: str = ""
 
     @property
@@ -150,8 +150,9 @@ class Goal:
     lingers: bool = False
     # The keys of the slots whose sessions the active revision has refused during this command.
     staying: frozenset[str] = frozenset()
-    # The keys of the slots that have refused the step "assign" (`unassigned`) or "move_out"
-    # (`staying_in_redis`) during this command.
+    # The keys of the slots that have refused a step of the move out of Redis during this command:
+    # "assign", which divides the sessions among the servers (`unassigned`), or "move_out", which
+    # moves the sessions (`staying_in_redis`).
     unassigned: frozenset[str] = frozenset()
     staying_in_redis: frozenset[str] = frozenset()
     # For restarts in place: how many servers restart at once, and how many must stay in rotation.
@@ -165,8 +166,8 @@ class Goal:
     migrates: Literal["", "compatible", "breaking"] = ""
     # The servers that report readiness, but fail the journey (a test visitor's scripted requests).
     failing: frozenset[str] = frozenset()
-    # For `patch`: the server to stop while nginx delays its requests (`suspends`), and the server
-    # to check after it has been patched (`resumes`).
+    # For the command `patch`: the server to stop while nginx delays its requests (`suspends`), and
+    # the server to check after it has been patched (`resumes`).
     suspends: str = ""
     resumes: str = ""
 

@@ -159,7 +159,8 @@ class Planner:
         is_forced = self.goal.draining == "force" or bool(self.paused)
         restarting, stopping = self._to_restart_and_to_stop(is_forced)
         watched = self._watched()
-        # Keep the previous release running until the watch ends, in case of a rollback.
+        # Keep the previous release running for a possible rollback until the watch (the monitoring
+        # of errors after the cutover) ends.
         replaced = keys_of(slot for slot in self.plan.replaced if slot.runs)
         standby = [slot for slot in stopping if watched and slot.runs and slot.key in replaced]
         stopping = [slot for slot in stopping if slot not in standby]
@@ -235,7 +236,10 @@ class Planner:
         return replace(new, redis_obstacle="", kilobytes=0)
 
     def _keeps_prefixes(self, slot: Slot, next_profile: Profile) -> bool:
-        # New sessions in Redis must not get IDs that nginx sends to another server's memory.
+        # When sessions move out of Redis, nginx routes them by the first character of their ID, and
+        # each slot owns some of these prefixes. A slot that will use Redis keeps its prefixes while
+        # in-memory slots own others, so that its new sessions don't get IDs that nginx routes to
+        # those slots.
         return (
             self._others_own_prefixes(slot)
             if next_profile.in_redis
@@ -360,7 +364,10 @@ class Planner:
         return restarting, stopping
 
     def _cut_over(self, stopping: Sequence[Slot]) -> None:
-        """Load the final routing, stop `stopping`, and set when `linger` ends for other slots."""
+        """Load the final routing, stop `stopping`, and give the other draining slots a deadline.
+
+        The deadline comes from the setting `linger`: how long a draining slot may keep its release.
+        """
         untimed = [s for s in self._slots_in_state("draining") if not s.until and s not in stopping]
         for slot in untimed:
             self._note(replace(slot, until=AFTER_LINGER))
@@ -382,7 +389,8 @@ class Planner:
     def _watch(self, watched: Sequence[Slot], standby: Sequence[Slot]) -> None:
         self._add("watch", [self.slots[slot.key] for slot in watched])
         emptied = [self._note_stop(slot) for slot in standby]
-        # A standby slot is an nginx backend only during a handover, so only that needs a reload.
+        # The `standby` slots kept the previous release running during the watch. nginx lists such a
+        # slot as a backend only during a handover, so otherwise the stop needs no reload.
         if any(slot.is_shared for slot in standby):
             self._route(is_final=True)
         self._add("stop", emptied, is_optional=True)
@@ -540,7 +548,7 @@ class Planner:
         return [slot for slot in in_use if slot.profile.in_redis and slot.answers]
 
     def _exporters(self) -> list[Slot]:
-        """Return the slots that use Redis, or [] unless all of them are ready to export.
+        """Return the slots that use Redis if all are ready to export their sessions, or else [].
 
         A slot is ready if it is draining, and its server's other JVM can import sessions.
         """
@@ -624,8 +632,9 @@ class Planner:
 
     def _as_successor(self, new: Slot) -> Slot:
         old = self.slots[new.key]
-        # Until nginx has reloaded, its workers use the slot's old ID to ask the hold service where
-        # to send a delayed request. So the new slot must match the old ID too.
+        # During the restart, nginx's workers ask the hold service (which delays requests) where to
+        # send each request. Workers from before the reload still use the slot's old ID, so the new
+        # slot must match the old ID too.
         families = families_of([old.id, *old.families])
         return replace(new, loads_exported=True, prefixes=old.prefixes, families=families)
 
@@ -653,7 +662,7 @@ class Planner:
         return slot.profile.in_redis and (is_behind_owner or slot.key in self.successors)
 
     def _count_share_in_redis(self, leaving: Slot) -> None:
-        """Count the sessions that end with a slot, although other slots may still use Redis."""
+        """Count the Redis sessions as lost if some of them can be served only by `leaving`."""
         if self._serves_own_share(leaving) and not leaving.is_vacant:
             self._count_loss(IN_REDIS, self.site.sessions_in_redis)
 
@@ -728,7 +737,8 @@ class Planner:
             # Skip the reload. It would send visitors to the server that has run the migration
             # before the other servers are updated, and before the watch begins.
             return
-        # Don't drain while requests are held: they would also wait for other visitors' downloads.
+        # If requests are held, don't wait for open requests to finish before the restart. Otherwise
+        # one visitor's long download would prolong the delay for all held requests.
         self._route(slots, drains=not (waiting or self.paused) and any(slot.runs for slot in slots))
 
     def _leave_redis_to_others(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:

@@ -1,4 +1,8 @@
-"""Finds the start pages that a deploy has broken, and records each page's expected status."""
+"""Finds the start pages (such as /) that a deploy has broken.
+
+Each load balancer stores a record of the HTTP status to expect of each start page. The command
+`session-cluster status` reports the pages whose response is worse than the record.
+"""
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -147,9 +151,12 @@ class StartPages:
         return FailedPage(page, difference, is_broken)
 
     def record(self, accepted: Collection[str] = (), accepts_refusals: bool = False) -> list[str]:
-        """Record the latest statuses; return a warning for each page that `status` will report.
+        """Store the pages' latest HTTP statuses on the load balancer; return warnings to print.
 
-        The record keeps the earlier status of a failing page, unless the page is `accepted`.
+        If a page's response has become worse, the record keeps the expected HTTP status, so that
+        `session-cluster status` goes on reporting the page. Each such failing page gets a warning.
+        The worse response is stored as normal only if the page's name is in `accepted`, or if the
+        response is a 4xx and `accepts_refusals` is set.
         """
         pages, warnings = [], []
         for page in self._pages:
@@ -168,10 +175,11 @@ class StartPages:
         return warnings
 
     def _expected(self, page: ProbedStartPage) -> int:
-        """Return the status to expect of a page, which is normally the recorded status.
+        """Return the HTTP status with which to compare a page's response; 0 if there is none.
 
-        Many apps always respond to / with a server error. For a static front end, however, 500 is
-        always a fault, so expect no worse than 404.
+        This is normally the recorded status, even a 500, because many apps always respond to / with
+        a server error. If / belongs to a static front end, however, a 500 is always a fault. The
+        result is then 404 or a better recorded status, so that the 500 counts as worse.
         """
         recorded = self._recorded[page.name].status if page.name in self._recorded else 0
         response = self._now.get(page.name)

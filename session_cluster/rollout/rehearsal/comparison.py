@@ -22,7 +22,10 @@ class Rehearsal:
         self._unreadable_versions: set[tuple[str, str]] = set()
 
     def forward(self, copies: Sequence[Copy], own_session: str) -> ReadabilityResult:
-        """Test the copies on the new release, which has itself created `own_session`."""
+        """Test whether the new release can read the copies.
+
+        `own_session` is the ID of a test session that the new release has created, and so can read.
+        """
         responses, classes = self._read(self.new, copies)
         versions = self.pages.stored_versions
         worse = self._worse(responses, has_cause=bool(classes))

@@ -97,8 +97,8 @@ def _login(run: Run, access: RedisAccess) -> dict[str, str]:
 
 
 def _change(run: Run, access: RedisAccess, script: str, own: Mapping[str, str]) -> ScriptResult:
-    # Use Redis's state folder, so that the script waits only for other Redis steps, and not for an
-    # app that may be restarting on the same host.
+    # A script first waits for other scripts that use the same state folder. Pass Redis's folder, so
+    # that the script doesn't wait for an app that may be restarting on the same host.
     variables = {**own, "state": run.paths.redis_state}
     return change(run, run.host(access.member), script, variables, SCRIPT_SECONDS)
 

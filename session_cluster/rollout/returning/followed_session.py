@@ -54,7 +54,8 @@ class FollowedSession:
         self.steps: list[Step] = []
         # Why the loss of the session would be acceptable; "" if the session must survive.
         self.excuse = ""
-        # Whether the kit's Java library has agreed to move and save this session like real ones.
+        # Whether the kit's Java library in the app has agreed to treat this test session like a
+        # real session, which is moved to the next JVM and saved across a restart.
         self.is_carried = False
         self._needs_same_cookie = False
         self._process = routes.known_process(slot)
@@ -196,7 +197,10 @@ class FollowedSession:
         return has_gone and visits.journeys[0] != self._visitor.journey
 
     def new_visitor_fails_too(self) -> bool:
-        """Test whether a new visitor also gets a server error, gets no response, or is rejected."""
+        """Test whether a new visitor also gets a server error, gets no response, or is rejected.
+
+        If so, the test session's failure doesn't show that the session was lost.
+        """
         visits = self._routes.for_new_visitors(self._routes.active_slot_near(self.slot))
         try:
             visits.attempt(Visitor.arrive, self._routes.timeout)

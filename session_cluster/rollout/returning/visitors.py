@@ -113,7 +113,10 @@ class ReturningVisitors:
                 session.excuse = ANNOUNCED
 
     def tolerate_loss_in_redis(self) -> None:
-        """Accept the loss of the test session in Redis, after the run has announced such losses."""
+        """Accept the loss of the test session in Redis.
+
+        Call this after warning the user that the new release can't read some sessions in Redis.
+        """
         for session in self._sessions:
             if session.slot.profile.in_redis:
                 session.excuse = ANNOUNCED
@@ -169,9 +172,10 @@ class ReturningVisitors:
         Group().map(FollowedSession.log_out, sessions)
 
     def free_test_user(self) -> bool:
-        """End the sessions after another test visitor's login failed; return whether any ended.
+        """Log the returning visitors out; return whether any of them had a session.
 
-        The app may allow only one session per user.
+        This is called when another test visitor fails to log in. All test visitors log in as the
+        same user, and the app may allow only one session per user.
         """
         if self._is_visiting or not self._sessions:
             return False
@@ -199,7 +203,8 @@ class ReturningVisitors:
         with self._visiting():
             sessions = list(filter(None, Group().map(self._get_session, slots)))
             self._sessions = self._sessions + sessions
-            # Calibrate only after all logins, because a login may end another visitor's session.
+            # Verify the sessions only after all logins, because a login may end another visitor's
+            # session.
             Group().map(self._calibrate, sessions)
 
     def _get_session(self, slot: Slot) -> FollowedSession | None:
@@ -328,7 +333,8 @@ class ReturningVisitors:
         elif session.has_timed_out:
             self._renew_later(session, TIMED_OUT)
         elif session.is_untouched and not session.slot.profile.in_redis:
-            # The old release lost the session. Failing would block the fix for a crashing release.
+            # The old release lost the session before the rollout could affect it. Don't fail the
+            # run, or the user could not deploy a fix for a release that keeps crashing.
             self._renew_later(session, LOST_EARLIER)
         elif session.is_explained_by_crash():
             self._record.lost_sessions.append(None)
@@ -347,6 +353,7 @@ def returning_visitors_of(run: Run) -> ReturningVisitors:
     visitors = ReturningVisitors(run)
     shared_user_of(run).free_sessions = visitors.free_test_user
     at_interruption(visitors.log_out)
-    # Before the report, which counts the sessions.
+    # Insert at the front, so that the test visitors log out before the run's report counts the
+    # sessions.
     run.at_end.insert(0, lambda outcome: visitors.log_out())
     return visitors

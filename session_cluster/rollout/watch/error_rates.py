@@ -13,9 +13,11 @@ from roles.lb.access_log import UNKNOWN_PAGE
 SIGNIFICANCE = 1e-4
 # The new error rate must exceed both FACTOR times the old error rate, and LEAST_SHARE.
 FACTOR, LEAST_SHARE = 2, 0.01
-# A prior that is added to the previous release's counts. With little data, 2 % errors are normal.
+# Imaginary errors and requests (a prior) that are added to the previous release's counts. If that
+# release had few requests, its error rate is thus assumed to be about 2 %.
 ASSUMED_ERRORS, ASSUMED_REQUESTS = 2, 100
-# The prior is wrong for some pages, so a page's raw counts must also give a p-value below this.
+# Some pages normally fail more often than the prior assumes. So a single page counts as worse only
+# if its counts without the prior also give a p-value below this threshold.
 PAGE_SIGNIFICANCE = 0.005
 # The fewest errors for a page to count as broken in the previous release. Fewer may be chance.
 ERRORS_OF_BROKEN_PAGE = 3
@@ -82,7 +84,8 @@ def _is_worse(errors: int, requests: int, old_errors: int, old_requests: int) ->
 def _failing_together(errors: Counter[str], new: Tally, old: Tally) -> list[str]:
     """Return the pages with errors if their combined error rate is clearly worse, or else []."""
     old_errors = old.errors_by_page()
-    # Exclude pages that mostly failed before, because visitors may just request them more now.
+    # Exclude the pages on which most requests already failed with the previous release. More visits
+    # to such a page would raise the overall error rate through no fault of the new release.
     failed = {page for page in old_errors if 2 * old_errors[page] > old.requests[page]}
     failed.discard(UNKNOWN_PAGE)
     broken = {page for page in failed if old_errors[page] >= ERRORS_OF_BROKEN_PAGE}

@@ -11,8 +11,8 @@ from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 # After a first suspected hang, requests are ignored for GRACE_SECONDS so that a cold JVM can warm
 # up. Monitoring continues for DECISION_SECONDS, to confirm the hang.
 GRACE_SECONDS, DECISION_SECONDS = 10, 45
-# A page counts as busy in `missed` if it usually gets this many requests in the monitored time, or
-# this share of all requests.
+# `Hangs.missed` treats a page as busy if the page usually gets MISSED_REQUESTS requests in the
+# monitored time, or gets MISSED_SHARE of all requests.
 MISSED_REQUESTS, MISSED_SHARE = 5, 0.2
 
 

@@ -11,7 +11,8 @@ from roles.lb.access_log import UNKNOWN_PAGE
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
 from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
-# With fewer requests, even a page that always fails would go unnoticed.
+# Below this number of requests, the summary reports too little traffic to compare error rates,
+# because even a page that always fails would go unnoticed.
 LEAST_REQUESTS = 30
 SHOWN_PAGES = 5
 

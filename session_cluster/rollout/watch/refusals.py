@@ -10,7 +10,8 @@ from roles.agent.access_log.requests import REDIRECTS
 from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
 LEAST_CLIENTS = 2
-# Limits for the test requests, because scanners request thousands of previously unseen pages.
+# A suspect page is verified with test requests to both releases. These limits cap the number of
+# pages tested, because scanners request thousands of previously unseen pages.
 MOST_UNKNOWN_PAGES, PROBES_PER_POLL = 20, 3
 
 

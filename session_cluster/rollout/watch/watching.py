@@ -195,7 +195,8 @@ class Watch:
 
         nginx logs a request only when it ends, so requests that still wait are not in the log.
         """
-        # Allow for two timeouts, which confirm a hang on a page that a test request can't check.
+        # If a test request can't reproduce a hang, visitors' requests must time out twice in a row
+        # to confirm the hang. So allow enough time for two of nginx's read timeouts.
         most = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
         if extra <= most and self.requests.hangs.is_undecided(time()):
             return True
