@@ -1,6 +1,8 @@
 """Checks the deploy lock, and takes the locks that serialize steps and nginx changes on a host.
 
 A run (one execution of a kit command) holds the deploy lock throughout, and renews it regularly.
+
+A step is one script with which a run changes the host.
 """
 
 from collections.abc import Iterator

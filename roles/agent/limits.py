@@ -18,7 +18,8 @@ BUSY_TIMEOUT = 300
 # The minimum `linger`, so that load balancers and app servers learn the deadline before it passes.
 LEAST_LINGER = 15
 # When `linger` ends, load balancers hold a slot's requests this long, so that the app server can
-# stop the JVM. They allow the same time for stopping an unchecked JVM that a dead run has left.
+# stop the JVM. After a run has died, they wait equally long for the app server to stop any new JVM
+# that has not passed its health checks.
 STOP_SECONDS = 6
 # The window after the end of `linger` in which the app server may begin the restart. The rest of
 # STOP_SECONDS allows for the stop itself and for clock skew.
@@ -26,8 +27,8 @@ EARLIEST_RESTART, LATEST_RESTART = 1, STOP_SECONDS // 2
 # An unused slot isn't stopped this close to the end of `linger`, because the load balancers would
 # mistake the stop for a restart and hold requests.
 NO_STOP_SECONDS = 5 * STOP_SECONDS
-# The maximum age of saved sessions that a JVM may load. Requests are never held this long, so older
-# sessions may have ended in the meantime.
+# The maximum age of sessions saved on disk that a JVM may load. Requests are never held this long,
+# so the visitors of older sessions have not been waiting, and their sessions may have ended.
 SAVED_SESSIONS_SECONDS = 15 * 60
 # The timeout for each phase of a handover, which moves in-memory sessions to the new JVM.
 HANDOVER_SECONDS = 90
@@ -55,10 +56,11 @@ PROBE_SECONDS, UNREACHABLE_SECONDS = 0.3, 2
 RECENT_ERRORS_SECONDS = 300
 # A slot is unhealthy if it has crashed this often within this time.
 MANY_CRASHES, CRASH_SECONDS = 2, 600
-# How long `status` keeps reporting that a hung JVM was restarted.
+# How long the `status` command keeps reporting that a hung JVM was restarted.
 HUNG_SECONDS = 24 * 3600
 # If less memory than this is available, a host stops its second JVM.
 MIN_AVAILABLE_MB = 48
-# The maximum number of stored revisions (a release plus its settings). `keep_releases` is not
-# enough, because each change of settings adds a revision of the same release.
+# The maximum number of stored revisions (a release plus its settings). The `keep_releases` setting
+# alone would not limit that number, because each change of settings adds a revision of the same
+# release.
 MOST_REVISIONS = 50

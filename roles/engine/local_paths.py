@@ -11,7 +11,8 @@ from pydantic import PlainValidator
 # Limits in characters. Linux counts bytes, so `_is_too_long` also tests the path with lstat.
 LONGEST_NAME = 255
 LONGEST_PATH = 4095
-# Marks a setting that names an existing file. The kit first looks for it next to the inventory.
+# An annotation for settings that name an existing file. The kit looks for such a file next to the
+# inventory first.
 IS_FILE = object()
 # Marks a setting that names a folder which the kit creates.
 IS_FOLDER = object()

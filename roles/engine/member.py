@@ -39,7 +39,7 @@ class InventoryHost:
 
 
 def host_address(name: str, data: Mapping[str, Any]) -> str:
-    """Return a host's address: `address`, else `ssh_hostname`, else its name.
+    """Return a host's `address` setting, or else its `ssh_hostname` setting, or else its name.
 
     Raises RefusedError if it is not an IP address, or one that other hosts can't reach.
     """

@@ -27,7 +27,8 @@ class EnginePaths:
     # The folder that records the last successful deploy, for later deploys to compare with.
     state = AppPath("/var/lib/session-cluster/{app}")
     lock_file = AppPath("/var/lib/session-cluster/{app}/lock")
-    # lock.sh holds a flock on this file while it works. The file remains after the lock's release.
+    # lock.sh holds a flock on this file while it reads or changes `lock_file`. Unlike `lock_file`,
+    # this file remains after the deploy lock is released.
     lock_guard = AppPath("/var/lib/session-cluster/{app}/lock.guard")
     # This marker exists from the time a command switches the server to another revision (a release
     # plus its settings) until the command ends. An interrupted command leaves the marker behind.

@@ -293,7 +293,10 @@ def file_of(inventory: Inventory) -> Path | None:
 
 
 def add_missing_data(host: Host, defaults: Mapping[str, Any]) -> None:
-    """Add the defaults that a host's data lacks, as pyinfra has no layer below the group `all`."""
+    """Copy into a host's data each default that the data lacks.
+
+    pyinfra has no place for defaults with a lower priority than the user's group_data/all.py.
+    """
     given = host.data.dict()
     host.host_data.update((name, value) for name, value in defaults.items() if name not in given)
 

@@ -97,7 +97,8 @@ def setting(*, example: object, accepts: str | None = None, default: object = ..
     """Declare the pydantic field of a setting, whose default and explanation are in group_data/.
 
     docs/settings.md shows `example`. `accepts` describes the valid values in words, for that page
-    and for error messages. Pass `default` only if the setting's inventory group may be empty.
+    and for error messages. Pass `default` only if the setting belongs to an inventory group that
+    may have no hosts, because that group's file in group_data/ then applies to no host.
     """
     return Field(default, examples=[example], description=accepts)
 

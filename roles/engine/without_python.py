@@ -1,7 +1,8 @@
 """Runs the queries of the agent (the kit's Python code on the hosts) for a host without Python.
 
-Previous kit versions didn't install Python, and `status` or a plan must not change the host. So the
-query runs on the control machine, with one SSH round trip for each file read and each command.
+Previous kit versions didn't install Python on the hosts. The `status` command and the planning
+stage of a deploy can't install it either, because they must not change a host. So the query runs on
+the control machine, with one SSH round trip for each file read and each command.
 """
 
 import shlex

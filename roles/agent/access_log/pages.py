@@ -21,7 +21,8 @@ VERSIONED_FILE = re.compile(
 )
 # A page with at least this share of slow responses is slow by design, as in long polling.
 SLOW_SHARE = 0.25
-# A page counts as broken if a working page would produce its responses with a lower probability.
+# The p-value below which a page counts as broken. The p-value is the probability that a working
+# page would produce the observed streak of refusals by chance.
 SIGNIFICANCE = 1e-4
 LEAST_REFUSALS, LEAST_SECONDS = 5, 5
 
@@ -83,7 +84,8 @@ class RequestGroup:
 class PageHistory:
     """The statistics of one page's responses.
 
-    Times are measured by counting the seconds in which the site had any request.
+    `served_at` and `streak_began` are not Unix times. They come from a clock that advances only in
+    seconds in which the site had a request, so periods without traffic don't count.
     """
 
     served: int = 0

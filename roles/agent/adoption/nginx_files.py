@@ -22,8 +22,9 @@ def rewritten_mark(adopted: str) -> str:
 class NginxPaths(NamedTuple):
     """The paths needed to restore the old nginx files.
 
-    `adopted` contains the originals, and `edited_files` receives backups of overwritten files. The
-    remaining fields are the paths at which nginx includes the kit's files.
+    The folder `adopted` contains the old site's original files. The folder `edited_files` receives
+    a backup of each file that the restore overwrites. The remaining fields are the paths at which
+    nginx includes the kit's files.
     """
 
     adopted: str
@@ -44,7 +45,7 @@ def kept_paths(machine: Machine, adopted: str) -> list[str]:
 def restore_original_files(
     machine: Machine, nginx: NginxPaths, revised: Mapping[str, bytes]
 ) -> None:
-    """Replace the file of the `nginx_site` setting with the old site's nginx files.
+    """Restore the old site's nginx files, and disable the file from the `nginx_site` setting.
 
     A path in `revised` gets the given content instead of the original (roles/lb/leaving.py). If
     nginx rejects the result, undo the change and raise FailedError.
@@ -71,7 +72,7 @@ def restore_original_files(
     tested = machine.commands.run("nginx", "-tq")
     if tested.code and copies:
         # The kit's site file and upstream file depend on each other, but the original nginx.conf
-        # may include only one of the two. Retry without both.
+        # may include only one of the two. Hide both files, and test again.
         hidden += _hide(files, nginx.site_link, nginx.upstream_file)
         tested = machine.commands.run("nginx", "-tq")
     if tested.code:

@@ -39,10 +39,13 @@ os.execvpe(command[0], command, variables)
 
 
 def process_at(machine: Machine, port: int) -> int | None:
-    """Return the PID that listens on a port; None unless it runs a JAR started without the kit."""
+    """Return the PID of the old app that listens on a port, or None.
+
+    A process counts as an old app if it runs a JAR and was not started by the kit.
+    """
     for process in machine.network.listeners(port)[:1]:
         arguments = machine.processes.arguments(process)
-        # -jar may be in an @file.
+        # Java reads further arguments from any @file argument, so such a file may contain -jar.
         may_run_jar = any(each == "-jar" or each.startswith("@") for each in arguments)
         if may_run_jar and not any(each.startswith(PORT_OPTION) for each in arguments):
             return process

@@ -81,7 +81,7 @@ def _is_logger_or_idle(machine: Machine, other: int, process: int) -> bool:
     source = link(f"/proc/{other}/fd/0")
     if source.startswith("pipe:") and source in (link(f"/proc/{process}/fd/{n}") for n in (1, 2)):
         return True
-    # An app started with nohup is meant to outlive the script, which may be sleeping until its next
-    # job.
+    # An app that ignores SIGHUP was probably started with nohup, to outlive its start script. A
+    # `sleep` may then mean that the script is waiting for its next job, not for the app.
     is_idle = machine.files.line(f"/proc/{other}/comm") in IDLE
     return is_idle and not machine.processes.ignores(process, SIGHUP)

@@ -59,7 +59,8 @@ def restore_nginx(
 ) -> None:
     """Restore the old site's nginx files, and reload nginx.
 
-    The kit's own server block remains for in-flight requests, if the old files include it.
+    If the restored configuration includes the kit's server block, that block is left in place to
+    serve in-flight requests.
     """
     files, kept, link = machine.files, f"{adoption.adopted}/nginx", adoption.own_site_link
     if not files.exists(kept) and not files.exists(link):

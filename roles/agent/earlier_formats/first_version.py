@@ -1,8 +1,10 @@
 """Converts the state of kit version 0.1.0 into revisions (releases stored with their settings).
 
-Version 0.1.0 kept the folders `healthy` and `previous`, and lists of releases. If it has deployed
-after a newer kit, `previous` is the newer kit's `healthy` link, and the lists contain both releases
-and revisions.
+Version 0.1.0 stored the current and the previous deploy in the folders `healthy` and `previous`.
+Its lists `history` and `rolled-back` named releases.
+
+A host has a mix of both formats if version 0.1.0 was used again after a newer kit version.
+`previous` is then a link to a revision, and the lists name both releases and revisions.
 """
 
 from os.path import basename

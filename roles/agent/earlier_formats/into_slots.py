@@ -1,5 +1,6 @@
 """Moves the running JVMs of state formats 1 and 2 into slots (the blue and green units).
 
+Formats 1 and 2 come from previous kit versions, which ran the app's JVMs in a single systemd unit.
 These JVMs can't save their sessions, so they must not be restarted.
 """
 
@@ -29,7 +30,8 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
         files.remove(dirname(slot.path("checked")))
         files.copy_folder(slot.files, slot.path("checked"))
         save_slot_record(files, slot._replace(files=slot.path("checked")), slot.record)
-    # Kill any other JVM of the app: it runs the unchecked release of an interrupted deploy.
+    # Kill any other JVM of the app. Such a JVM is left over from an interrupted deploy, and its
+    # release has not passed the health checks.
     jvms = machine.commands.output("pgrep", "-u", layout.app_name, "-f", "--", PORT_OPTION)
     for stray in set(map(int, jvms.split())) - {each.process for each in found}:
         machine.processes.send(stray, signal.SIGKILL)

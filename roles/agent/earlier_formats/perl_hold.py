@@ -24,8 +24,9 @@ class EarlierService:
         if not self.is_running or abs(now - self._last_look) < HOLD_IDLE_POLL_SECONDS:
             return
         self._last_look, self.is_running = now, self._is_there()
-        # Only hold.pl's listener and connections are listed under this path, because newer services
-        # bind to a temporary name. So a single entry means that hold.pl is idle.
+        # /proc/net/unix lists a socket under the path that it was bound to. services/hold.py binds
+        # to a temporary path and renames it, so all entries with the final path belong to hold.pl.
+        # A single entry is just the listening socket, which means that hold.pl has no connections.
         sockets = self._machine.files.text("/proc/net/unix").count(f" {self._socket_file}\n")
         if self.is_running and sockets <= 1:
             with suppress(ProcessLookupError):

@@ -29,7 +29,11 @@ class Entrance(NamedTuple):
 
 
 class ProbeRequest(NamedTuple):
-    """A request without cookies. Apps redirect it to a login page only with `as_browser`."""
+    """A test request without cookies.
+
+    With `as_browser`, the request accepts HTML, so a protected page may redirect to the login page.
+    Otherwise the request is marked as an XMLHttpRequest.
+    """
 
     entrance: Entrance
     path: str

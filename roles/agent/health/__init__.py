@@ -1,1 +1,4 @@
-"""Evaluates a host's health and configuration drift, for `status`, `verify` and the metrics."""
+"""Evaluates a host's health and configuration drift.
+
+The commands `status` and `verify` and the Prometheus metrics report the results.
+"""

@@ -1,7 +1,8 @@
 """Computes a host's health and configuration drift, as a pure function of the host's facts.
 
-`status` and `verify` use this module on the control machine, and the metrics timer uses it on the
-host. The facts are the lines that session_cluster/shared/run/scripts/facts.sh prints.
+The commands `status` and `verify` use this module on the control machine. The systemd timer that
+writes Prometheus metrics uses it on the host. The facts are the `name value` lines that
+session_cluster/shared/run/scripts/facts.sh prints.
 """
 
 from base64 import b64decode

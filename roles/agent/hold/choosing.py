@@ -1,7 +1,8 @@
 """Chooses the backend for a request that nginx has referred to the hold service.
 
 Each backend is a slot, one of the two JVM instances of an app server. A slot is "held" while it
-restarts, which means that its requests must wait.
+restarts, which means that the hold service delays the slot's requests. A route maps a pattern in
+the visitor's cookies to a slot.
 """
 
 import re
@@ -12,7 +13,7 @@ from roles.agent.hold.backends import STANDBY, UpstreamEntry
 from roles.agent.hold.holds import HoldContext
 from roles.agent.hold.routes import BALANCED, BY_ADDRESS, IN_REDIS, CookieRoute
 
-# In place of an address: nginx chooses the backend itself.
+# Returned instead of an address, to let nginx choose the backend itself.
 ANY = ""
 SLOT_ID = re.compile("[0-9a-f]{8,10}")
 
@@ -22,7 +23,9 @@ class RoutingQuery(NamedTuple):
 
     slot: str
     has_failed: bool = False
-    # The Cookie header. Only an nginx worker with outdated routes sends it, as `slot` may be wrong.
+    # The visitor's Cookie header, sent only by an nginx worker that still uses the routes from
+    # before a reload. Such a worker may have chosen the wrong `slot`, so `rerouted` looks up the
+    # slot again from the cookies.
     cookies: str = ""
 
 
@@ -39,7 +42,8 @@ def rerouted(
         if each.id == target:
             return RoutingQuery(each.id)
         if target == IN_REDIS and each.profile.in_redis and each.state != "out":
-            # With `has_failed`, the slot is probed first, and other Redis slots are fallbacks.
+            # Any JVM that stores its sessions in Redis can serve this request. Setting `has_failed`
+            # makes `address_for` test this JVM's port, and choose another such JVM if it is closed.
             return RoutingQuery(each.id, has_failed=True)
     return None if question.slot in (BALANCED, BY_ADDRESS) else RoutingQuery(question.slot)
 
@@ -80,8 +84,8 @@ def _visitors_backend(
 def _with_session(
     question: RoutingQuery, own: UpstreamEntry | None, backends: Sequence[UpstreamEntry]
 ) -> list[UpstreamEntry]:
-    # Assume that a slot with an unknown ID has restarted with a new session profile, which changes
-    # the ID, and that its sessions are now in Redis.
+    # A slot gets a new ID when it switches between sessions in memory and sessions in Redis. So if
+    # the ID is well-formed but unknown, assume that the slot's sessions have moved into Redis.
     has_swapped = own is None and bool(SLOT_ID.fullmatch(question.slot))
     if has_swapped or (own and own.profile.in_redis):
         return [each for each in backends if each.profile.in_redis]

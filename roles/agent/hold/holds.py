@@ -1,7 +1,9 @@
 """Tracks which backends are restarting, so that their requests must be held (delayed).
 
-A backend restarts for one of two reasons. Either a run (one execution of a kit command) has marked
-it with `held_by`, or its drain time, the `linger` setting, has ended.
+A backend restarts for one of two reasons. Either a run (one execution of a kit command) restarts
+the backend, and has written the run's ID into the backend's `held_by` field. Or the backend is
+draining, and the drain time (the `linger` setting) has ended, so that the app server restarts it
+with the active release.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -39,7 +41,8 @@ def next_holds(
     for each in backends:
         if each.held_by:
             found[each] = _for_run(each, holds.get(each), moment, start_seconds)
-        # Check this even if `held_by` is set, because a dead run's mark remains until the next run.
+        # Check the drain deadline even if `held_by` is set. A run that has died leaves `held_by`
+        # set until the next run.
         if each.state == "draining" and 0 < each.until <= moment.now:
             plain = _unmarked(each)
             found[plain] = _after_linger(each, holds.get(plain), moment, start_seconds)
@@ -60,8 +63,8 @@ def _for_run(
 ) -> Hold:
     if hold is None or moment.is_alive(backend.held_by):
         return Hold(moment.now)
-    # The run has died. Give the app server time to kill the JVM with the unchecked release, whose
-    # open port would otherwise end the hold.
+    # The run has died, and may have left a JVM whose release has not passed the health checks. Give
+    # the app server time to kill that JVM, whose open port would otherwise end the hold.
     if moment.now < hold.since + STOP_SECONDS:
         return hold
     return _until_started(backend, hold, moment, start_seconds)

@@ -36,9 +36,10 @@ class Probes:
 class Queues:
     """Paces the release of waiting requests, so that a backend's accept queue doesn't overflow.
 
-    A full queue drops connections, and nginx would then consider the backend dead. So each batch of
-    requests is accompanied by an empty marker connection. The next batch is released when the
-    backend has closed the marker.
+    A full queue drops connections, and nginx would then consider the backend dead. So with each
+    batch of requests, this class opens a marker connection to the backend and sends no data. When
+    the backend closes the marker, it has worked through its queue up to that point, and the next
+    batch is released.
     """
 
     def __init__(self, clock: Clock) -> None:

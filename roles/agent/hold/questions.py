@@ -39,7 +39,7 @@ class RoutingQueryServer:
         return bool(self._received)
 
     def receive(self) -> None:
-        """Accept and read nginx's connections, blocking until the next backend check at most."""
+        """Accept and read nginx's connections. Blocks for at most one polling interval."""
         seconds = HOLD_POLL_SECONDS if self._waiting else HOLD_IDLE_POLL_SECONDS
         for key, _ in self._selector.select(seconds):
             if key.data is self._listener:

@@ -1,4 +1,7 @@
-"""Reads the routes from nginx's upstream file; roles/lb/routes.py makes them."""
+"""Reads the routes, which map a visitor's cookies to a backend, from nginx's upstream file.
+
+roles/lb/routes.py generates the routes.
+"""
 
 import re
 from typing import NamedTuple

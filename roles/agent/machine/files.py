@@ -31,7 +31,11 @@ def as_bytes(text: str) -> bytes:
 
 
 class Files:
-    """The host's files. All reading goes through the first six methods."""
+    """The host's files.
+
+    All reading goes through the first six methods, so a subclass that reads over SSH
+    (roles/engine/without_python.py) only needs to override these six.
+    """
 
     def read(self, path: str, start: int = 0, limit: int = -1) -> bytes | None:
         with suppress(*MISSING), open(path, "rb") as file:
@@ -153,7 +157,8 @@ class Files:
     def lock(self, path: str) -> Iterator[Callable[[], bool]]:
         """Yield a function that tries to lock a file. The lock is released when the block ends."""
         os.makedirs(os.path.dirname(path), exist_ok=True)
-        # mark_format.sh turns the step lock into a folder, and O_CREAT fails on a folder.
+        # Pass O_CREAT only for a missing path, because it fails on a folder. mark_format.sh
+        # replaces the lock file `step` with a folder, to lock out previous kit versions.
         descriptor = os.open(path, os.O_RDONLY | (0 if os.path.exists(path) else os.O_CREAT), 0o644)
         try:
             yield lambda: _try_to_lock(descriptor)

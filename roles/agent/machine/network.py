@@ -7,7 +7,8 @@ from urllib.parse import urljoin
 
 from roles.agent.machine.commands import Commands
 
-# Marks the kit's own requests. Their sessions don't prevent a deploy from replacing a JVM.
+# The HTTP header that marks the kit's own requests. Sessions created by these requests don't count
+# as visitors' sessions, so they don't prevent a deploy from replacing a JVM.
 TEST_HEADER = "Session-Cluster-Test"
 # TEST_HEADER's value for a client that keeps no cookies. If such a request creates a session, the
 # kit's Java library doesn't save that session in Redis.

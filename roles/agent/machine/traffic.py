@@ -20,7 +20,8 @@ class Traffic:
     def idle_seconds(self, port: int) -> float:
         """Return the seconds since a connection to the port last closed.
 
-        Call this every few seconds, because events get their time only when a call reads them.
+        Call this method every few seconds. A closed connection is timestamped when this method
+        reads it from `ss`, so rare calls would underestimate the idle time.
         """
         watcher = self._watchers.get(port)
         if watcher is None or watcher.poll() is not None:

@@ -111,13 +111,14 @@ def _running(
 ) -> Facts:
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
-    # For a unit of state format 2, compare only ExecStart: other differences need no restart.
+    # A unit with ExecReload was written by a previous kit version (state format 2). Include only
+    # its ExecStart in the fingerprint, because differences in other lines need no restart.
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)
     left = staying(files, slot)
-    # Read the checked revision. The installed environment may belong to a revision that has yet to
-    # pass its health checks, and may be rolled back.
+    # Read the session store from the slot's last revision that passed the health checks. The
+    # installed environment file may belong to a newer revision, which may still be rolled back.
     store = session_store_in(files.text(f"{slot.files}/environment"))
     own = {
         **slot.record._asdict(),
@@ -178,8 +179,8 @@ def _active(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int
     yield "running_user", user
     opened = machine.processes.open_files(process)
     if user in ("", layout.app_name):
-        # Treat any open file in the state folder as a log. Other files in that folder would also
-        # prevent two JVMs from running side by side.
+        # A deploy doesn't run two JVMs side by side if they would share a log file. Sharing any
+        # other file in the app's state folder is a conflict too, so report such a file as a log.
         own = (f"{layout.app_logs}/", f"{layout.app_state}/")
         logs = [path for path in opened if path.startswith(own)]
     else:

@@ -39,13 +39,15 @@ def main(machine: Machine, layout: Layout, pages: HealthUrls) -> None:
 def _has_visitors(files: Files, slot: HostSlot) -> bool:
     if slot.state != "draining":
         return slot.state == "active"
-    # A suspended slot is not a fault: the supervisor service restarts a draining slot when its
-    # drain time (`linger`) ends.
+    # Skip a draining slot that is suspended (stopped for a restart). This is not a fault, because
+    # the kit's supervisor service restarts the slot when its drain time (the `linger` setting)
+    # ends.
     return not is_standby(files, slot) and not is_suspended(files, slot)
 
 
 def _symptoms(machine: Machine, slot: HostSlot, pages: HealthUrls) -> Iterator[str]:
-    # A GET may create a session, which would keep a draining slot alive.
+    # Probe a draining slot with OPTIONS. A GET may create a session, which would keep the slot from
+    # being stopped.
     degree, method = ("down", "GET") if slot.state == "active" else ("degraded", "OPTIONS")
     url = url_of(machine.files, slot, "Readiness", pages.readiness, pages.url_address)
     if readiness_of(machine.files, slot, url, machine.network.ask_from_loopback(url)).status != 200:

@@ -10,7 +10,7 @@ from roles.profile import Profile
 
 
 class TargetProfile(NamedTuple):
-    """The session profile that the server is about to get."""
+    """The session profile (sessions in memory or in Redis) that the server is about to get."""
 
     next_profile: Profile
 

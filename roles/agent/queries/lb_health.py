@@ -18,7 +18,10 @@ HEALTH_TIMEOUTS = ProbeTimeouts(request_seconds=4, round_seconds=4)
 
 
 class LbHealthInputs(NamedTuple):
-    """The site's paths on a load balancer, and the `removed_pages` patterns, one per line."""
+    """The site's paths on a load balancer, and the pages that were removed on purpose.
+
+    `removed_pages` has the path patterns from the setting of that name, one per line.
+    """
 
     site_file: str
     site_link: str
@@ -80,8 +83,8 @@ def _check_start_pages(machine: Machine, site: LbHealthInputs, in_maintenance: b
         failed = [
             (pages[number], response)
             for number, response in found
-            # Ignore timeouts. A deploy allows more time, so the page may always have been this
-            # slow.
+            # Ignore timeouts. The deploy recorded the page's status with a longer timeout than this
+            # check uses, so the page may always have been this slow.
             if response.status != TIMED_OUT and has_failed(pages[number], response, excuses)
         ]
         pages = [page for page, _ in failed]

@@ -14,7 +14,8 @@ class JourneyQuery(NamedTuple):
 
 
 def main(machine: Machine, layout: Layout, asked: JourneyQuery) -> None:
-    # A draining JVM may outlast its stored revision, so fall back to the copy in the JVM's slot.
+    # The stored revision may have been deleted while a draining JVM still runs it. So fall back to
+    # the copy of the revision that the kit keeps for each running JVM.
     slots = read_slots(machine.files, layout)
     running = [slot.files for slot in slots if slot.record.revision == asked.revision]
     for folder in (f"{layout.revisions}/{asked.revision}", *running):

@@ -14,15 +14,20 @@ MOST_BYTES = 256 * 1024
 # far from the end of the log as the previous sample.
 SAMPLE_BYTES, FURTHER = 64 * 1024, 4
 FEWEST_ERRORS, LEAST_SHARE = 3, 0.03
-# An outage counts as over if, at its error rate, this many more errors should have occurred since.
+# Used to detect that an outage is over. The requests since the last error must be so many that, at
+# the outage's error rate, this number of them would have failed.
 MISSING_ERRORS = 10
-# An outage that has just begun is still below LEAST_SHARE. So also report BURST errors within the
-# last LAST_REQUESTS requests, or BURST consecutive errors of one page.
+# Just after an outage begins, the share of failed requests is still below LEAST_SHARE. So also
+# report BURST errors within the last LAST_REQUESTS requests, or BURST consecutive errors of one
+# page.
 BURST, LAST_REQUESTS = 5, 25
 
 
 class RecentErrorsInputs(NamedTuple):
-    """The site's paths on a load balancer, and the `removed_pages` patterns, one per line."""
+    """The site's paths on a load balancer, and the pages that were removed on purpose.
+
+    `removed_pages` has the path patterns from the setting of that name, one per line.
+    """
 
     access_log: str
     site_file: str

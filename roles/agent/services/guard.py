@@ -58,14 +58,14 @@ def _restore_old_site(
 ) -> None:
     """Restore the old site. If that fails, this service exits and systemd restarts it."""
     machine.say("the run has ended before it confirmed the adoption: the old site comes back")
-    # If the deploy has stopped the old app, the host lacks memory for both, so stop the new app
-    # first.
+    # The deploy stops the old app early only if the host lacks the memory to run both apps. The new
+    # app must then stop before the old app starts again.
     if any(app.has("stopped") for app in old_apps(machine, adoption)):
         stop_slots(machine, layout, adoption)
     start_old_apps(machine, layout, adoption)
     restore_nginx(machine, layout, adoption, revised={})
-    # A load balancer on another host may detect the dead deploy later, and needs the new app until
-    # then.
+    # A load balancer on another host has its own guard, which may detect the dead deploy later.
+    # That load balancer sends requests to the new app until then, so wait before stopping the app.
     if site.lb_count != 1 or not machine.files.exists(site.site_file):
         machine.clock.sleep(SILENCE_SECONDS)
     stop_slots(machine, layout, adoption)

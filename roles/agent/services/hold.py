@@ -57,8 +57,9 @@ def _poll_and_respond(
     holds: Holds,
 ) -> Holds:
     """Check the backends once, respond to the queries that can be routed, and return the holds."""
-    # The announced file is the next upstream file, and a deploy deletes it after replacing the
-    # upstream file. Reading the two in the opposite order could miss the new routes in both.
+    # A deploy first writes the new routes to `announced_file`, then replaces the upstream file, and
+    # then deletes `announced_file`. So read `announced_file` first. In the opposite order, this
+    # code could read the old upstream file, and then find `announced_file` already deleted.
     announced = machine.files.text(site.announced_file)
     upstream = machine.files.text(site.upstream_file)
     backends = backends_in(upstream)

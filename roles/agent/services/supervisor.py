@@ -40,7 +40,8 @@ def main(machine: Machine, layout: Layout, checks: Readiness, settings: Supervis
     traffic = Traffic(machine.clock, counts_loopback=False)
     supervisor = Supervisor(machine, checks, settings.session_seconds, traffic.idle_seconds)
     watchdog, has_work = Watchdog(supervisor, layout), True
-    # A JVM keeps analysing its threads while `.suspect` exists, so remove any leftover file.
+    # The watchdog creates the file `.suspect` to make a possibly hung JVM report on its threads.
+    # The JVM does so as long as the file exists, so remove any file left from before this start.
     machine.files.remove(*(slot.runtime(".suspect") for slot in read_slots(machine.files, layout)))
     while True:
         has_work = supervise_slots(supervisor, layout, has_work)
@@ -60,12 +61,13 @@ def _watch_connections(machine: Machine, connections: RedisConnections) -> None:
 def supervise_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> bool:
     """Do any pending work on both slots; return whether the slots must be checked again."""
     files, is_needed = supervisor.machine.files, False
-    # While idle, check only for suspended slots. For any other work, a deploy restarts this
-    # service.
+    # If no work was pending, check only whether a deploy has suspended a slot (stopped it for a
+    # restart). A deploy that creates any other work restarts this service, which sets `has_work`.
     if not has_work and not any(files.exists(f"{layout.slots}/{name}/suspended") for name in SLOTS):
         return False
-    # Kill the unchecked JVMs of both slots before rolling back either. A rollback takes a whole JVM
-    # start, and the load balancers would meanwhile send requests to the other unchecked JVM.
+    # A dead deploy may have left a JVM that has not passed its health checks in each slot. Kill
+    # both JVMs before rolling back either slot. A rollback takes a whole JVM start, and the load
+    # balancers would meanwhile send requests to the other slot's unchecked JVM.
     for slot in read_slots(files, layout):
         supervisor.end_bad_candidate(slot)
     for name in SLOTS:

@@ -37,7 +37,8 @@ def suspend(machine: Machine, slot: HostSlot, owner: str, exported_ids: str | No
     With `exported_ids`, the JVM saves the listed sessions from Redis instead of from its memory.
     """
     handover.conclude(machine, slot.layout)
-    # A rollback reloads the saved sessions, and would duplicate any that the candidate has moved.
+    # Don't let the candidate move sessions into or out of Redis. A rollback reloads all saved
+    # sessions, so a session that the candidate had moved into Redis would then exist twice.
     move_order.pause(machine.files, slot)
     machine.files.write(slot.path("suspended"), f"{owner}\n")
     machine.files.remove(slot.path("saved"))
@@ -48,7 +49,10 @@ def suspend(machine: Machine, slot: HostSlot, owner: str, exported_ids: str | No
 
 
 def copy_active_revision(files: Files, slot: HostSlot, folder: str) -> None:
-    """Copy the active revision into `folder`, but with the draining slot's session profile."""
+    """Copy the active revision into `folder`, for a restart of the draining `slot`.
+
+    The copy keeps the draining slot's session profile (sessions in memory or in Redis).
+    """
     files.copy_folder(f"{slot.layout.active_link}/checked", folder)
     path, own = f"{folder}/environment", files.text(f"{slot.files}/environment")
     files.write(path, with_profile_of(files.text(path), own))
@@ -67,8 +71,9 @@ def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 
     files = machine.files
     install_slot(files, slot, must_load)
     checked = read_slot(files, slot.layout, slot.name)
-    # A changed slot ID normally means that the saved sessions aren't for this JVM. But a JVM that
-    # uses Redis saves sessions only for its successor, which always has another ID.
+    # A new JVM normally loads the saved sessions only if it has the same slot ID as the stopped
+    # JVM. The exception is a stopped JVM that used Redis. Such a JVM saves sessions only to pass
+    # them to a successor with in-memory sessions, and that successor always has a new ID.
     are_own = checked.record.id == slot.record.id or checked.record.profile.in_redis
     offer_saved(machine, slot, are_own and not slot.record.profile.in_redis)
     machine.systemd.reload()
@@ -138,7 +143,8 @@ def revert(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
     machine.systemd.stop(slot.unit)
     machine.files.remove(slot.path("candidate"))
     if slot.record.profile.in_redis:
-        # The JVM puts exported sessions back into Redis, so they must not count as lost.
+        # If the stopped JVM exported sessions from Redis to disk, the restarted JVM puts them back
+        # into Redis. Delete the count of saved sessions, so that they aren't reported as lost.
         machine.files.remove(slot.path("saved"))
     start(machine, slot, checks)
     _end_suspension(machine.files, slot)
@@ -152,7 +158,8 @@ def empty(machine: Machine, slot: HostSlot) -> SessionCounts | None:
         machine.systemd.stop(slot.unit)
         handover.leave(machine.files, slot)
     if slot.record.profile.in_redis:
-        # Otherwise the other JVM would delay requests, waiting for this slot to restart.
+        # The other JVM may be forwarding requests to this slot. End the forwarding before the stop,
+        # or that JVM would delay the requests while it waits for this slot to restart.
         move_order.forget(machine.files, slot.layout)
     machine.files.remove(slot.path("checked"), slot.path("saved"), slot.path(handover.REFUSED))
     machine.systemd.stop(slot.unit)

@@ -13,15 +13,17 @@ from roles.agent.slots.slot import HostSlot
 
 MOST_BYTES = 2048
 NUMBER = "(0|[1-9][0-9]{0,9})"
-# The one-line report of a JVM started by a previous kit version. It has the numbers of loaded, live
-# and expired sessions, the number of unsaveable ones among the first OLD_SAMPLE, and whether Tomcat
-# saves sessions.
+# Matches the one-line report of a JVM started by a previous kit version. The first three fields
+# count the loaded, live and expired sessions. The fourth counts the sessions that can't be
+# serialized, in a sample of at most OLD_SAMPLE. The last field is whether Tomcat saves sessions.
 OLD_REPORT = f"{NUMBER} {NUMBER} {NUMBER} {NUMBER} (true|false)$"
 OLD_SAMPLE = 200
 # The protocol version for moving in-memory sessions to the new JVM. Both JVMs must support it.
 HANDOVER_VERSION = 2
-# Why the sessions of such an old JVM count as unchecked: it doesn't detect transient fields and
-# shared objects, and doesn't serialize singletons by name.
+# The reason shown to the user when a JVM was started by a previous kit version. That JVM's
+# serialization test is unreliable, so its sessions count as untested (`Counts.unchecked`). The old
+# library doesn't detect transient fields and shared objects, and doesn't serialize singletons by
+# name.
 OF_EARLIER_KIT = "an earlier version of the kit has started its JVM"
 
 
@@ -87,7 +89,8 @@ def _unchecked(counts: Counts) -> Counts:
 
 def is_vacant(machine: Machine, slot: HostSlot, counts: Counts) -> bool:
     """Return whether a draining slot has had sessions, but has no real visitors left."""
-    # If Tomcat has never had a session, the app may store its sessions elsewhere.
+    # A count of zero is trusted only if Tomcat has had a session at some time. Otherwise the app
+    # may store its sessions outside Tomcat, where they aren't counted.
     if counts.visitors != 0 or not (counts.live or counts.expired) or not slot.record.until:
         return False
     # A report from before the cutover may miss a visitor who has just logged in.

@@ -14,7 +14,8 @@ MOST_BYTES = 8192
 # from Redis. With sessions in memory, a JVM "imports" sessions from Redis. "memoryonly" means that
 # the JAR lacks Spring Session for Redis.
 Flag = Literal["takes", "exports", "imports", "memoryonly"]
-# The name is inserted into nginx's configuration, where other characters could inject syntax.
+# The accepted names for the session cookie. The name is inserted into nginx's configuration, where
+# other characters could inject syntax.
 COOKIE_NAME = re.compile(r"[\w.-]{1,128}", re.ASCII)
 
 

@@ -33,11 +33,15 @@ def profile_in(text: str) -> Profile:
 
 
 def with_profile_of(text: str, other: str) -> str:
-    """Return the environment `text`, changed to the session profile of the environment `other`."""
+    """Return the environment `text`, changed to the session profile of the environment `other`.
+
+    The session profile determines whether sessions are stored in memory or in Redis.
+    """
     if profile_in(text) == profile_in(other):
         return text
-    # The Redis variables of `text` have the current password and hosts, so they come last and take
-    # precedence. But drop them if they point to a store that lacks the existing sessions.
+    # The result has the Redis variables of both environments. The variables of `text` have the
+    # current password and hosts, so they come last and take precedence. But they are dropped if
+    # they point to a different Redis or namespace, which lacks the sessions created under `other`.
     dropped = f"{STORE}|{ANY_REDIS}" if _leaves_sessions_behind(other, text) else STORE
     return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(dropped, text)])
 

@@ -1,14 +1,17 @@
 """The handover: moves in-memory sessions between a server's two slots (its blue and green JVM).
 
-offer      the receiving JVM loads copies of all sessions, so that the deploy can test a copy
+A deploy calls the following functions in order. It calls `withdraw` only to cancel a handover.
+
+offer      the new JVM loads copies of the old JVM's sessions, as a test of the new release
 withdraw   cancels the offer, and the sessions remain in the old JVM
 share      both JVMs serve all sessions through a shared folder, so either may crash or stop
-let_go     one JVM releases its sessions, except for any that the other can't take over yet
-leave      records that this JVM has stopped
+let_go     the JVM that is about to stop gives up each session that the other JVM can take over
+leave      after that stop, assigns the stopped JVM's sessions to the remaining slot
 conclude   the remaining JVM loads the last changes, and the shared folder is deleted
 
-The only state is the "order", a file that tells both JVMs the current phase (library/README.md). A
-reboot deletes the order, and the sessions are lost as in any other reboot.
+The kit controls both JVMs through the "order", a file that names the current phase of the handover
+(library/README.md). Each JVM responds in a file of its own. The order is the handover's only state.
+A reboot deletes the order, and loses the in-memory sessions as any reboot does.
 """
 
 from contextlib import suppress
@@ -31,8 +34,9 @@ from roles.agent.slots.slot import (
 )
 
 SHARED_PHASES = ("share", "leave")
-# A marker file in a slot's folder. The active release can't load the slot's sessions, so restarting
-# the slot with that release would not help.
+# The name of a marker file. The kit creates the file in a slot's folder when the new release has
+# failed to take over that slot's sessions. The kit's supervisor service normally restarts a slot
+# with the new release when its drain time ends, but skips that restart if this file exists.
 REFUSED = "refused"
 
 
@@ -146,7 +150,10 @@ def cancel_leave(machine: Machine, slot: HostSlot) -> None:
 
 
 def leave(files: Files, slot: HostSlot) -> None:
-    """Assign a stopped slot's sessions, and their routing IDs, to the other slot."""
+    """Assign a stopped slot's sessions to the other slot.
+
+    The other slot also inherits the ID prefixes by which nginx routes these sessions' requests.
+    """
     other = read_other(files, slot)
     families = families_of(slot.record.ids + other.record.ids)
     prefixes = merged_prefixes(slot.record.prefixes, other.record.prefixes)

@@ -19,16 +19,18 @@ from roles.agent.slots.supervising import Supervisor
 # A request that has waited WAITING_SECONDS triggers a probe, whose own timeout is 4 s. The watchdog
 # checks for such requests every REST_SECONDS.
 WAITING_SECONDS, REST_SECONDS = 3, 3
-# How many probes must fail before a restart. Counting seconds would misjudge a VM that was paused.
-# A JVM that still uses the CPU gets more probes, to allow for a long garbage collection or heap
-# dump.
+# How many probes must fail before a restart. The limit is not in seconds, because a JVM would then
+# seem hung after its whole virtual machine was paused. A JVM that still uses the CPU gets more
+# probes, to allow for a long garbage collection or heap dump.
 LEAST_PROBES, PROBES_IF_BUSY = 3, 24
-# How long all requests must have made no progress. The longer limit applies if a request waits with
-# a timeout, or if a restart could lose sessions.
+# A JVM counts as stuck if none of its requests has made progress for this long. The longer limit
+# applies if a request's thread is in a wait that will time out, or if a restart could lose
+# sessions.
 STUCK_SECONDS, LONG_STUCK_SECONDS = 8, 60
 DUMP_SECONDS = 2
-# Don't probe this close to the end of a JVM's drain time (`linger`). A probe blocks the supervisor,
-# which could then miss the short window for restarting that JVM.
+# Don't probe this close to the end of a JVM's drain time (the `linger` setting). At that time the
+# supervisor has only a few seconds to restart the JVM with the active release, and a blocking probe
+# could make the supervisor miss them.
 BEFORE_LINGER_SECONDS = 10
 FROZEN = "frozen"
 
@@ -116,7 +118,8 @@ class Watchdog:
     def _dump_threads(self, slot: HostSlot, process: int, cause: str) -> None:
         machine = self._machine
         machine.say(f"{slot.name} is {cause}, and restarts after a thread dump")
-        # Include the PID, because rewriting the same content would not update the file's mtime.
+        # The file's mtime records when the JVM hung, but `files.write` keeps the old mtime if the
+        # content is unchanged. Including the PID makes the content differ each time.
         machine.files.write(slot.runtime(".hung"), f"{cause}\n{process}\n")
         for signal in (SIGQUIT, SIGCONT):
             machine.processes.send(process, signal)

@@ -65,8 +65,8 @@ def _ask(machine: Machine, slot: HostSlot, topic: str = "") -> str:
 
     def answer() -> str:
         text = read_report(files, slot.runtime("/inspection"))
-        # Also accept the response to a later request. Planning takes no lock, so a concurrent
-        # command may have overwritten the request file.
+        # Also accept the response to a later request. Commands inspect sessions before they take
+        # the deploy lock, so a concurrent command may have overwritten the request file.
         answered = re.match("[0-9]+", text)
         return text if answered and int(answered[0]) >= asked_at else ""
 

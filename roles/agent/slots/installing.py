@@ -94,15 +94,18 @@ def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
     files.write(slot.unit_file, unit, 0o644)
     files.make_folder(f"{slot.unit_file}.d")
     options = [f"SyslogIdentifier={slot.name}/{release}"]
-    # Units of state format 1 use the `current` link, which may point to the other slot's release.
+    # A unit from an early kit version (state format 1) runs in the `current` link, which may point
+    # to the other slot's release. Override the directory with this slot's release.
     if f"WorkingDirectory={layout.current}" in unit.splitlines():
         options.append(f"WorkingDirectory={layout.releases}/{release}")
     _write_drop_in(files, f"{slot.unit_file}.d/00-release.conf", options)
-    # The mounts need a later drop-in, because 00-slot.conf resets the mounts of the unit itself.
+    # The drop-in 00-slot.conf resets the unit's BindPaths=, so the mounts go into a drop-in whose
+    # name sorts after it.
     mounts = [f"BindPaths={each}" for each in re.findall("^# Mounts: (.*)", unit, re.MULTILINE)]
     if _has_app_files(files, slot):
         mounts.insert(0, f"BindReadOnlyPaths={slot.app_files}:{layout.app_files_folder}")
-    # An existing user's group may have other members, such as nginx, which must not read sessions.
+    # If the app runs as a user that the kit didn't create, that user's group may have other
+    # members, such as nginx. Remove the group's access, so that they can't read saved sessions.
     is_shared_group = user_in(unit) not in ("", layout.app_name)
     modes = ["StateDirectoryMode=0700", "CacheDirectoryMode=0700"] if is_shared_group else []
     _write_drop_in(files, f"{slot.unit_file}.d/10-mounts.conf", mounts + modes)

@@ -1,5 +1,8 @@
 """Moves sessions from a JVM's memory into Redis, when the session profile becomes `clustered`.
 
+The old and the new JVM normally run side by side. In a "restart in place", the old JVM saves its
+sessions to disk and stops before the new JVM starts.
+
 try_sample   before the cutover, the new JVM tests whether Redis could store a sample
 move         once the release has proved healthy, the old JVM sends all sessions to the new JVM,
              and forwards their requests
@@ -37,8 +40,9 @@ def try_sample(machine: Machine, giver: HostSlot) -> str:
         machine, giver, move_order.give(machine, "try", giver, receiver)
     )
     if earlier:
-        # Resume forwarding for an unfinished change to `sticky`, whose visitors must still wait
-        # whenever the JVM that uses Redis restarts.
+        # The test has replaced an earlier instruction to the JVMs, left by an unfinished move from
+        # Redis into memory. Make `giver` forward requests to the JVM that uses Redis again, so that
+        # these requests still wait whenever that JVM restarts.
         move_order.pause(machine.files, giver)
     return tried.reason
 
@@ -56,7 +60,10 @@ def move(machine: Machine, giver: HostSlot) -> Moved:
 
 
 def load(machine: Machine, candidate: HostSlot) -> Moved:
-    """Move all saved sessions into Redis, or none. Call `keep_copies` after accepting the JVM."""
+    """Move the sessions that the old JVM has saved into Redis, either all or none.
+
+    Call `keep_copies` once the deploy has accepted the new JVM, `candidate`.
+    """
     moved = _load(machine, candidate)
     # Ignore a failure if the file contains only the kit's test sessions.
     return Moved() if has_saved_none(machine.files, candidate) and moved.reason else moved
@@ -71,7 +78,8 @@ def _load(machine: Machine, candidate: HostSlot) -> Moved:
     earlier = move_order.read(files, candidate.layout)
     order = move_order.give(machine, "load", candidate, candidate)
     moved = move_order.await_answer(machine, candidate, order)
-    # Restore the previous order, because the other JVM may still have to forward requests.
+    # `give` has overwritten the file with the JVMs' instructions. Restore its previous content,
+    # which may tell the server's other JVM to forward requests.
     move_order.write(files, candidate.layout, earlier)
     return moved
 

@@ -1,7 +1,9 @@
 """Writes the "order" file that tells a server's JVMs to move sessions, and reads their responses.
 
-into_redis.py and out_of_redis.py issue the orders when the session profile changes. That change may
-span a reboot, so the file is persistent. library/README.md describes the protocol.
+into_redis.py and out_of_redis.py issue the orders when a site switches between sessions in memory
+and sessions in Redis. While an order exists, the JVM with in-memory sessions also forwards requests
+for sessions in Redis to the other JVM. The switch may span a reboot, so the file is persistent.
+library/README.md describes the protocol.
 """
 
 import os
@@ -77,8 +79,9 @@ def adjust_to_active(machine: Machine, active: HostSlot) -> None:
         return
     order = read(files, active.layout)
     is_importing = bool(order and order.phase == "take")
-    # nginx routes every session ID with one of the other slot's prefixes to that slot, including
-    # new sessions in Redis. So the other slot must forward these requests.
+    # After a move out of Redis has begun, nginx routes requests by the first character of the
+    # session ID (`prefixes`). A new session in Redis may happen to match the prefixes of the other,
+    # in-memory slot. So that slot must forward such requests to the active slot.
     if other.record.profile.saves_sessions and (other.record.prefixes or is_importing):
         give(machine, "follow", other, active)
 
@@ -102,7 +105,8 @@ def write(files: Files, layout: Layout, order: MoveOrder | None) -> None:
 def await_answer(
     machine: Machine, slot: HostSlot, order: MoveOrder, seconds: int = MOVE_SECONDS
 ) -> Moved:
-    # Also stop waiting if the app's description is gone: systemd deletes it when the JVM exits.
+    # Also stop waiting if the JVM has exited. systemd then deletes the runtime file that
+    # `read_description` reads.
     def is_over() -> bool:
         has_answered = _answer(machine.files, slot, order) is not None
         return has_answered or read_description(machine.files, slot) is None

@@ -6,9 +6,9 @@ from typing import Literal
 SLOTS = ("blue", "green")
 # The active slot gets new visitors. A draining slot serves only its existing visitors.
 State = Literal["empty", "active", "draining"]
-# The IDs of a server's successive slots share a prefix of this length, called the family. So one
-# nginx pattern matches all sessions that a slot has taken over, however many releases ago they
-# began.
+# An in-memory session's ID ends with the ID of the slot that created it. The IDs of a server's
+# successive slots share a prefix of this length, called the family. So one nginx pattern matches
+# all sessions that a slot has taken over, however many releases ago they began.
 FAMILY_LENGTH = 6
 
 

@@ -34,7 +34,8 @@ def assign(machine: Machine, slot: HostSlot, prefixes: str, families: str) -> st
         if reason := move_order.await_answer(machine, slot, order, HANDOVER_SECONDS).reason:
             return reason
         save_slot_record(files, other, other.record._replace(prefixes=prefixes))
-    # Write the record last, because a later deploy infers from it that this step is complete.
+    # Save the slot's prefixes last, because a later deploy takes them as proof that `assign` has
+    # completed.
     _write_prefixes(files, slot.layout, prefixes)
     save_slot_record(files, slot, slot.record._replace(prefixes=prefixes, families=families))
     return ""

@@ -30,17 +30,19 @@ class Readiness(NamedTuple):
 
 
 def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) -> ProbeResponse:
-    """Return `answer`, the response from the readiness URL, or a fallback for it.
+    """Return the response that determines readiness, normally `answer` from the readiness URL.
 
-    If the default URL is used, but Actuator is missing or protected, the fallback is the readiness
-    state that the kit's Java library reports.
+    The default readiness URL is useless if the app has no Actuator, or requires a login for it. For
+    such an app, return 200 or 503 according to the readiness that the kit's Java library reports
+    from inside the app.
     """
     app, environment = read_description(files, slot), files.text(slot.environment)
     default = comment_in(environment, "Actuator") + OF_ACTUATOR
     if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
         return answer
     is_guarded = answer.is_from_app and answer.status != 200
-    # An Actuator at an unexpected URL must fail the check, because nginx doesn't block that URL.
+    # Don't use the library's report if Actuator is at an unexpected URL. nginx blocks only the
+    # expected URL, so passing the check could expose Actuator to visitors.
     if app.actuator and not (is_guarded and url.endswith(app.actuator + OF_ACTUATOR)):
         return answer
     return READY if app.is_ready else NOT_READY
@@ -76,7 +78,7 @@ def await_readiness(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
 def probe(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
     """Check that a running JVM responds with any status below 500.
 
-    The running release may not have the readiness path that is configured now.
+    A 404 is accepted too, because the running release may predate the configured readiness path.
     """
     url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
     answers: list[ProbeResponse] = []

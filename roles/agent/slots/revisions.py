@@ -61,8 +61,8 @@ def matches_its_sums(machine: Machine, folder: str) -> bool:
 def is_whole(machine: Machine, folder: str) -> bool:
     """Return whether a release's JARs are intact.
 
-    Checksums take CPU time from the site, so they are compared only if a file is missing or
-    touched.
+    Computing checksums takes CPU time from the site. So they are verified only if a JAR is missing,
+    or its ctime shows a change since the release was unpacked.
     """
     untouched = ("-name", "*.[jw]ar", "!", "-newercc", f"{folder}/SHA256SUMS", "-printf", r"./%P\n")
     found = set(machine.commands.output("find", folder, *untouched).splitlines())

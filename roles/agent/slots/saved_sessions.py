@@ -62,7 +62,7 @@ def discard_saved(files: Files, slot: HostSlot) -> None:
 
 
 def saved_counts(files: Files, slot: HostSlot) -> tuple[int, int]:
-    """Return the number of saved sessions, and of damaged ones among them."""
+    """Return how many sessions were saved, and how many of them could not be saved intact."""
     saved, damaged = files.line(slot.path("saved")).split() or ("0", "0")
     return int(saved), int(damaged)
 

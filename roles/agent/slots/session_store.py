@@ -23,7 +23,8 @@ class SessionStore(NamedTuple):
         """Return whether two stores have the same data. One common Redis host is enough."""
         if self.namespace != other.namespace or self.hosts.isdisjoint(other.hosts):
             return False
-        # Sentinel and TLS use other ports of the same Redis. Without them, the ports must match.
+        # One Redis host has different ports for plain connections, TLS and Sentinel. So compare the
+        # ports only if both stores connect directly and with the same protocol.
         if self.uses_sentinel or other.uses_sentinel or self.uses_tls != other.uses_tls:
             return True
         return self.addresses == other.addresses

@@ -9,7 +9,7 @@ NAME/saved        how many sessions the stopped JVM has saved, and how many of t
 NAME/candidate/   the new revision, until it has passed the health checks
 NAME/former/      the old checked revision, briefly, while the candidate is renamed to checked/
 NAME/refused      exists if the active revision could not take over this slot's sessions
-NAME/lost         how many sessions the supervisor service has seen lost, for a later report
+NAME/lost         how many sessions were lost when the supervisor service stopped or restarted a JVM
 """
 
 import re

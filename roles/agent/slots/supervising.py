@@ -28,9 +28,10 @@ class Supervisor(NamedTuple):
     idle_seconds: Callable[[int], float]
 
     def end_bad_candidate(self, slot: HostSlot) -> None:
-        """Kill a new, unchecked JVM if memory is short, or if the run that started it has died.
+        """Kill a JVM that has yet to pass its health checks, if memory is short or its run died.
 
-        Called without the step lock, because a step may hold that lock while waiting for this JVM.
+        The caller doesn't take the step lock, which serializes changes to the host. A step of the
+        run may be holding that lock while it waits for this JVM to start.
         """
         files = self.machine.files
         if not files.exists(slot.path("candidate")):
@@ -84,8 +85,9 @@ class Supervisor(NamedTuple):
             if not has_run and (not is_shared or self._has_let_go(slot, other)):
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")
         elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
-            # Don't restart during a later run. That run's plan relies on the slot's current state,
-            # and may replace the active release.
+            # Restart only if no run is in progress, or if the run in progress began this drain. Any
+            # later run has planned with the slot's current state, and may replace the active
+            # release.
             if not has_run or is_alive(machine, slot.layout.lock_file, slot.record.drained_by):
                 self._move_to_active_revision(slot)
         # Don't stop the slot during a run, which may reactivate it.
@@ -97,9 +99,10 @@ class Supervisor(NamedTuple):
         return self._serves(active) and not handover.let_go(self.machine, slot).sessions
 
     def _move_to_active_revision(self, slot: HostSlot) -> None:
-        """Restart a draining slot with the active release and settings, when `linger` has ended.
+        """Restart a draining slot with the active release and settings, after its drain time.
 
-        The load balancers know the same deadline, and delay the slot's requests meanwhile.
+        The `linger` setting gives the drain time. The load balancers know the same deadline, and
+        delay the slot's requests during the restart.
         """
         machine, files = self.machine, self.machine.files
         slot = save_slot_record(files, slot, slot.record._replace(is_past=True))

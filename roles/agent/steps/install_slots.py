@@ -32,7 +32,8 @@ def main(machine: Machine, layout: Layout, shared: Shared) -> None:
         files.make_folder(layout.slots, 0o700)
         instances = leave_old_unit(machine, layout)
     elif not files.exists(layout.slots):
-        # If the unit runs an app, that app has never passed a health check, so it can be stopped.
+        # The host has no record of a successful deploy. So any JVM in the app's unit has never
+        # passed a health check, and can be stopped.
         machine.systemd.stop(layout.unit)
     _install(files, layout, shared.texts)
     for slot, process in instances:
@@ -41,8 +42,8 @@ def main(machine: Machine, layout: Layout, shared: Shared) -> None:
             move_into_slot(machine, slot, process)
     if not is_checked:
         files.write(instances[-1].slot.runtime(".sum"), "unknown\n", 0o644)
-    # Update the variables, which may refer to the obsolete files that are deleted below. Otherwise
-    # a slot could not start after a crash or a reboot.
+    # Rewrite each slot's environment variables, which may refer to the obsolete files that are
+    # deleted below. Otherwise a slot could not start after a crash or a reboot.
     for slot in read_slots(files, layout):
         if slot.state != "empty" and not is_suspended(files, slot):
             install_variables(files, slot)

@@ -1,4 +1,7 @@
-"""Records the start pages' statuses on a load balancer, for `status` and the next deploy."""
+"""Records the HTTP statuses of the site's start pages, such as /, on a load balancer.
+
+The `status` command and the next deploy compare the pages' responses with this record.
+"""
 
 from typing import NamedTuple
 

@@ -70,11 +70,14 @@ class SlotOrder(NamedTuple):
     process: int
     # If true, a start or stop that would lose sessions fails instead.
     can_drain: bool
-    # The slot restarts in place, and the sessions that its previous JVM has saved move into Redis.
+    # True if the slot restarts to switch from in-memory sessions to Redis. The previous JVM saves
+    # its sessions to disk, and the new JVM moves them into Redis.
     takes_saved: bool
-    # The slot restarts in place, and loads the sessions that its previous JVM exports from Redis.
+    # True if the slot restarts to switch from Redis to in-memory sessions. The previous JVM exports
+    # the sessions from Redis to disk, and the new JVM loads them.
     loads_exported: bool
-    # The slot's share of the sessions in Redis: the first characters of their IDs, and the IDs.
+    # The sessions that this slot takes over from Redis. `prefixes` has the characters that their
+    # IDs begin with, and `id_lines` has the full IDs.
     prefixes: str
     id_lines: str
     keep_releases: int
@@ -119,8 +122,8 @@ class Actions:
             self._fail(failure)
 
     def suspend(self) -> None:
-        # The supervisor service must be running to roll back if this deploy dies. A running
-        # supervisor detects the suspension without a restart.
+        # The host's supervisor service must be running, so that it can roll back if this deploy
+        # dies. If the service already runs, it notices the suspended (stopped) slot by itself.
         if not self._machine.systemd.is_active(self._slot.layout.supervisor_unit):
             self._supervise()
         exported_ids = self._order.id_lines if self._order.loads_exported else None
@@ -131,7 +134,8 @@ class Actions:
         if order.desired_state == "draining" and order.profile.in_redis and order.can_drain:
             self._require_release_for_redis()
         folder = self._write_revision()
-        # Before a breaking database migration, this deploy has already suspended the slot.
+        # Suspend the slot unless this deploy has already done so, as it does before a database
+        # migration that would break the old release.
         if machine.files.line(slot.path("suspended")) != order.lock_id:
             self.suspend()
         if order.loads_exported:
@@ -155,7 +159,8 @@ class Actions:
         if not (is_same and machine.systemd.is_active(slot.unit)):
             self._fail("start: the app has ended since it passed its health checks")
         if has_candidate and order.how == "deploy" and order.desired_state == "active":
-            # Rewrite the list, because the app has now reported where its migrations are.
+            # Rewrite the stored list of database migrations, because the running app has now
+            # reported where its migrations are.
             write_migrations(machine.files, slot.path("candidate"), self._new)
         if has_candidate and order.takes_saved:
             slot = self._accept_with_saved_sessions()
@@ -245,7 +250,10 @@ class Actions:
             raise FailedError(f"failure {moved.reason or HAVE_OPEN_REQUESTS}")
 
     def _require_release_for_redis(self) -> None:
-        """Decline a draining slot's restart before its JVM stops, if the restart can only fail."""
+        """Fail if the active release could not serve this draining slot's sessions from Redis.
+
+        This check comes before the restart, so that the slot's JVM isn't stopped in vain.
+        """
         if reason := out_of_redis.reason_to_keep_release(self._machine.files, self._slot):
             self._machine.say("unloadable yes")
             self._machine.say(f"cause {reason}")

@@ -22,8 +22,9 @@ ASSET = re.compile(
     r"|a?png|jpe?g|gif|svg|webp|avif|ico|mp[34]|webm|ogg|wav))(\.(gz|br|zst))?",
     re.IGNORECASE,
 )
-# Previous kit versions linked files with such names between versions, and listed the ones that a
-# version itself contained in the file `hashed`.
+# Matches file names with a content hash. Needed for folders from previous kit versions, which have
+# no `own` list. In such a folder, a matching file is a link to an older version's asset, unless the
+# folder's `hashed` file lists it.
 HASHED = re.compile(
     r"(.*[.-][\w-]{8,}|(.*/)?[0-9a-f]{8,})(\.\w+)+(?<!\.html)|_next/static/.*", re.ASCII
 )

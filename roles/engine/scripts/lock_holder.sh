@@ -1,4 +1,4 @@
 # shellcheck shell=sh
-# Prints the holder of a host's deploy lock and when it was last renewed, in the format of the facts.
+# Prints the holder of a host's deploy lock and the seconds since the lock's last renewal, as `name value` lines.
 . engine/scripts/parts/basics.sh
 print_holder

@@ -57,7 +57,8 @@ def known_hosts(files: Sequence[str]) -> KnownHosts:
     """Parse the given known_hosts files and the system-wide files, omitting revoked keys."""
     lines = [line.split() for file in (*files, *SYSTEM_KNOWN_HOSTS) for line in _lines(file)]
     revoked = {line[3] for line in lines if line[0] == "@revoked" and len(line) > 3}
-    # The only marker besides @revoked is @cert-authority, which pyinfra doesn't support.
+    # Skip all lines with an @ marker. Besides @revoked, the only marker is @cert-authority, which
+    # pyinfra doesn't support.
     named = [line for line in lines if not line[0].startswith("@") and revoked.isdisjoint(line)]
     return KnownHosts([entry for line in named for entry in _entry(line)])
 

@@ -33,10 +33,11 @@ SUDO_ADVICE = (
 WITH_ASKPASS = (
     f'export {VARIABLE}; SUDO_ASKPASS=/usr/bin/printenv exec sudo -H -A -k -p {VARIABLE} "$@"'
 )
-# sudo-rs alters the prompt, so printenv doesn't work, and with -S it may consume the command's
-# input. So a first sudo call only authenticates, and a second call runs the command. The cached
-# credentials are only valid for children of the same shell. The final `exit` prevents the shell
-# from replacing itself with the second sudo.
+# The variant for sudo-rs, the Rust implementation of sudo. sudo-rs alters the prompt, so printenv
+# can't serve as the askpass program. With -S, sudo-rs may consume the command's input. So a first
+# sudo call only authenticates, and a second call runs the command with the cached credentials.
+# These are only valid for children of the same shell, so the final `exit` prevents the shell from
+# replacing itself with the second sudo.
 WITH_TIMESTAMP = (
     f'printf "%s\\n" "${VARIABLE}" | sudo -S -v 2>/dev/null || '
     '{ echo "sudo refuses this user or its password" >&2; exit 1; }; sudo -H -n "$@"; exit'

@@ -25,8 +25,9 @@ from roles.engine.steps.run import LockedRun
 # Seconds until a host reverts an unconfirmed change. This covers the timeouts of two connection
 # attempts plus a margin, because the first attempt may find the host still busy with the change.
 TRIAL_SECONDS = 45
-# The timeout for a script that starts a trial. The script may first have to wait for a step of the
-# same app, and then for another app's step and trial.
+# The timeout for a script that starts a trial. The script may first have to wait for a running step
+# of this app. If another app is deployed to the same host, the script may also have to wait for
+# that app's step and trial.
 TRIAL_TIMEOUT = 2 * BUSY_TIMEOUT + 2 * TRIAL_SECONDS
 
 Commands = Generator[PyinfraCommand, None, None]
@@ -155,8 +156,8 @@ def under_lock(
 ) -> Commands:
     """Run the pyinfra operation `prepare` under the deploy lock, if `is_due` returns true.
 
-    `is_due` saves the round trips of the operation's own checks. pyinfra's `_if` can't replace it,
-    because `_if` is evaluated only during execution, not for the plan.
+    If `is_due` returns false, the operation doesn't query the host, which saves SSH round trips.
+    pyinfra's `_if` argument would not save them, because pyinfra ignores `_if` while it plans.
     """
     if is_due():
         yield from steps(run, commands_of(prepare, **arguments))

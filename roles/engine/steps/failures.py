@@ -74,10 +74,11 @@ def _watch_connections(
     def prepare() -> None:
         # Otherwise paramiko logs a traceback for each of its exceptions.
         logging.getLogger("paramiko").addHandler(logging.NullHandler())
-        # Let pyinfra prompt only if it has a terminal and runs none of the kit's scripts.
+        # Disable pyinfra's prompts if there is no terminal, or if pyinfra is running one of the
+        # kit's scripts. Only the kit's scripts pass `validate`.
         if validate or not can_ask():
-            # Set the handler again. Without -y, pyinfra overwrites it with a confirmation prompt
-            # after config.py has run.
+            # Register `stop_run` again. Without -y, pyinfra replaces the handler that the kit's
+            # config.py has registered with a confirmation prompt.
             on_failed_hosts(state, stop_run)
             replace_password_prompt(refuse_prompt)
         passwords = SudoPasswords(_sudo_passwords(state))

@@ -105,8 +105,9 @@ class HeldLocks:
             return
         self._released = True
         entry = self._entry(failure) if failure or _changed(state) else ""
-        # The `moved` markers show which servers an unfinished rollout has updated. If this run
-        # failed before its own rollout, keep any markers that an interrupted run has left.
+        # A rollout creates the marker file `moved` on each server that it updates. Delete the
+        # markers if this run's rollout has ended, with or without success. If this run failed
+        # before its rollout, any markers belong to an earlier, interrupted run, and must remain.
         rollout_ended = failure is None or self.run.failure is not None
         ended = self.run.paths.moved if rollout_ended and self.run.command.changes_revision else ""
         self._release_all(entry, ended)

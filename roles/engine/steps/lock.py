@@ -19,8 +19,8 @@ from uuid import getnode
 
 from roles.agent.limits import LEASE_SECONDS
 
-# The prefixes with which lock.sh prints a lock that another run holds, that a dead run has left, or
-# that `unlock` has freed.
+# The prefixes of lock.sh's output lines. They mean that another run holds the lock, that a dead run
+# has left the lock behind, and that the `unlock` command has freed the lock.
 HELD, ABANDONED, FREED = "held ", "abandoned ", "freed "
 # Printed by every script that finds the lock missing or held by another run.
 LOST = "lost the deploy lock"
@@ -84,7 +84,7 @@ def is_abandoned(lock: Lock, age: int) -> bool:
     """Return whether a lock's holder is dead; `age` is the seconds since the last renewal.
 
     If the lock was taken from this machine, check whether its process still runs. A holder on
-    another machine counts as dead once the lease has expired.
+    another machine counts as dead once it has not renewed the lock for LEASE_SECONDS.
     """
     if lock.machine == _machine():
         return not _is_running(lock.process)

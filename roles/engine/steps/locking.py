@@ -27,8 +27,8 @@ class DueSteps:
 
     def __init__(self, run: LockedRun) -> None:
         self.run = run
-        # Without -y, always assume that there is work. The hosts may change while the confirmation
-        # prompt is open, so they must be read again under the lock.
+        # If pyinfra will ask for confirmation (no -y option), always assume that there is work. The
+        # hosts may change while the prompt is open, so they must be read again under the lock.
         self._any_due = run.inventory.state.should_check_for_changes()
         self._checked = set[str]()
 
@@ -120,7 +120,8 @@ def _wait_before_plan(run: LockedRun) -> None:
 @cache
 def _lock_acquirer_of(run: LockedRun) -> LockAcquirer:
     holding = _held_locks_of(run)
-    # Don't wait for the lock if the user has confirmed a plan, which another run could invalidate.
+    # If the user has confirmed a plan, fail at once instead of waiting for the lock. The run that
+    # holds the lock could change the hosts, and so invalidate the confirmed plan.
     asked = run.inventory.state.should_check_for_changes()
     return LockAcquirer(
         run, holding, Waiting(0) if asked else _waiting_of(run), _abandoned_locks(run)

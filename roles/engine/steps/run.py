@@ -37,7 +37,7 @@ class Hosts:
 
     @property
     def stage(self) -> StateStage:
-        """pyinfra's current stage; facts are valid for one stage."""
+        """pyinfra's current stage, such as Execute. Each stage reads the hosts' facts anew."""
         return self.inventory.state.current_stage
 
     def ask(

@@ -96,10 +96,15 @@ class LockAcquirer:
         self._first: Greenlet[..., ScriptResult] | None = None
 
     def take(self, member: Member) -> ScriptResult | None:
-        """Take a host's lock. For the other hosts, return None if locking the first host failed."""
+        """Take a host's lock, after the first host's lock has been taken.
+
+        If locking the first host failed, return that failure for the first host, and None for every
+        other host.
+        """
         first = self.run.members[0]
         if self._first is None:
-            # Use a separate greenlet, so that this doesn't wait for a greenlet of pyinfra's pool.
+            # Lock the first host in a new greenlet. pyinfra's pool may be full of other hosts'
+            # steps, which all wait for this result.
             self._first = spawn(self._take, first)
         result = self._first.get()
         if member == first:
