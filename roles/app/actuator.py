@@ -21,9 +21,11 @@ BASE_PATH = "management.endpoints.web.base-path"
 # settings, not from the JAR.
 HEALTH_URL_PROPERTIES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)
 LOOPBACK = "127.0.0.1"
-# Addresses that the health checks on the app's own host can reach.
+# The accepted values of management.server.address. The health checks connect to Actuator's separate
+# port through the loopback address, so Actuator must listen on that address.
 REACHABLE = (LOOPBACK, "0.0.0.0", "::")
-# Only characters that curl takes literally: no globs and no line breaks.
+# The type of the setting readiness_path. The pattern allows only characters that curl takes
+# literally, which excludes globs and line breaks.
 ReadinessPath = Annotated[
     str,
     StringConstraints(pattern=r"^(/[A-Za-z0-9/_.~%:@!,+-]*(\?[A-Za-z0-9/_.~%:@!,+=&-]*)?)?$"),

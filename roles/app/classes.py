@@ -43,7 +43,7 @@ MIGRATION_TOOLS = {
 }
 WORDS = (*INDEXED, OWN_SETUP, OLD_INDEXED, CACHING, *MIGRATION_TOOLS)
 MAGIC = b"\xca\xfe\xba\xbe"
-# Classes for Java 1 have version 45.
+# Subtract this from a class file's major version to get the Java version: 61 means Java 17.
 FIRST_VERSION = 44
 
 

@@ -100,15 +100,17 @@ def app_environment(
     secrets = secrets or {}
     defaults = _defaults(settings, peers.uses_tls)
     of_profile = parse_lines(_render_profile(settings, peers.redis, artifact, secrets))
-    # The profile's list of exclusions already includes the operator's list. Set it aside and merge
-    # it after app_environment, which would otherwise overwrite it.
+    # The session profile's list of excluded auto-configurations already includes the operator's
+    # exclusions. Apply that list after the setting app_environment, which could otherwise overwrite
+    # it with only the operator's exclusions.
     excluded = {EXCLUDE: of_profile.pop(EXCLUDE)} if EXCLUDE in of_profile else {}
     # Tomcat must also trust the app server's own address, because the health checks connect from
     # that address and send the same X-Forwarded headers as a load balancer.
     if proxies := internal_proxies([*peers.load_balancers, member.address]):
         defaults[INTERNAL_PROXIES] = proxies
     environment = {
-        # systemd removes one backslash of each pair when it splits the options.
+        # Double each backslash, because systemd unescapes JAVA_OPTS when it splits the value into
+        # arguments.
         "JAVA_OPTS": settings.app_java_opts.replace("\\", "\\\\"),
         "SPRING_PROFILES_ACTIVE": settings.active_profiles,
         "SPRING_CONFIG_ADDITIONALLOCATION": "file:" + settings.paths.properties_file,
@@ -129,8 +131,9 @@ def app_environment(
     ):
         defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = settings.session_timeout
     names = configured_names(settings.given_properties)
-    # The operator may override FORWARDING like any default. Moving it to `defaults` would reorder
-    # the lines of the environment file, which would restart every deployed app.
+    # The operator may override FORWARDING like any default. The variable isn't in `defaults`,
+    # because moving it would reorder the lines of the environment file, which would restart every
+    # deployed app.
     if canonical(FORWARDING) in names:
         del environment[FORWARDING]
     if artifact and boot_is_before(artifact, 3):
@@ -202,7 +205,8 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
         },
         "SERVER_TOMCAT_MAXHTTPFORMPOSTSIZE": request_limit,
         "MANAGEMENT_ENDPOINT_HEALTH_PROBES_ENABLED": "true",
-        # A short Redis outage must not take all servers out of rotation at once.
+        # Leave Redis out of the readiness check, so that a short Redis outage doesn't take all
+        # servers out of rotation at once.
         "MANAGEMENT_ENDPOINT_HEALTH_GROUP_READINESS_INCLUDE": "readinessState",
     }
 

@@ -63,7 +63,7 @@ class SlotFacts:
     # The Unix time at which draining ends, and whether the host has already acted on that deadline.
     until: int = number(0)
     is_past: bool = flag()
-    # Whether the slot's revision has been stopped for a restart.
+    # Whether a restart of the slot has begun, but not finished.
     is_suspended: bool = flag()
     # The release that runs in the slot, but has not yet passed the health checks.
     candidate: str | None = text()
@@ -166,16 +166,17 @@ class AppFacts(SystemFacts):
     whole: tuple[str, ...] = all_of()
     # The checksums of the running release's libraries; empty if the desired release is installed.
     libraries: tuple[str, ...] = all_of("library")
-    # Whether the desired release (or, without one, the running release) lacks a class data sharing
-    # archive for the installed Java.
+    # Whether the desired release (or the running release, if none is being deployed) lacks a class
+    # data sharing archive for the installed Java.
     wants_archive: bool = flag()
     fingerprint: str | None = text()
     # The fingerprint and name of the revision that last passed the health checks.
     healthy: str | None = text()
     revision: str | None = text()
     previous: str | None = text()
-    # Whether a command that has not finished has updated this server, the Unix time of that update,
-    # and whether the new revision has different migrations from the previous one.
+    # `moved` is true if a deploy or another command has updated this server, but has not finished
+    # yet. `moved_at` is the Unix time of that update. `has_migrated` is true if the new revision
+    # has different database migrations from the previous revision.
     moved: bool = flag()
     moved_at: int = number(0)
     has_migrated: bool = flag()
@@ -184,7 +185,7 @@ class AppFacts(SystemFacts):
     with_migrations: tuple[str, ...] = all_of()
     # The Flyway and Liquibase locations that the running app has reported.
     locations: tuple[str, ...] = all_of("location")
-    # The version of static_folder, by revision.
+    # The version of the static files (the setting static_folder) that belongs to each revision.
     static_of: dict[str, str] = by_name()
     # The name of the session cookie, by revision, if the revision's JVM has reported it.
     cookie_of: dict[str, str] = by_name()

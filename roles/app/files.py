@@ -1,7 +1,7 @@
 """Renders an app server's environment file, Spring properties and systemd units.
 
-Some files belong to a revision (a release plus its settings). The rest are shared by both slots,
-which are the server's two JVM instances.
+Some files belong to a revision (a release plus its settings). The other files are shared by both
+slots, which are the server's two JVM instances.
 """
 
 from collections.abc import Mapping
@@ -102,7 +102,7 @@ QuotingDumper.add_representer(
 
 
 def render_properties(settings: AppSettings) -> str:
-    # Quote all strings, because Spring would read some that PyYAML leaves unquoted as numbers.
+    # Quote all strings, because Spring would mistake some of PyYAML's unquoted strings for numbers.
     properties = yaml.dump(
         settings.spring_properties, Dumper=QuotingDumper, sort_keys=True, width=float("inf")
     )

@@ -24,7 +24,8 @@ UNITS = {
     "MICROSECONDS": ("µs", 10**3),
     "NANOSECONDS": ("ns", 1),
 }
-# With only an initial delay, a method runs once.
+# The description for each timing attribute of @Scheduled. The first attribute that is set is used.
+# initialDelay comes last, because a method runs just once only if it has no other timing attribute.
 PERIODS = {
     "fixedRate": "every {}",
     "fixedDelay": "{} after each run",

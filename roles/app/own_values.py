@@ -1,7 +1,7 @@
 """Finds the properties in the app's configuration files that the kit overrides.
 
-The module also works out which settings would preserve the app's values, for `init` and for the
-warnings in a deploy's plan.
+The module also works out which settings would preserve the app's values. The `init` command writes
+these settings, and the warnings in a deploy's plan suggest them.
 """
 
 import json
@@ -45,8 +45,8 @@ COPIED = (
     "server.servlet.session.cookie.same-site",
     "spring.lifecycle.timeout-per-shutdown-phase",
 )
-# The kit extends the app's exclusions rather than overriding them, and there is a separate warning
-# about spring.profiles.active.
+# Properties that are never reported as overridden. The kit only adds to the app's list of excluded
+# auto-configurations, and spring.profiles.active has a separate warning.
 NOT_COMPARED = (EXCLUDE, "spring.profiles.active")
 # When `init --adopt` takes over a hand-made site, it derives settings from the old app's values of
 # these properties.
@@ -121,8 +121,9 @@ def overrides(
     names |= configured_names([settings.spring_properties]).intersection(map(canonical, COPIED))
     names -= set(map(canonical, NOT_COMPARED))
     if settings.app_user:
-        # For an adopted app, `init` took these values from the server, whose files may override the
-        # JAR. A difference from the JAR is therefore expected.
+        # app_user indicates an app that the kit has taken over with `init --adopt`. That command
+        # read these values from the server, whose configuration files may override the JAR. A
+        # difference from the JAR is therefore expected.
         names -= {*map(canonical, ADOPTED), *configured_names([settings.spring_properties])}
     documents = artifact.documents + settings.file_documents
     packaged = active_properties(documents, settings.active_profiles, *settings.given_properties)

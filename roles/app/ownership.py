@@ -79,8 +79,8 @@ def foreign_files(paths: AppPaths, entries: Entries) -> Iterator[str]:
     if is_app_server(paths, entries):
         return
     yield from filter(entries.__contains__, [*_other_units(paths), paths.current])
-    # An interrupted first deploy can leave releases and uploads without a service, so the releases
-    # folder is foreign only if it contains something else.
+    # An interrupted first deploy can leave releases and uploads without a service, so report the
+    # releases folder only if it contains anything besides the kit's releases and uploads.
     if any(
         f"{path}/{RELEASE_MARK}" not in entries and not basename(path).startswith("incoming")
         for path in entries
@@ -100,8 +100,8 @@ def foreign_to_app(paths: AppPaths, facts: AppFacts) -> Iterator[str]:
     yield from foreign_files(paths, entries)
     if is_app_server(paths, entries):
         return
-    # The kit itself may have left the user and its folders behind, after `retire` or an interrupted
-    # first deploy.
+    # The kit itself may have left the user and its folders behind, after the `retire` command or an
+    # interrupted first deploy.
     is_own = has_run(paths, entries) and facts.app_user == f"{paths.home}:{SHELL}"
     for path in filter(entries.__contains__, named_folders(paths)):
         entry = entries[path]

@@ -17,7 +17,8 @@ class AppPaths(SitePaths):
     unit_file = AppPath("/etc/systemd/system/{app}.service")
     configuration = AppPath("/etc/{app}")
     properties_file = AppPath("/etc/{app}/application.yml")
-    # The folder in which the app finds app_files. Each slot sees its own version at this path.
+    # The folder in which the app finds the files of the setting app_files. Each slot sees its own
+    # version at this path.
     app_files_folder = AppPath("/etc/{app}/files")
     home = AppPath("/opt/{app}")
     releases = AppPath("/opt/{app}/releases")
@@ -73,7 +74,8 @@ class AppPaths(SitePaths):
     def active_unit(self) -> str:
         """A shell expression that expands to the name of the active slot's unit.
 
-        On a host that has no slots yet (before state format 3), it expands to the app's only unit.
+        If a kit version without slots has set up the host, the expression expands to the app's only
+        unit.
         """
         return f"{self.app_name}$(readlink {self.slots}/active | sed s/^/@/).service"
 

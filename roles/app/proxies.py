@@ -5,7 +5,8 @@ from collections.abc import Iterable
 from ipaddress import IPv6Address, ip_address, ip_network
 
 # The proxies that Tomcat trusts by default (RemoteIpValve's internalProxies). Tomcat 11 lists them
-# as networks, Tomcat 10.1 as a regular expression; both accept an expression without slashes.
+# as networks, Tomcat 10.1 as a regular expression. The kit passes a regular expression, which both
+# versions accept if it has no slashes.
 INTERNAL_NETWORKS = [
     ip_network(network)
     for network in (

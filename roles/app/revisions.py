@@ -50,8 +50,9 @@ def require_running_revision(all_facts: Mapping[str, AppFacts], profile: Profile
 
 
 def _history(all_facts: Collection[AppFacts]) -> Sequence[str]:
-    # Prefer the history that covers the most running revisions. The longest history could belong to
-    # a server that has missed the recent deploys.
+    # Each server keeps a history of its revisions. Use the history that contains the current
+    # revisions of the most servers. The longest history could belong to a server that has missed
+    # the recent deploys.
     running = [facts.revision for facts in all_facts]
     return max(
         (facts.history for facts in all_facts),

@@ -10,7 +10,8 @@ from roles.app.limits import CONFIGURATION_SIZE, LimitError, SizeBudget
 from roles.engine.durations import seconds_of
 from roles.engine.short_messages import shortened, shown
 
-# Spring Boot 3 and 4 name these classes differently, and ignore unknown ones.
+# Spring Boot 3 and 4 name these classes differently. The lists have the names for both versions,
+# because Spring Boot ignores the exclusion of an unknown class.
 SESSION_AUTO_CONFIGURATIONS = (
     "org.springframework.boot.autoconfigure.session.SessionAutoConfiguration",
     "org.springframework.boot.session.data.redis.autoconfigure.SessionDataRedisAutoConfiguration",
@@ -194,9 +195,9 @@ def stop_seconds(*settings: Mapping[str, Any]) -> int:
 def boot2_variables(environment: Mapping[str, str], configured: Set[str]) -> dict[str, str]:
     """Return aliases of the kit's environment variables, with the names that Spring Boot 2 reads.
 
-    Each alias is a placeholder for the newer variable, so that a password or address only has to be
-    changed in one place. roles/agent/slots/environment.py applies the same naming rule on the
-    hosts.
+    The value of each alias is a ${NAME} reference to the original variable, so that a password or
+    address only has to be changed in one place. roles/agent/slots/environment.py applies the same
+    naming rule on the hosts.
 
     `configured` has the canonical names of the operator's properties. If they include a Redis
     address, the Redis aliases are omitted, so that the app doesn't use the kit's credentials for

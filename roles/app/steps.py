@@ -52,7 +52,7 @@ def restore_tcp_timeout(run: AppRun, member: Member) -> Commands:
 def install_slots(run: AppRun, member: Member) -> Commands:
     """Install the files that both slots (the server's two JVM instances) share.
 
-    A JVM that a kit version without slots has started is assigned to one of the slots.
+    If the app is still running from a kit version that had no slots, its JVM is assigned to a slot.
     """
     shared = shared_files(run.settings, member.url_address)
     if run.facts(member).shared_by_slots != shared_sum(shared):

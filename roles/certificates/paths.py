@@ -14,7 +14,7 @@ class CertificatePaths(EnginePaths):
     # Contains the lock that prevents several apps from changing nginx at once.
     nginx_state = "/var/lib/session-cluster/nginx"
 
-    # The operator may use certbot for other certificates too.
+    # certbot's configuration folder, which may also hold the operator's other certificates.
     letsencrypt = "/etc/letsencrypt"
     acme_challenges = AppPath("/var/lib/session-cluster/{app}/acme")
     # certbot's name for the app's certificate.

@@ -73,7 +73,8 @@ def missing_issuer(chain: bytes) -> str | None:
         last.extensions.get_extension_for_class(x509.AuthorityInformationAccess)
     except (ValueError, x509.ExtensionNotFound):
         return None
-    # Search the roots as bytes: `cryptography` objects to the serial numbers of some old roots.
+    # Search the bytes of the root certificates instead of parsing them, because the `cryptography`
+    # package considers the serial numbers of some old roots invalid.
     roots = ssl.create_default_context(cafile=certifi.where()).get_ca_certs(binary_form=True)
     is_known = any(last.issuer.public_bytes() in root for root in roots)
     return None if is_known or last.issuer == last.subject else last.issuer.rfc4514_string()

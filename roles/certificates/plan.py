@@ -8,7 +8,8 @@ from roles.certificates.facts import CertificateFacts
 from roles.certificates.pem import public_key
 from roles.certificates.settings import KNOWN_TO_NGINX, CertificateSettings, Tls
 
-# `status` warns if a certificate expires within this time, because its renewal is then overdue.
+# The `status` command warns if a certificate expires within this time, because its renewal is then
+# overdue.
 ENDS_SOON = timedelta(days=14)
 # The kit replaces a self-signed certificate that expires within this time.
 SELF_SIGNED_RENEWAL_MARGIN = timedelta(days=30)
@@ -100,5 +101,8 @@ def needs_acme_certificate(
 
 
 def is_renewed(facts: CertificateFacts, hook: str) -> bool:
-    """Return whether certbot renews the certificate and nginx loads it; `hook` is a checksum."""
+    """Return whether automatic renewal is set up.
+
+    `hook` is the expected checksum of certbot's hook, which makes nginx load a renewed certificate.
+    """
     return facts.acme is not None and facts.acme.renews and facts.acme.hook == hook

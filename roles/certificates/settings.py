@@ -15,7 +15,7 @@ Tls = Literal["off", "self_signed", "files", "acme"]
 # Marks a path in tls_certificate or tls_key as a file on the load balancers, not on this machine.
 ON_THE_HOST = "host:"
 # The value of tls_certificate and tls_key if the kit doesn't know the paths, because the operator's
-# nginx_site gets its certificate from another file or through a variable.
+# nginx file (the setting nginx_site) gets its certificate from another file or through a variable.
 KNOWN_TO_NGINX = ON_THE_HOST
 # The default of `acme_directory`.
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"

@@ -36,7 +36,8 @@ class OpenRequests:
 def parse_log(lines: list[str], now: float) -> tuple[list[RequestGroup], str]:
     """Return the requests and the next log position from the output of the query `read_log`.
 
-    Each `requests` line sums up similar requests. Its time is converted to this machine's clock.
+    Each `requests` line sums up a group of similar requests. The group's timestamp is converted
+    from the host's clock to the control machine's clock.
     """
     found = facts_in(lines)
     # The host prints whole seconds, and its output arrives with a delay, so a small skew is
@@ -55,7 +56,7 @@ def parse_log(lines: list[str], now: float) -> tuple[list[RequestGroup], str]:
 
 
 class AccessLog:
-    """Reads a load balancer's log from a `position` (inode and offset), such as `log_end`."""
+    """Reads a load balancer's log from `position`, which is the file's inode and a byte offset."""
 
     def __init__(self, hosts: Hosts, lb: Member, position: str) -> None:
         self.hosts, self.lb, self.position = hosts, lb, position

@@ -13,9 +13,9 @@ ID_LENGTH = 10
 # The state of an app that was started by hand before the kit took over the site. Such a backend
 # gets only the visitors whose sessions it has.
 ADOPTED = "adopted"
-# Separates `prefixes` from the IDs in a backend's line. The hold service splits at "+", so it
-# parses the prefixes as one more entry of `families`. The "@" keeps that entry from matching a
-# slot's ID.
+# In the text form of a Backend, this separator precedes `Backend.prefixes`. The hold service (see
+# Backend) splits the text at "+", and so reads the prefixes as one more entry of
+# `Backend.families`. The "@" keeps that entry from matching a slot's ID.
 PREFIXES_SEPARATOR = "+@"
 
 

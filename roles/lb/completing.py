@@ -1,8 +1,9 @@
 """Completes the operator's nginx file (`nginx_site`) with the directives that the kit needs.
 
-Each location that proxies to the app is pointed at the kit's server block, behind a Unix socket,
-and sets the headers that this block trusts. No other location is pointed at the socket, so a
-visitor's forged versions of these headers can't reach the kit's block.
+The kit has a separate server block, which listens on a Unix socket and forwards requests to the
+app. That block trusts certain request headers, such as the visitor's address. Each of the
+operator's locations for the app is changed to set these headers and to proxy to the socket. No
+other location proxies to the socket, so a visitor can't forge the headers.
 """
 
 import re
@@ -34,7 +35,8 @@ REPLACED = {
 }
 # The statuses that nginx generates if the app doesn't respond.
 GATEWAY_ERROR_STATUSES = ("502", "504")
-# If the operator sets any of these sizes, the kit sets none: nginx rejects inconsistent sizes.
+# If the operator sets any of these buffer sizes, the kit adds no buffer sizes, because nginx would
+# reject an inconsistent combination.
 BUFFERS = (
     "proxy_buffer_size",
     "proxy_buffers",

@@ -112,7 +112,7 @@ def _other_sites_on_port(settings: LbSettings, facts: LbFacts, port: int) -> lis
 
 
 def _clashes_of_own(settings: LbSettings, facts: LbFacts, ours: NginxSite) -> Iterator[str]:
-    """Yield the conflicts between a server block of nginx_site and other sites.
+    """Yield the conflicts of a server block in the operator's file (nginx_site) with other sites.
 
     nginx would load such a configuration, but send one site's visitors to the other site.
     """

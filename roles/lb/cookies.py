@@ -74,7 +74,11 @@ class SessionCookies:
 
     @property
     def may_delete_other_cookie(self) -> bool:
-        """Return whether nginx may delete a profile's cookie when the app sets the other cookie."""
+        """Return whether nginx may delete the session cookie of the previous session profile.
+
+        After a change of profile, nginx deletes a visitor's old cookie when the app sets the cookie
+        of the new profile.
+        """
         pair = (self.in_memory, self.in_redis)
         if self.in_memory == self.in_redis or not all(map(fits_nginx_variable, pair)):
             return False

@@ -49,7 +49,8 @@ class LbFacts(SystemFacts, CertificateFacts):
     worker_rlimit_nofile: int | None = number()
     nginx_sites: tuple[NginxSite, ...] = _in_nginx(NginxSite)
     nginx_upstreams: tuple[NginxUpstream, ...] = _in_nginx(NginxUpstream)
-    # The text of each file that nginx reads, or that nginx_site includes.
+    # The text of each file that nginx reads, or that the operator's nginx file (the setting
+    # nginx_site) includes.
     nginx_files: dict[str, str] = facts(
         lambda found: files_in(
             _printed(found.get("nginx_includes", ())) + _printed(found.get("nginx_files", ()))
@@ -66,12 +67,14 @@ class LbFacts(SystemFacts, CertificateFacts):
     # The site's files that have changed since nginx loaded them.
     edited_by_hand: tuple[str, ...] = all_of()
     own_site_sum: str | None = text()
-    # The version of static_folder that nginx serves, and all versions that are on the host.
+    # The version of the static files (the setting static_folder) that nginx serves, and all
+    # versions that are on the host.
     static: str = text("")
     static_versions: tuple[str, ...] = all_of()
     balancing: str | None = text()
     upstream: tuple[FoundServer, ...] = all_of(read=_server)
-    # The slots (JVM instances) listed in the upstream file; empty before the kit's state format 3.
+    # The slots (JVM instances) listed in the upstream file; empty if a kit version without slots
+    # wrote that file.
     backends: tuple[Backend, ...] = all_of("backend", Backend.parse)
     # Whether nginx still routes some visitors to an app that was started by hand, before the kit
     # adopted (took over) the site. `backends` omits such apps.

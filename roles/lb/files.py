@@ -38,7 +38,8 @@ def lb_paths(settings: LbSettings) -> list[str]:
 def managed_ports(settings: LbSettings) -> list[int]:
     """Return the ports for which the kit manages the default server.
 
-    With nginx_site there are none: the operator's server blocks handle unknown host names.
+    The list is empty if the operator supplies server blocks (the setting nginx_site), because these
+    blocks then handle unknown host names.
     """
     return [] if settings.nginx_site else list(settings.listen_ports)
 
@@ -63,8 +64,9 @@ def lb_files(
     own = render_own_site(settings, peers, nginx, site)
     texts = [
         upstream,
-        # `announced_file` must not exist. If an interrupted deploy leaves that file behind, the
-        # checksum differs, so the next deploy reloads nginx.
+        # `announced_file`, an advance copy of the next upstream file, must be gone after a reload.
+        # If an interrupted deploy leaves that file behind, the checksum differs, so the next deploy
+        # reloads nginx.
         None,
         render_site(settings, peers, nginx, site),
         *pages,

@@ -1,4 +1,4 @@
-"""Resolves nginx's `include` directives, so that a parsed block has all that applies to it."""
+"""Resolves nginx's `include` directives, by adding the included directives to the parsed blocks."""
 
 from collections.abc import Iterator, Mapping
 from fnmatch import fnmatchcase

@@ -1,7 +1,8 @@
 """Keeps the directives of nginx's http block from acting twice on a request.
 
-With `nginx_site`, a request passes through the operator's server block and then through the kit's
-server block. Both inherit from the http block, so the kit's block resets the inherited directives.
+If the operator supplies an nginx file (the setting `nginx_site`), a request passes through the
+operator's server block and then through the kit's server block. Both inherit from the http block,
+so the kit's block resets the inherited directives.
 """
 
 from roles.lb.own_site import OwnSite
@@ -45,7 +46,8 @@ IF_IN_USE = {
     "sub_filter_types": "text/html",
     "userid": "off",
 }
-# nginx rejects these directives after the first `map`, and reads the kit's maps before nginx_site.
+# These directives must move from nginx_site to the top of the kit's upstream file. nginx rejects
+# them after the first `map`, and reads the maps of the upstream file before nginx_site.
 BEFORE_ALL_MAPS = ("map_hash_bucket_size", "map_hash_max_size")
 
 

@@ -1,7 +1,8 @@
 """Keeps a load balancer's other sites working when the app's nginx_site file is removed.
 
-That happens in `retire`, and when an adoption (the takeover of a hand-made site) is undone. The
-file can contain other sites, because kit version 0.4.0 adopted whole files, or because the operator
+The setting nginx_site names the operator's file of server blocks. The installed copy is removed by
+the `retire` command, and when an adoption (the takeover of a hand-made site) is undone. The file
+can contain other sites, because kit version 0.4.0 adopted whole files, or because the operator
 added them. Since the adoption, other sites may also have been edited, or been adopted themselves.
 """
 
@@ -66,7 +67,7 @@ class InstalledSite:
         return [text for path, text in self.files if path not in own]
 
     def _belongs_to_app(self, block: Directive) -> bool:
-        """Return whether a block uses the app's upstream, static files or `check_name`."""
+        """Return whether a block uses the app's upstream, static files or health check name."""
         name = self.paths.app_name.replace("-", "[-_]")
         is_used = re.search(rf"(//|\$\{{?){name}[-_](inner|static)\b", block.written)
         return bool(is_used) or self.paths.check_name in host_names([block])
@@ -82,7 +83,8 @@ class InstalledSite:
         if not self.other_servers and not defined & used:
             return ""
         rest, _ = edited(self.text, list(map(replacing, self.app_servers)))
-        # The deploy has moved the hash sizes from nginx_site into the upstream file.
+        # The deploy has moved the map_hash_* directives from nginx_site into the upstream file.
+        # Copy them back, because `retire` deletes the upstream file too.
         sizes = parse(dict(self.files).get(self.paths.upstream_file, "")).named(*BEFORE_ALL_MAPS)
         title = f"# The other sites from the nginx_site of {self.paths.app_name}, which is retired."
         return "\n".join([title, *(each.written for each in sizes), rest.partition("\n")[2]])

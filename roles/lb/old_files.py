@@ -30,7 +30,8 @@ def adopted_files(settings: LbSettings, facts: LbFacts) -> list[str]:
 def keeps_debians_site(settings: LbSettings, facts: LbFacts) -> bool:
     """Return whether Debian's default site stays enabled.
 
-    Next to an adopted site, the default site continues to serve requests for unknown host names.
+    The default site stays enabled if the app's site is adopted, so that requests for unknown host
+    names are served as before.
     """
     return bool(settings.nginx_site and (facts.adoption or adopted_files(settings, facts)))
 
@@ -78,8 +79,9 @@ def remaining_files(settings: LbSettings, facts: LbFacts) -> NginxFiles:
 def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
     """Return the `include` patterns that the http block lacks for reading the kit's files.
 
-    The patterns match no other file, such as a site that was never enabled. They are globs rather
-    than plain paths, because nginx accepts a glob that matches nothing, as after `retire`.
+    The patterns match only the kit's files, so that adding them can't enable another site by
+    accident. They are globs rather than plain paths, because nginx accepts a glob that matches
+    nothing, for example after the `retire` command has deleted the files.
     """
     paths, patterns = settings.paths, http_includes(_files(facts))
     if not http_block(_files(facts)).children:
@@ -92,7 +94,7 @@ def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
     if not settings.nginx_site:
         del needed[paths.own_site_link]
     # The session-cluster-*.conf files matter only for long or unknown host names. So their pattern
-    # is returned only if one of the app's files is unread too.
+    # is returned only if one of the app's files also lacks an `include`.
     unread = [
         path
         for path in needed

@@ -61,7 +61,8 @@ def other_sites(
         names = host_names([server])
         if any(server.below(*CONTENT)) and not names & host_names(of_app):
             return not (names & app_names and _redirect_targets(server))
-        # One block may redirect the names of several sites to HTTPS.
+        # A block that redirects to HTTPS may list the names of several sites. Other sites need the
+        # block if it lists any of their names, unless it redirects to a name of the app.
         return bool(names & other_names) and not _redirect_targets(server) & app_names
 
     rest = [each for each in servers if each not in of_app]

@@ -12,8 +12,9 @@ from roles.lb.syntax import Directive
 # Matches the variables for incoming forwarded headers, which a visitor can forge.
 INCOMING_FORWARDED_HEADER = re.compile(r"(?i)\$\{?(http_(x_forwarded_\w+|x_real_ip|forwarded))\}?")
 APPENDS_FORWARDED_FOR = re.compile(r"\$\{?proxy_add_x_forwarded_for\b")
-# Matches values that only repeat the request as nginx received it. The kit's variables are more
-# accurate, because they take trusted_proxies into account.
+# Matches header values such as $host or $scheme, which only describe the request as nginx received
+# it. The kit's nginx variables are more accurate, because they also use the headers forwarded by
+# the proxies in the setting trusted_proxies.
 USUAL = re.compile(r"(?i)\$(host(:\$server_port)?|scheme|server_port|proxy_host)|.*\$\{?http_.*")
 
 

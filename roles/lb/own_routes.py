@@ -1,4 +1,7 @@
-"""Maps the app's paths to public paths, which differ if the operator's nginx_site rewrites them."""
+"""Maps the app's paths to the public paths that visitors request.
+
+The two differ if the operator's nginx file (the setting nginx_site) rewrites paths.
+"""
 
 import re
 from collections.abc import Iterator

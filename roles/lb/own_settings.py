@@ -1,4 +1,4 @@
-"""Takes the site's ports, names and certificate from the operator's nginx file."""
+"""Takes the site's ports, names and certificate from the operator's nginx file (nginx_site)."""
 
 from collections.abc import Iterator
 from contextlib import suppress

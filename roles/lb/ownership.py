@@ -12,7 +12,7 @@ def _files(paths: LbPaths) -> list[str]:
 
 
 def named_files(paths: LbPaths) -> list[str]:
-    """Return the files that `entries` must describe for the functions below."""
+    """Return the paths of the files to look up on a host for this module's ownership checks."""
     return [*_files(paths), paths.site_link]
 
 

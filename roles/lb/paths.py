@@ -14,7 +14,7 @@ class LbPaths(CertificatePaths):
     own_site_link = AppPath("/etc/nginx/sites-enabled/{app}.session-cluster.conf")
     inner_socket = AppPath("/run/session-cluster-{app}.socket")
     socket_unit_options = AppPath("/etc/systemd/system/nginx.service.d/session-cluster-{app}.conf")
-    # A folder for each version of static_folder.
+    # A folder for each version of the static files (the setting static_folder).
     static_releases = AppPath("/var/lib/session-cluster/{app}/static")
     # Backups of nginx files that were edited by hand and then overwritten by the kit.
     edited_files = AppPath("/var/lib/session-cluster/{app}/edited")
@@ -22,10 +22,12 @@ class LbPaths(CertificatePaths):
     # roles/agent/adoption/old_apps.py describes the files.
     adopted = AppPath("/var/lib/session-cluster/{app}/adopted")
     upstream_file = AppPath("/etc/nginx/conf.d/{app}-upstream.conf")
-    # Has an empty file for each outdated routing (set of cookie routes), named by the routing's ID.
+    # A folder of marker files, which tell running nginx workers that their routes from cookies to
+    # JVMs are outdated. Each marker is named by the ID of an outdated set of routes.
     outdated_routings = AppPath("/usr/share/{app}/session-cluster-outdated")
-    # A copy of the next upstream file. It is written before any load balancer reloads, and removed
-    # when this load balancer installs the new file.
+    # A copy of the next upstream file, for routing sessions that were created through a load
+    # balancer that reloaded sooner. The copy is written before any load balancer reloads, and
+    # removed when this load balancer installs the new file.
     announced_file = AppPath("/usr/share/{app}/session-cluster-announced.conf")
     error_pages = AppPath("/usr/share/{app}/errors")
     # The hold service, which delays requests while their JVM restarts.

@@ -30,8 +30,9 @@ def routes_to_slots(
     affinity = f"{COOKIE_START}{affinity_cookie}="
     yield from _routes_by_slot_id(in_memory, r"\.")
     if owners := [slot for slot in in_memory if slot.prefixes]:
-        # If the site changes back to `clustered`, the IDs of sessions in Redis match the prefixes
-        # too. So the routes to slots that use Redis must come first.
+        # If the session profile changes back to `clustered`, the IDs of new sessions in Redis also
+        # start with characters in `prefixes`. So the routes to slots that use Redis must precede
+        # the routes by prefix.
         for slot in in_redis:
             if slot.families:
                 yield CookieRoute(slot.id, rf"\.{_id_in_families(slot)}")
@@ -44,7 +45,11 @@ def routes_to_slots(
 
 
 def _routes_by_slot_id(slots: Sequence[Backend], before_id: str) -> Iterator[CookieRoute]:
-    """Yield routes for each slot's ID, then for the slots whose sessions it has taken over."""
+    """Yield the routes for cookies that contain a slot ID.
+
+    Each slot gets a route for its own ID. A slot that has taken over the sessions of earlier slots
+    also gets a route for the IDs of these slots (`families`).
+    """
     for slot in slots:
         yield CookieRoute(slot.id, f"{before_id}{slot.id}(;|$)")
     for slot in slots:

@@ -22,8 +22,9 @@ from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 # The Retry-After header of error pages.
 RETRY_AFTER_SECONDS = 60
 ERROR_PAGES = (413, 429, 502, 503)
-# How long nginx's old workers get to finish open requests, as a multiple of drain_timeout. Requests
-# to a draining server end sooner, but the workers may also carry long uploads to other servers.
+# How long nginx's old workers get to finish open requests, as a multiple of drain_timeout. One
+# drain_timeout is enough for the requests to a draining server, but the workers may also carry long
+# uploads to other servers.
 OLD_WORKERS_DRAINS = 10
 # How long a WebSocket may be idle.
 STREAM_SECONDS = 3600
@@ -106,7 +107,7 @@ def render_site(
 def render_own_site(
     settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
 ) -> CompletedSite | None:
-    """Return the operator's nginx_site with the kit's additions; None if nginx_site isn't set."""
+    """Return the operator's nginx file with the kit's additions; None if nginx_site isn't set."""
     own = _own_site(settings, nginx)
     return complete(own, settings, _values(settings, peers, nginx, state)) if own else None
 
@@ -116,7 +117,11 @@ def _own_site(settings: LbSettings, nginx: HostNginx) -> OwnSite | None:
 
 
 def _inner_values(own: OwnSite) -> dict[str, object]:
-    """Return template variables that make the kit's block accept all that nginx_site passes on."""
+    """Return the template variables for the kit's server block if nginx_site is set.
+
+    The operator's server blocks then proxy to the kit's block, which must accept every request that
+    they have accepted.
+    """
     count, size_kb = own.header_buffers
     return {
         "resets": resets(own),

@@ -162,7 +162,8 @@ def _file_lines(run: LbRun, member: Member, routing: Routing) -> list[str]:
     texts |= routing.restored
     files = {path: (text or "").encode() for path, text in texts.items()}
     secrets = lb_secrets(run, routing.lbs)
-    # The operator's file may have a password for another backend.
+    # Only root may read the operator's nginx file (the setting nginx_site), because that file may
+    # contain a password for another backend.
     private = {*secrets, run.settings.paths.own_site_file}
     return [
         _file_line("0600" if path in private else "0644", path, content)

@@ -59,7 +59,10 @@ def variable_name(settings: LbSettings) -> str:
 
 
 def _oldest(backends: Sequence[Backend], server: Backend) -> Backend:
-    """Return the slot of a server that most likely has a session whose ID names no slot."""
+    """Return the slot of a server that should get the sessions whose IDs contain no slot ID.
+
+    The server's oldest slot is the most likely to have such sessions.
+    """
     slots = [each for each in backends if each.host == server.host and each.profile.pins_visitors]
     own = [each for each in slots if each == server or each.state == "draining"]
     return min(own, key=lambda each: (len(each.id) == ID_LENGTH, each == server), default=server)

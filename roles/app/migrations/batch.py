@@ -21,8 +21,9 @@ class NewColumn:
     changed_by: int
     # Whether the column may have existed already, for example if it was added with IF NOT EXISTS.
     may_be_old: bool = False
-    # Whether existing rows may hold values other than the default. A constraint that accepts these
-    # rows could then still reject the default.
+    # Whether existing rows may hold values other than the default, for example after an UPDATE.
+    # Adding a constraint can then succeed even if the default violates the constraint, which would
+    # make the running release's INSERTs fail.
     is_filled: bool = False
 
     @property
@@ -43,7 +44,7 @@ class Batch:
         # The table and columns of each dropped unique constraint. The running release still
         # satisfies these constraints, so adding one back is harmless.
         self.dropped_uniques: list[tuple[str, set[str]]] = []
-        # The last statement, if it was a query.
+        # The previous statement if it was a query, kept to avoid parsing the same query again.
         self.last_query = ""
         self.new: set[str] = set()
         # Objects that were dropped with IF EXISTS, and that no earlier migration mentions. If such
@@ -80,8 +81,9 @@ class Batch:
     def perhaps_skipped(self) -> Iterator[None]:
         """Wrap the analysis of statements that the migration tool may skip.
 
-        Their risks are recorded, but later statements can't rely on the objects that they create,
-        or on fixes such as an added default.
+        The risks of these statements are recorded. But afterwards, the analysis doesn't assume that
+        the statements have created their objects, or have removed a risk, for example by adding a
+        default.
         """
         new = set(self.new)
         columns = {key: replace(column) for key, column in self.columns.items()}

@@ -21,7 +21,8 @@ TEMPLATES = {
     "addForeignKeyConstraint": (
         "ALTER TABLE {baseTableName} ADD FOREIGN KEY ({baseColumnNames}) REFERENCES other"
     ),
-    # This change's defaultNullValue fills existing rows, but is not a default for new rows.
+    # The attribute defaultNullValue is ignored, because it only fills existing rows, and doesn't
+    # give new rows a default.
     "addNotNullConstraint": ALTER + "ALTER COLUMN {columnName} SET NOT NULL",
     "addPrimaryKey": ALTER + "ADD PRIMARY KEY ({columnNames})",
     "addUniqueConstraint": ALTER + "ADD UNIQUE ({columnNames})",
@@ -143,7 +144,8 @@ def as_sql(change: Node) -> str:
 def _defaults(node: Node) -> list[str]:
     kinds = ("Numeric", "Boolean", "Date", "Computed", "SequenceNext")
     values = [node[f"defaultValue{kind}"] for kind in kinds if node[f"defaultValue{kind}"]]
-    # An empty defaultValue counts as a default (the empty string), unlike the typed attributes.
+    # An empty defaultValue counts as a default (the empty string), whereas an empty
+    # defaultValueNumeric, defaultValueDate or similar attribute doesn't.
     return [*values, node["defaultValue"]] if "defaultvalue" in node.values else values
 
 

@@ -112,7 +112,8 @@ class ClassPath:
     def opaque(self, place: str) -> Migration:
         """Return a placeholder migration for an unreadable location.
 
-        The placeholder's checksum covers the files that the location might include.
+        The placeholder's checksum covers the files that the location might include, so that a
+        change to any such file is reported as a pending migration.
         """
         folder = place.partition("{")[0]
         checksums = [

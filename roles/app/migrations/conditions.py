@@ -37,7 +37,7 @@ class Conditions:
         self._filters_labels = any(
             configuration.values(f"spring.liquibase.{name}") for name in ("labels", "label-filter")
         )
-        # None stands for a value that the kit can't be sure of.
+        # The changelog's properties by lower-case name; None if the kit can't be sure of a value.
         self._properties: dict[str, str | None] = {}
         self._has_property_file = False
 

@@ -27,7 +27,11 @@ WILDCARD = re.compile(r"(\*\*/|\*\*|\*|\?)")
 def flyway_migrations(
     files: ClassPath, configuration: Configuration, vendor: str, reported: Sequence[str]
 ) -> Iterator[Migration]:
-    """Yield placeholders for unreadable locations, then the migrations and callbacks in order."""
+    """Yield the JAR's migrations and callbacks in the order in which Flyway runs them.
+
+    A stand-in migration for each unreadable location is yielded first. `reported` are the Flyway
+    locations that the running app uses.
+    """
     paths, unreadable, doubt = list[str](), list[Migration](), ""
     configured = configuration.values("spring.flyway.locations") or ["db/migration"]
     locations = [each.replace("{vendor}", vendor or "{vendor}") for each in configured]
@@ -108,15 +112,16 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
         for path in paths
         if path.endswith(".conf") and _has_condition(files, path)
     }
-    # Read the newest migrations first. All files share one size limit, and only new migrations are
-    # rated, so the limit should cut off the oldest.
+    # Read the newest migrations first, because the total size that the kit reads is limited. If the
+    # limit is reached, only the oldest files remain unread, and their risk usually needs no rating
+    # because they have already been applied.
     migrations, may_change = [], boolean(setting("validate-on-migrate")) is False
     for repeats, version, key, folder, path in sorted(set(found), reverse=True):
         has_twin = len(folders[key]) > 1
         variant = "/".join(name for name in folder.split("/") if name in variant_names)
         code = Migration(
-            # Flyway rejects duplicate versions. If two folders have the same version, the app must
-            # use them separately, so the key includes the folder.
+            # Flyway rejects duplicate versions. If two folders have the same version, the app can't
+            # be using both folders for the same database, so the key includes the folder.
             key=f"{key}@{folder}" if has_twin else key,
             name=basename(path).removesuffix(".class"),
             file=path,

@@ -103,8 +103,8 @@ class MigrationHistory:
     def may_have(self, name: str) -> bool:
         """Return whether an object of that name may exist.
 
-        That is the case if the applied migrations mention the name, or never use the current
-        schema.
+        The object may exist if the applied migrations mention its name. It may also exist if they
+        never use the current schema, because the content of that schema is then unknown.
         """
         if self.schema != DEFAULT_SCHEMA and self.schema not in self._schemas:
             return True

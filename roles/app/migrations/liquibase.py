@@ -122,9 +122,10 @@ class Changelogs:
         self, written: Node, path: str, logical_path: str, applies: Applies
     ) -> Iterator[Migration]:
         unread = self._load_files(written, path)
-        # If a file of the change set is unreadable, a placeholder replaces the change set. Yield
-        # the change set too if the placeholder would not show up as pending, because the file is
-        # outside the JAR or already has a placeholder.
+        # If the change set refers to an unreadable file, `unread` is a placeholder migration that
+        # is normally reported instead of the change set. The placeholder doesn't show up as pending
+        # if the file is outside the JAR, or if an earlier change set refers to the same file. In
+        # these two cases, yield the change set too.
         if not unread or unread.is_outside or unread.file in self._unread_files:
             yield self._migration(written, path, logical_path, applies)
         if unread:

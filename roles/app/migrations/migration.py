@@ -64,7 +64,8 @@ class Migration:
     def keys(self) -> tuple[str, ...]:
         """The keys under which the migration may have been recorded: without and with its folder.
 
-        A key includes the folder while another folder has a migration with the same version.
+        A key includes the folder only if another folder has a migration with the same version. So
+        the same migration may have had the other form of key in an earlier release.
         """
         return self.key, f"{self.key}@{dirname(self.file)}"
 
@@ -104,8 +105,9 @@ def checksum_of_parts(parts: Iterable[str]) -> str:
 def with_inputs(checksum: str, inputs: str) -> str:
     """Extend a checksum with inputs that make an unchanged migration run again.
 
-    The values of placeholders are such inputs. Their checksum is appended after a "+", so that the
-    first part can still be compared with the checksums that previous kit versions have stored.
+    An example is the value of a ${name} variable in a repeatable migration. The inputs' checksum is
+    appended after a "+", so that the first part can still be compared with the checksums that
+    previous kit versions have stored.
     """
     return f"{checksum}+{checksum_of(checksum + inputs)}"
 

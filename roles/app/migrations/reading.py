@@ -16,7 +16,8 @@ from roles.app.migrations.values import boolean
 DRIVERS = {"postgresql-": "postgresql", "mysql-connector": "mysql", "mariadb-java": "mariadb"}
 OTHER_URL = re.compile(r"jdbc:([\w-]+:)?(sqlserver|oracle|db2|sqlite|hsqldb|derby|firebird\w*):")
 OTHER_DRIVERS = ("mssql-jdbc", "jtds-", "ojdbc", "jcc-")
-# From version 4, Spring Boot runs a tool only if it has the module for it.
+# Matches Spring Boot 4 and later, which run Flyway or Liquibase only if the app has the module
+# spring-boot-flyway or spring-boot-liquibase.
 MODULAR_BOOT = re.compile(r"spring-boot-([4-9]|\d\d)\.")
 CONTROL = re.compile(r"[\x00-\x1f\x7f\x85\u2028\u2029\ud800-\udfff]")
 # The migration locations that a running app reports, each with its tool: "flyway classpath:db".

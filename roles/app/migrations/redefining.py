@@ -52,7 +52,8 @@ def is_wider_view(old_statement: str, new_statement: str, mysql: bool) -> bool:
     old, new = (parse(each, mysql) if each else None for each in (old_statement, new_statement))
     if not (isinstance(old, exp.Create) and isinstance(new, exp.Create)) or old.this != new.this:
         return False
-    # `statements` has emptied all string literals, so views that contain any can't be compared.
+    # statements.py has replaced each string literal with an empty string, so views that contain
+    # string literals can't be compared.
     if not isinstance(new.expression, exp.Select) or not old.expression or "''" in old_statement:
         return False
     shortened = new.expression.copy()

@@ -106,8 +106,8 @@ def apply_script(batch: Batch, migration: Migration) -> None:
     script = migration.text
     mysql, batch.last_query = is_mysql(script, migration.vendor), ""
     if PLACEHOLDER.search(script):
-        # A placeholder could name any existing object, so the history can't show that a name is
-        # unused.
+        # An unresolved ${placeholder} could name any existing object. So stop assuming that an
+        # object is new just because no applied migration mentions its name.
         batch.history.distrust()
     if "\\'" in script and CHANGES_ESCAPES.search(script):
         batch.report("unknown", "changes how strings are read")
@@ -190,8 +190,9 @@ def _drop_or_empty(batch: Batch, found: re.Match[str], verb: str) -> None:
 
 
 def _is_absent(batch: Batch, name: str, kind: str) -> bool:
-    # Schemas, extensions and the sequences of serial columns can exist although no migration names
-    # them, so the history can only rule out the following kinds.
+    # Only for the following kinds of object is it safe to assume that the object doesn't exist if
+    # no applied migration names it. Schemas, extensions and the sequences of serial columns can
+    # exist without being named.
     is_named = kind.upper() in (
         "TABLE",
         "VIEW",

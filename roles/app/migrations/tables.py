@@ -123,8 +123,8 @@ def _define(batch: Batch, table: str, column: exp.ColumnDef) -> None:
     )
     name = plain(column.name)
     may_be_old = bool(column.args.get("exists")) and not batch.history.lacks_column(table, name)
-    # If a column is added twice, only one definition takes effect. Keep the one that breaks
-    # INSERTs.
+    # If a column is added twice, only one definition takes effect. Assume the worse case, and keep
+    # a definition that breaks the running release's INSERTs.
     first = batch.columns.get((table, name))
     if not (first and first.fails_inserts):
         batch.columns[table, name] = NewColumn(is_required, has_default, batch.current, may_be_old)

@@ -6,20 +6,21 @@
 . app/scripts/parts/java.sh
 
 give_up() { # give_up WHY
-    # The JVM ignores this comment in java.options. Because the file is no longer empty, the next deploy won't retry.
+    # Record the reason as a comment in java.options, which the JVM ignores. An empty java.options means that the
+    # archive is yet to be created, so the comment also keeps the next deploy from retrying.
     echo "# no class archive: $1" >"$release_folder/java.options"
     rm -rf "$release_folder/.app.jsa" "$release_folder/app.jsa" "$scratch"
     say "no class archive: $1"
     exit 0
 }
 
-# The host is serving visitors, who have priority.
+# Run at the lowest CPU priority, because the host is serving visitors.
 renice -n 19 -p $$ >/dev/null
 scratch=${release_folder%/*}/.archiving
 jar=app.jar
 [ -e "$release_folder/$jar" ] || jar=app.war
-# Before Spring Boot 3.2, the app ignores spring.context.exit. It would keep running, and take memory from the live
-# site, until the timeout.
+# Before Spring Boot 3.2, the app ignores spring.context.exit, which should make it exit right after start-up. The extra
+# JVM would keep running, and take memory from the live site, until the timeout.
 ! grep -aqE 'INF/lib/spring-boot-([12]|3\.[01])\.' "$release_folder/$jar" || give_up "it needs Spring Boot 3.2"
 # With less than 512 MB available, the extra JVM could leave too little memory for an old JVM that is still draining.
 awk '/^MemAvailable:/ { exit $2 < 512 * 1024 }' /proc/meminfo ||

@@ -8,8 +8,9 @@ wait_for_other_runs "$state" "$busy_timeout"
 unpacked=$(dirname "$release_folder")/.unpacking
 scratch=$unpacked.scratch
 
-# Filters the list of pieces: in each line `kept CHECKSUM`, replaces the checksum with the path of that library in the
-# running release.
+# Copies the list of the JAR's pieces from standard input to standard output. A line `kept CHECKSUM` stands for a
+# library that wasn't uploaded because the running release has it. In such lines, the checksum is replaced with the
+# library's path.
 with_paths() {
     awk -v sums="$current/SHA256SUMS" '
         BEGIN { while ((getline line <sums) > 0) path[substr(line, 1, 64)] = substr(line, 67) }

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# Prints the first thing that a host lacks to run the app as app_user. The paths are checked as that user rather than as
-# root, because that user controls them.
+# Checks that the app can run as the user in the setting app_user, and prints the first missing prerequisite: the user,
+# the group, the working directory or Java. The paths are checked as that user rather than as root, because that user
+# controls them.
 lacks() {
     echo "lacks $1"
     exit 0

@@ -1,8 +1,9 @@
 # shellcheck shell=sh
-# Gives the next upstream file to the hold service, which routes requests when nginx's routes are outdated. Load
-# balancers don't reload at the same moment, so this host must be able to route sessions that were created through a
-# load balancer that has already reloaded. The balancing of new visitors doesn't change. If `upstream` is empty, the
-# script removes the announced file instead.
+# Stores a copy of the next upstream file before any load balancer reloads. Load balancers don't reload at the same
+# moment, so this host may get requests for sessions that were created through a load balancer that has already
+# reloaded. The script marks nginx's routes as outdated, so that the hold service (the kit's helper process next to
+# nginx) routes such requests with the copy. The balancing of new visitors doesn't change. If `upstream` is empty, the
+# script removes the copy and the mark instead.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/routings.sh

@@ -20,7 +20,8 @@ leaving_workers() { pgrep -P "$master" -f 'nginx: worker process is shutting dow
 
 go_back() {
     put_back
-    # systemd compares modification times, and does not notice restored files.
+    # Reload the units explicitly. systemd detects changes by modification time, so it doesn't notice that older files
+    # were restored.
     [ -z "$units_read" ] || systemctl daemon-reload
     # nginx may have loaded the new files already.
     if [ -n "$told" ] && systemctl is-active --quiet nginx; then
@@ -62,8 +63,8 @@ disable_old_site() {
     done <"$work/rewritten_lines"
 }
 
-# Fails if the old site is enabled. The host restores the old site by itself if the adopting command has been
-# unresponsive for too long.
+# Fails if the old site is enabled, so that the new site isn't installed next to it. This can happen because the host
+# restores the old site by itself if the adopting command has been unresponsive for too long.
 refuse_next_to_old_site() {
     in_use=$(while read -r path _; do grep -LF "$rewritten_mark" "$path" || true; done <"$work/rewritten_lines")
     for path in $removed_files $in_use; do
@@ -140,7 +141,7 @@ fi
 case "$report" in
 *"# configuration file $site_link:"*) ;;
 *)
-    # nginx.org's package includes conf.d only.
+    # This happens with the package from nginx.org, whose nginx.conf includes conf.d but not sites-enabled.
     say "nginx does not read $site_link, so the old configuration stays. Add" \
         "\`include $(dirname "$site_link")/*;\` to the http block of $nginx_conf and run the same" \
         "deploy again."
@@ -156,11 +157,13 @@ if [ "$hold_before" != "$(cat "$hold_unit_file" "$hold_script")" ] || ! systemct
     # `systemctl enable` also reloads the unit files.
     units_read=yes
     systemctl enable --quiet "$hold_unit"
-    # Prefer a reload: a restart would drop the requests that the hold service is delaying.
+    # The hold service delays requests while a JVM restarts. Prefer reloading the service, because restarting it would
+    # drop these requests.
     systemctl reload-or-restart "$hold_unit"
 fi
 replace_routing "$routing_before" "$(routing_id "$upstream_file")"
-# Until the reload has succeeded, it is uncertain which files nginx has loaded.
+# Delete the stored checksum of the loaded files, because it is uncertain which files nginx has loaded until the reload
+# has succeeded.
 rm -f "$state/lb"
 told=$(now)
 if systemctl is-active --quiet nginx; then

@@ -1,11 +1,12 @@
 # shellcheck shell=sh disable=SC2154
-# Runs code from a JAR: as the app's user, in a sandbox without network, for two minutes at most. It can write
-# only to a scratch folder, which is also mounted over the app's own folders and is deleted afterwards. Root
-# opens no path that this code could change, and uses only what a command in the sandbox prints.
+# Runs code from a JAR: as the app's user, in a sandbox without network, for two minutes at most. The code can write
+# only to a scratch folder, which is also mounted over the app's own folders and is deleted afterwards. Root opens no
+# path that this code could change, and uses only what a command in the sandbox prints.
 
-# The heap is just large enough for a start, because the host is serving visitors. If an app needs more, or normally
-# runs with a heap of 32 GB or more (uncompressed pointers), it merely starts without a class data sharing archive. The
-# optimizing compiler is off, because it would take CPU time from the visitors without speeding up so short a run.
+# The heap is just large enough for a start, because the host is serving visitors. The only drawback is that some apps
+# get no usable class data sharing archive. This affects apps that need more heap to start, and apps that normally run
+# with 32 GB or more (uncompressed pointers). The optimizing compiler is off, because it would take CPU time from the
+# visitors without speeding up so short a run.
 confined_java="-Xmx256m -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1"
 
 # The time limit of a command, in seconds.

@@ -11,8 +11,8 @@ java_of() { # java_of PACKAGE: prints nothing if the package contains no Java
     done
 }
 
-# Runs a command as nobody. The app's user may not exist yet, and root must not run a Java that app_user could have
-# modified.
+# Runs a command as the user `nobody`. The app's user may not exist yet, and root must not run a Java executable that
+# the account in the setting app_user could have modified.
 as_nobody() { setpriv --reuid=nobody --regid=nogroup --clear-groups -- "$@"; }
 
 # Succeeds if COMMAND is executable, and is not in a folder that the systemd sandbox hides from the app.

@@ -8,10 +8,11 @@ has_app() {
     return 1
 }
 
-# Prints the other hosts that are connected to the app: load balancers keep connections to their upstreams.
+# Prints the other hosts that are connected to the app. This reveals the load balancers that still use this server,
+# because they keep their upstream connections open.
 callers() {
     port=$(sed -n 's/^SERVER_PORT="\([0-9]*\)"$/\1/p' "$environment_file" 2>/dev/null)
-    # A JVM's IPv4 connections have IPv4-mapped IPv6 addresses.
+    # ss shows a JVM's IPv4 connections with IPv4-mapped IPv6 addresses, which sed converts to plain IPv4.
     ss -Htn state established "( sport = :${port:-0} or sport = :$((${port:-0} < 22768 ? port + 10000 : port - 10000)) )" | sed 's/\[::ffff:\([0-9.]*\)\]/\1/g' | awk '{
         sub(/:[0-9]*$/, "", $3); sub(/:[0-9]*$/, "", $4)
         if ($3 != $4) print $4
@@ -49,7 +50,7 @@ remove_app() {
     done
     systemctl daemon-reload
     systemctl reset-failed "$unit" 2>/dev/null || true
-    # JARs may contain passwords, as properties may.
+    # Delete the releases too, because a JAR may contain passwords.
     rm -rf "$releases" "$current" "$current.new" "$home"/.upload* "$app_temporary"
     for kept in healthy healthy.new revisions history rolled-back previous before moved started-from \
         old-instance starting site; do

@@ -107,9 +107,9 @@ server_names_hash_bucket_size 512;
     fi
 }
 
-# Limits how long old workers may keep their connections after a reload. Without a limit, they would run as long as
-# any WebSocket is open. The directive applies to all sites, so it gets the longest time that any site needs. It is
-# not written if another file already sets it.
+# Limits how long old workers may keep their connections after a reload. Without a limit, they would run as long as any
+# WebSocket is open. The directive applies to all sites, so it gets the longest time in any site's "Old workers"
+# comment. The directive is not written if another file already sets it.
 
 limit_shutdown() { # limit_shutdown FILE NGINX_CONF SITES
     longest=$(cat "$3"/* 2>/dev/null | sed -n 's/^# Old workers: \([0-9]*\) s$/\1/p' | sort -n | tail -n 1)

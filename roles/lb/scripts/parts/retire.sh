@@ -34,7 +34,8 @@ print_lb() {
         say "serves nginx's site $app_name: it has answered requests within the last minute"
     fi
     say "delete nginx's site $app_name"
-    # `nginx -T` prints nothing if the configuration is broken, so always append the app's nginx_site file.
+    # `nginx -T` prints nothing if the configuration is broken, so always append the file with the operator's server
+    # blocks (the setting nginx_site).
     [ ! -e "$own_site_link" ] || say "nginx_files $({
         nginx -T 2>/dev/null || true
         echo "# configuration file $own_site_link:"
