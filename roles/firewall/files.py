@@ -11,7 +11,8 @@ from roles.firewall.settings import FirewallSettings
 # An app's rules file starts with this text if the app enables the firewall. The shell scripts
 # search for it. Once one app has enabled the firewall, the rules files of all apps are loaded.
 ENABLED_BY_MARKER = "# Asked for by "
-# The firewall's loader raises nf_conntrack_max to at least this value (up to 80 MB of memory).
+# The script that loads the firewall raises nf_conntrack_max to at least this value. Tracking that
+# many connections takes up to 80 MB of memory.
 CONNECTIONS = 262_144
 
 
@@ -59,7 +60,11 @@ def render_rules(
 
 
 def shared_firewall_files() -> dict[str, str]:
-    """Return the files that all apps on a host share, by path: table, loader and unit."""
+    """Return the files that all apps on a host share, by path.
+
+    The files are the nftables table, the script that loads the table, the script's systemd unit,
+    and a drop-in for nftables.service.
+    """
     return {
         FirewallPaths.firewall_table: render(
             "session-cluster/firewall.nft.j2", rules_folder=FirewallPaths.firewall_folder

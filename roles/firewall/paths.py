@@ -14,5 +14,5 @@ class FirewallPaths(EnginePaths):
     firewall_unit_file = "/etc/systemd/system/session-cluster-firewall.service"
     # A drop-in that loads the kit's table again after nftables.service has flushed all tables.
     firewall_hook_file = "/etc/systemd/system/nftables.service.d/session-cluster.conf"
-    # The checksum of the table in the kernel right after it was loaded.
+    # Stores the checksum that the kernel's table had right after loading, to detect later changes.
     firewall_note = "/run/session-cluster/firewall.loaded"

@@ -81,8 +81,9 @@ def no_firewall_reason(
     if blocked := blocked_services(settings, services, facts):
         return f"it would block {' and '.join(blocked)}: add what is needed to firewall_open"
     if ports := bypassing_ports(settings, facts):
-        # Published ports bypass the firewall, except for connections through docker-proxy, such as
-        # those over IPv6. The firewall would break these connections without closing the port.
+        # Most connections to a container's published port bypass the firewall, so the port would
+        # remain open. Yet the firewall would break the connections that go through docker-proxy,
+        # such as IPv6 connections.
         return (
             f"it can't close the ports that containers publish ({', '.join(ports)}): publish them "
             "on 127.0.0.1 only, or open them to everyone in firewall_open"
@@ -99,7 +100,10 @@ def no_firewall_reason(
 def lockout_error(
     settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
 ) -> str | None:
-    """Return an error if `ssh_allow` excludes this machine; None if not, or if that is unknown."""
+    """Return an error if the setting `ssh_allow` would lock out the machine that runs the kit.
+
+    The check is skipped if the source address of the kit's SSH connection is unknown.
+    """
     allowed, origin = settings.ssh_allow, facts.firewall.ssh_from
     if not (allowed and origin and enables_firewall(settings, services, facts)):
         return None

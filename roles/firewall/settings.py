@@ -53,7 +53,7 @@ OpenPorts = Annotated[
 
 
 class FirewallSettings(RoleSettings):
-    """Connections that the firewall allows in addition to the cluster's own."""
+    """Whether to enable the firewall, which extra ports to open, and who may connect by SSH."""
 
     firewall: FirewallMode = setting(example="on")
     firewall_open: OpenPorts = setting(example={"9100": ["10.0.0.5"]}, accepts=ACCEPTED_PORTS)

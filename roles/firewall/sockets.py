@@ -4,14 +4,15 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
-# The kernel truncates process names to 15 characters.
+# The process names of local name resolvers. The kernel truncates process names to 15 characters.
 RESOLVERS = ("systemd-resolve", "avahi-daemon")
 # Processes that keep a random UDP port open only to receive responses to their own requests.
 CLIENTS = (*RESOLVERS, "systemd-timesyn", "chronyd", "dhclient")
 DHCP_PORTS = ("68/udp", "546/udp")
 # Multicast DNS and LLMNR.
 NAME_PORTS = ("5353/udp", "5355/udp", "5355/tcp")
-# ICMP, IGMP and ICMPv6 are always allowed. Raw sockets for TCP, UDP and IP only send or observe.
+# IP protocols whose raw sockets need no firewall rule. ICMP, IGMP and ICMPv6 are always allowed.
+# Raw sockets for TCP, UDP and IP only send or observe packets.
 PLAIN_PROTOCOLS = ("ip/1", "ip/2", "ip/58", "ip/6", "ip/17", "ip/255")
 KERNEL = "the kernel"
 
@@ -66,7 +67,7 @@ def _address(host: str) -> IPv4Address | IPv6Address | None:
 def app_of(socket: Socket) -> str:
     """Return the app name in the socket's systemd unit: "shop" for shop@blue.service.
 
-    Before version 3 of the hosts' state format, that unit was named shop.service.
+    Previous kit versions (before `HOST_FORMAT` 3) named that unit shop.service, which matches too.
     """
     return socket.unit.removesuffix(".service").partition("@")[0]
 

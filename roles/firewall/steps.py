@@ -88,8 +88,9 @@ class FirewallAction(StrEnum):
 def _rules(run: FirewallRun, member: Member, services: Sequence[Service]) -> list[str]:
     """Return the app's rules for a host, or an empty list if the host needs none.
 
-    A host that is shared with other apps needs the rules even if it has no firewall. With
-    firewall="auto", an app enables the firewall only once every other app has a rules file.
+    A host that is shared with other apps gets this app's rules even if it has no firewall yet.
+    Otherwise another app with firewall="auto" would never enable the firewall, because that mode
+    requires a rules file from every other app on the host.
     """
     facts = run.facts(member)
     others_need_them = run.settings.firewall != "off" and facts.firewall.other_apps

@@ -1,8 +1,8 @@
 """Tells whether the kit made the files and folders on a host that are named after the app.
 
-All released kit versions mark these text files with the words "Made by the deploy". The mark is
-written together with the file, so an interrupted deploy can't leave it outdated, as it could a
-separate list of files.
+All released kit versions mark the text files that they create with the words "Made by the deploy".
+The mark is part of the file, so it is correct even after an interrupted deploy. A separate list of
+the kit's files could become outdated.
 """
 
 from collections.abc import Iterable, Iterator, Mapping

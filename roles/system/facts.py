@@ -42,7 +42,10 @@ class Listener:
 
 @dataclass(frozen=True)
 class Neighbour:
-    """A port of another app that the kit has deployed on this host, and the setting's name."""
+    """A port of another app that the kit has deployed on this host.
+
+    `setting` names the setting that configures the port, such as app_port.
+    """
 
     app: str
     setting: str
@@ -101,7 +104,8 @@ class SystemFacts:
     lock_age: int = number(0)
     # The version of the kit that last changed the host, if the audit log has it.
     kit_version: str | None = text()
-    # The format version of the kit's state on the host; 0 before format 3, which began to store it.
+    # The format version of the kit's state on the host, or 0 if the host stores no version. Formats
+    # before 3 didn't store their version.
     host_format: int = number(0)
     # The checksum of the file that excludes the site's services from needrestart.
     needrestart: str | None = text()

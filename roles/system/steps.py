@@ -1,4 +1,7 @@
-"""Steps for every host: install packages, configure needrestart, and store the state's format."""
+"""The deploy steps for every host.
+
+They install packages, configure needrestart, and record the format version of the kit's state.
+"""
 
 from collections.abc import Collection, Sequence
 from functools import partial
@@ -30,7 +33,8 @@ SystemRun = RoleRun[SystemSettings, SystemFacts]
 def exclude_from_needrestart(run: SystemRun, member: Member, services: Sequence[str]) -> None:
     """Keep needrestart from restarting the site's services, as it does on Ubuntu after each update.
 
-    Install the file even without needrestart, which may be installed later.
+    The configuration file is written even on a host without needrestart, because needrestart may be
+    installed later.
     """
     text = render("needrestart/conf.d/session-cluster.conf.j2", services=services)
     under_lock(

@@ -13,9 +13,11 @@ from roles.engine.steps.changes import command, required
 from roles.virtual_ip.plan import has_virtual_ip
 from roles.virtual_ip.steps import VirtualIpRun
 
-# How much longer than drain_timeout packets are forwarded, to cover the steps around the drain.
+# Packets are forwarded for the setting drain_timeout plus this margin, which covers the steps
+# before and after the drain.
 SPARE_SECONDS = 60
-# A keepalived that has only just started needs a few seconds to take the address.
+# The timeout for another load balancer to take the address. A keepalived that has only just started
+# needs a few seconds to do so.
 TAKEOVER_SECONDS = 15
 
 

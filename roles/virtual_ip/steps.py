@@ -66,8 +66,9 @@ def hold(
     """Configure the virtual address on a load balancer, in one of two passes.
 
     The first pass updates the hosts on which the address is already configured. The second pass,
-    with `newcomers`, sets up the new hosts. In the opposite order, a new host would get no VRRP
-    advertisements from its peers, and would take the address.
+    with `newcomers`, sets up the new hosts. The order matters because a host sends VRRP
+    advertisements only to the peers in its configuration. A new host that started first would
+    receive no advertisements, and would take the address.
     """
     found = run.facts(member).keepalived
     known = run.settings.virtual_ip in {each.address for each in found.addresses}

@@ -11,7 +11,8 @@ from roles.engine.inventory_file import KIT_COMMAND
 
 # cron's default PATH.
 CRON_PATH = ("/usr/bin", "/bin")
-# The limit in bytes. Some cron implementations silently truncate a longer command.
+# The maximum length of a crontab line in bytes. Some cron implementations silently truncate a
+# longer command.
 LONGEST_LINE = 990
 OWN_LINE = re.compile(
     r"[^#]\S* .* output=\$\(cd .* -m session_cluster backup (.+) 2>&1\) \|\| echo "

@@ -139,7 +139,8 @@ def journal_command(app_name: str, follows: bool, lines: int | None, since: str 
     If `lines` is None, the command prints everything after `since`, or 100 lines without `since`.
     """
     # Each of the app's two JVM instances (slots) has a unit, and its log lines name the slot and
-    # the release. Before `HOST_FORMAT` 3, the JVM ran in <app_name>.service.
+    # the release. Also match Java's output in <app_name>.service, where previous kit versions
+    # (before `HOST_FORMAT` 3) ran the JVM.
     slots = [f"{app_name}@{slot}.service" for slot in ("blue", "green")]
     matches = [
         *(f"_SYSTEMD_UNIT={unit}" for unit in slots),

@@ -14,9 +14,11 @@ SEPARATOR = re.compile(r", | : ")
 
 @dataclass(frozen=True)
 class LogEntry:
-    """A request: the visitor's ID for it, and the servers that nginx tried; the last one responded.
+    """One request in the access log.
 
-    `client` is the visitor's address, `ended` the time of the response, `seconds` the duration.
+    `request` is the request ID that the client sent. `servers` are the upstream servers that nginx
+    tried, of which the last one responded. `client` is the client's address, `ended` is the time of
+    the response, and `seconds` is the request's duration.
     """
 
     request: str

@@ -1,4 +1,4 @@
-"""Reads the results of a verification from its JUnit file."""
+"""Reads the results of the `verify` command from its JUnit file."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -7,7 +7,8 @@ from xml.etree import ElementTree
 
 from roles.engine.errors import RefusedError
 
-# The name of the JUnit properties that contain the findings.
+# The checks store their findings (sentences about what they observed) in JUnit properties with this
+# name.
 FINDING_PROPERTY = "saw"
 
 
@@ -34,7 +35,8 @@ class Verification:
 def read_verification(file: Path, command: str) -> Verification:
     """Read a report.
 
-    Raises RefusedError, with the `command` that writes a report, if it can't be read.
+    Raises RefusedError if the file can't be read. The error tells the user to run `command`, which
+    writes the report.
     """
     try:
         report = ElementTree.parse(file)

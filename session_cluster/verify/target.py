@@ -123,7 +123,11 @@ class Target:
         return {}
 
     def visitor_addresses(self, member: Member) -> list[str]:
-        """Return this machine's addresses that a load balancer sees as different networks."""
+        """Return the source addresses from which test visitors connect to a load balancer.
+
+        The addresses belong to this machine. Each is in a different network, so that the load
+        balancer treats the visitors as different clients.
+        """
         return list(self.hosts[member.name].data.get("visitor_addresses", []))
 
     def connect(self) -> list[str]:

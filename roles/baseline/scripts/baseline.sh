@@ -10,7 +10,7 @@
 # Prints the kernel's current values of the baseline's settings.
 kernel_now() {
     switches=$(printf '%s' "$kernel_text" | sed -n 's/^-\{0,1\}\([a-z].*\) = .*/\1/p' | tr . /)
-    # The shell expands each *.
+    # A setting's name may contain a *, so the names are left unquoted for the shell to expand.
     # shellcheck disable=SC2086
     (cd /proc/sys && grep -sH . $switches | sed 's/:/ = /') || true
 }

@@ -7,8 +7,8 @@ connections() {
 }
 is_idle() { [ "$(connections)" = 0 ]; }
 
-# Tests for two VRRP advertisements from the new holder. keepalived announces the address to the network between its
-# first two advertisements.
+# Succeeds once another load balancer has taken the address and announced it to the network. keepalived makes that
+# announcement between its first two VRRP advertisements, so the test requires two advertisements.
 is_taken_over() { nft list table inet session_cluster_adverts | grep -qE 'packets ([2-9]|[0-9]{2})'; }
 
 clean_up() {
@@ -20,8 +20,9 @@ clean_up() {
 
 wait_for_other_runs "$state" "$busy_timeout"
 trap clean_up EXIT
-# The address moves to the loopback interface below. With IPv4, Linux would still announce the address through ARP
-# and so draw traffic away from the new holder. These rules prevent that.
+# This script puts the address on the loopback interface, so that open connections keep working after keepalived stops.
+# With IPv4, Linux would still announce the address through ARP and so draw traffic away from the new holder. The
+# following rules prevent these announcements.
 [ "$family" = ip6 ] || nft -f - <<END
 table arp session_cluster_move {
     chain output {

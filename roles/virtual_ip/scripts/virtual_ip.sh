@@ -19,7 +19,7 @@ for path in "$keepalived_conf" "$keepalived_folder"; do
 done
 
 for address in $left; do rm -f "$keepalived_folder/$address.conf"; done
-# keepalived runs the check as the user nobody, which must be able to read the folder.
+# keepalived runs its health check of nginx as the user nobody, which must be able to read the script's folder.
 install -d -m 0755 "$keepalived_folder"
 printf '%s' "$file_lines" >"$work/file_lines"
 while read -r mode path text; do place_decoded "$path" "$mode" "$text"; done <"$work/file_lines"

@@ -78,7 +78,7 @@ class Readable(Protocol):
 
 
 class HashingReader:
-    """A stream with the checksum of what was read; each read lets other greenlets run."""
+    """Wraps a stream and hashes the data as it is read. Each read lets other greenlets run."""
 
     def __init__(self, content: Readable) -> None:
         self.content, self.sum = content, sha256()
@@ -141,7 +141,8 @@ def _entries(file: Path, private_key: Path | None) -> Iterator[Iterator[tuple[st
                 )
         except tarfile.TarError as error:
             fault = error
-        # Read the rest, because age reports damage only at the end of the stream.
+        # Read the rest, because the decryption program `age` reports damage only at the end of the
+        # stream.
         while content.read(CHUNK):
             sleep(0)
     if fault:

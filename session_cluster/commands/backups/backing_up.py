@@ -1,6 +1,6 @@
 """Backs up a snapshot of the sessions, and the certificates, to a file on this machine.
 
-It also removes old backups. This needs neither the deploy lock nor the app servers.
+The command also removes old backups. It needs neither the deploy lock nor the app servers.
 """
 
 from base64 import b64decode
@@ -40,7 +40,8 @@ from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.settings import Settings
 
 SCRIPT_TIMEOUT = 30
-# An empty snapshot is accepted if Redis had at most this many sessions: they may have just expired.
+# A snapshot without sessions is accepted if Redis had at most this many sessions shortly before,
+# because so few sessions may all have expired in between.
 MAY_EXPIRE = 5
 # A glob for the timestamp in a backup's name. A plain * would also match the backups of another app
 # whose name begins with this app's name.
@@ -149,7 +150,10 @@ def back_up(stored: BackupHosts) -> str:
 
 
 def _note(stored: BackupHosts, name: str = "", is_untested: bool = False, error: str = "") -> None:
-    """Record the result on the hosts; an unreachable host later reports an overdue backup."""
+    """Record the backup's result on the hosts, for the `status` command and the metrics.
+
+    An unreachable host is skipped, so that host may later report the backup as overdue.
+    """
     variables = {"name": name, "untested": "yes" if is_untested else "", "error": error}
     for member in backed_up(stored.cluster):
         if isinstance(stored.facts_or_error(member), HostFacts):

@@ -1,7 +1,7 @@
 """Reads and writes files that only their owner can read, encrypted with age if there is a key.
 
-age works on streams, detects changed and truncated files, accepts SSH keys, and can decrypt a
-backup without the kit.
+The program `age` was chosen because it works on streams, detects changed and truncated files,
+accepts SSH keys, and can decrypt a backup without the kit.
 """
 
 import atexit
@@ -25,7 +25,8 @@ NO_AGE = "Encrypted backups need the program age: install the package `age` on t
 def written(file: Path, part: Path, public_key: Path | None) -> Iterator[IO[bytes]]:
     """Yield a stream that writes a file, which appears only when it is complete and on the disk.
 
-    Its name is `part` until then. The next run overwrites what a killed run has left there.
+    Until then, the data goes to the temporary file `part`. If the process is killed, the next
+    backup overwrites that temporary file.
     """
     try:
         if not file.parent.exists():
@@ -34,7 +35,8 @@ def written(file: Path, part: Path, public_key: Path | None) -> Iterator[IO[byte
             (file.parent / ".gitignore").write_text("*\n")
         with open(os.open(part, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as output:
             _refuse_second(output, part)
-            # An interrupted run exits without running the `except` below.
+            # Also delete the temporary file at exit, because an interrupted command exits without
+            # running the `except` block below.
             remove = partial(part.unlink, missing_ok=True)
             atexit.register(remove)
             try:
@@ -100,7 +102,7 @@ def _age(*words: str, output: IO[bytes] | int = PIPE) -> Iterator["Popen[bytes]"
     except BaseException:
         age.kill()
         raise
-    # The other lines only say where to report bugs in age.
+    # Keep only the first line of the error. The other lines explain where to report bugs in age.
     error = age.stderr.read().decode(errors="replace").partition("\n")[0]
     if age.wait() or broken_pipe:
         raise RefusedError(f"age failed: {error.removeprefix('age: error: ')}.")

@@ -109,7 +109,7 @@ def _backup_of(stored: BackupHosts) -> Backup:
 def _redis(stored: BackupHosts, backup: Backup) -> Member | None:
     """Return the Redis primary, which gets the sessions; None if there are none to restore.
 
-    Raises RefusedError if it doesn't respond.
+    Raises RefusedError if the expected primary doesn't respond, or has become a replica.
     """
     if not backup.manifest.sessions or not stored.keeps_sessions:
         return None
@@ -184,7 +184,7 @@ def _run(
 
 
 def apply(stored: BackupHosts, member: Member) -> None:
-    """Restore a backup; every host calls this. Raises RefusedError if that is impossible."""
+    """Restore a backup; called once per host. Raises RefusedError if that is impossible."""
     stored.require_root(member)
     backup = _backup_of(stored)
     said = _plan(stored, backup)

@@ -41,8 +41,8 @@ def read_uses(instances: Sequence[LocalApp]) -> list[Use]:
 
 
 def attribute_findings(uses: Sequence[Use]) -> Iterator[Finding]:
-    # Spring stores each session-scoped bean again in a destruction callback, which would duplicate
-    # the bean's findings.
+    # Skip Spring's destruction callbacks. Each of these attributes contains a session-scoped bean a
+    # second time, and would duplicate the bean's findings.
     own = [use for use in uses if ".DESTRUCTION_CALLBACK." not in use.attribute]
     for use in sorted(own, key=lambda use: not use.saved_by):
         if use.error:

@@ -16,7 +16,8 @@ from session_cluster.shared.visits.sessions import session_cookies
 from session_cluster.shared.visits.visitor import REQUEST_ID, Visitor, cookie_jar
 from session_cluster.shared.visits.walk import StepFailedError
 
-# The probe inside the app records only requests with this header (probe/Watcher.java).
+# The probe, which is the check's Java code inside the app, records only requests with this header
+# (probe/Watcher.java).
 TAG = "X-Probe-Tag"
 RESPONSE_SECONDS = 30
 # How often to repeat the last step. With round robin, each of the two servers gets it twice.
@@ -66,7 +67,8 @@ class Browser(Visitor):
     def visit_and_reject_error_pages(self) -> None:
         """Like visit, but also fail on error pages with status 200."""
         self.visit()
-        # Don't record the request for a missing page, so that it causes no findings.
+        # `rule_out_error_page` deliberately requests a page that doesn't exist. Don't record that
+        # request, so that it causes no findings.
         self.is_watched = False
         self.rule_out_error_page()
         self.is_watched = True
@@ -77,7 +79,10 @@ class Browser(Visitor):
         self.client.close()
 
     def milliseconds(self) -> float:
-        """Return the median duration of the last step without the probe; raises StepFailedError."""
+        """Return the median duration of the journey's last step; raises StepFailedError.
+
+        The probe doesn't record these requests, so that recording doesn't add to the duration.
+        """
         self.is_watched, seconds = False, []
         for _ in range(TIMED_REPEATS):
             began = perf_counter()

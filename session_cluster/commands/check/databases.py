@@ -35,9 +35,11 @@ def refuse_site_database(
     """Raise RefusedError if the checked app would use the deployed site's database.
 
     `checked` is `site` with --data applied. `replaced` holds the canonical names of the properties
-    that the scratch (disposable) database overrides. A database at localhost counts as the
-    developer's only if there is no inventory, because localhost could otherwise be a tunnel to the
-    site or the site's server itself.
+    that the scratch (disposable) database overrides.
+
+    A database at localhost is accepted as a development database only if there is no inventory.
+    With an inventory, the local port could be a tunnel to the site's database, or this machine
+    could be one of the site's servers.
     """
     artifact, configuration = read_artifact(checked.jar), configuration_of(checked)
     used = {name: url.partition("?")[0] for name, url in databases(configuration).items()}

@@ -63,7 +63,11 @@ class AppError(Exception):
 
 
 class LocalApp:
-    """One local app server: a JVM with a private folder (`disk`) and the probe (probe/*.java)."""
+    """One local app server: a JVM with a private folder (`disk`).
+
+    The JVM also runs the probe (probe/*.java), which inspects the app from inside and responds to
+    commands on a Unix socket.
+    """
 
     def __init__(self, folder: Path, port: int, stack: ExitStack) -> None:
         self.folder, self.port, self._stack = folder, port, stack
@@ -92,7 +96,10 @@ class LocalApp:
         self._process = self._stack.enter_context(process)
 
     def _with_own_files(self, text: str) -> str:
-        """Replace the path that app_files have on the real servers with their local path."""
+        """Rewrite paths in `text` so that they point to the local copies of the app's files.
+
+        The setting app_files lists these files, which a deploy installs in a folder on the servers.
+        """
         return text.replace(self._settings.paths.app_files_folder, f"{self.folder}/files")
 
     def _write_configuration(self) -> str:

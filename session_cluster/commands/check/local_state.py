@@ -21,7 +21,7 @@ FOLDERS = {"state": ".", "tmp": "/tmp", "cache": "$CACHE_DIRECTORY", "home": "~"
 
 
 class LocalState:
-    """A snapshot of one server's fields and files, to detect what later requests change."""
+    """A snapshot of one app instance's Java fields and files, to detect what requests change."""
 
     def __init__(self, instance: LocalApp) -> None:
         self.instance = instance
@@ -47,7 +47,8 @@ class LocalState:
     def written_folders(self) -> dict[str, str]:
         """Map each folder with changed files to the line of app code that wrote them, or to ""."""
         disk, folders = self.instance.disk, dict[str, str]()
-        # Also compare modification times: the flight recorder misses moved files, such as uploads.
+        # Java Flight Recorder reports the app's file writes, but misses files that were moved into
+        # place, such as uploads. So compare the modification times too.
         written = {path: "" for path, _ in self._read_files().items() - self._files.items()}
         for path, place in sorted(self.instance.ask("writes")):
             written[Path(normpath(disk / "state" / path))] = place

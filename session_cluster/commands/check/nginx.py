@@ -67,7 +67,7 @@ def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None
         Backend(f"{port:010}", f"{server.url_address}:{port}", settings.session_profile)
         for server, port in zip(cluster.app, ports, strict=False)
     ]
-    # With ip_hash, all visitors from this machine would get the same server.
+    # Always route by cookie, because ip_hash would send all local test visitors to the same server.
     app = ProxiedApp(settings.actuator.site, CookieNames(configured_cookie_value(settings, "name")))
     upstream = render_upstream(settings.model_copy(update={"sticky_by": "cookie"}), backends, app)
     site = (

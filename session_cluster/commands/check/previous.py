@@ -68,7 +68,8 @@ def try_previous(previous: Settings, stages: Stages) -> bool:
             report.previous = _previous_result(jar, None, changes)
             return False
         has_started = trial.start_new()
-        # Visit in any case: the new release may have run migrations before it failed to start.
+        # Test the previous release even if the new release didn't start, because the new release
+        # may have run migrations before it failed.
         failure = trial.visit_again()
     is_migrated = has_started and (not new or bool(applied(new, settings, stages.arguments)))
     if failure:

@@ -24,7 +24,11 @@ SPRING = ("org.springframework.", "SPRING_SECURITY_")
 
 
 def suspects(uses: Sequence[Use]) -> list[tuple[Use, Use]]:
-    """Pair each request that reads and saves an attribute with the last one that changes it."""
+    """Return the pairs of attribute uses that may cause a lost update.
+
+    In each pair, the first request reads and saves a session attribute. The second request is the
+    last recorded request that changes the same attribute.
+    """
     saved = [use for use in uses if use.saved_by and not use.attribute.startswith(SPRING)]
     changing = {use.attribute: use for use in saved if use.changes}
     reading = {(use.attribute, use.request): use for use in saved if use.before}
@@ -61,7 +65,10 @@ def _wait_until_held(request: Future[None], instances: Sequence[LocalApp]) -> No
 
 
 def _repeat(browser: Browser, sent: httpx.Request, tag: str) -> None:
-    """Resend a request, replacing the visitor's unique text with new text of the same length."""
+    """Resend a request with different input, so that it changes the session again.
+
+    The test visitor submits a unique text, which is replaced by a new text of the same length.
+    """
     old, new = browser.name, Unique().text
     url, body = str(sent.url).replace(old, new), sent.read().replace(old.encode(), new.encode())
     request = browser.client.build_request(sent.method, url, headers=sent.headers, content=body)

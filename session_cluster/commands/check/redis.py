@@ -24,7 +24,7 @@ from session_cluster.shared.cluster.settings import Settings
 
 @dataclass(frozen=True)
 class LocalRedis:
-    """A running Redis, with the passwords of the app's user and of the default one."""
+    """A running Redis, with the passwords of the app's ACL user and of the user `default`."""
 
     port: int
     password: str
@@ -72,7 +72,8 @@ def _fix_for(denied_key: str, prefix: str) -> str:
 def local_redis(settings: Settings, folder: Path, sets_up: bool = False) -> Iterator[LocalRedis]:
     """Run an empty Redis; `sets_up` is true for an app that configures Redis itself."""
     redis = LocalRedis(unused_port(), token_hex(16), token_hex(16))
-    # The kit doesn't manage the ACL of an external Redis, so allow everything in that case.
+    # If the site uses an external Redis (the setting redis_address), allow everything, because the
+    # kit doesn't manage the ACL of an external Redis.
     rights = "~* &* +@all" if settings.redis_address else redis_rights(settings, sets_up)
     lines = [
         f"bind {LOOPBACK}",

@@ -25,8 +25,8 @@ LOGINS = (
     ("spring.flyway.url", "spring.flyway.user", "spring.flyway.password"),
     ("spring.liquibase.url", "spring.liquibase.user", "spring.liquibase.password"),
 )
-# Replaces a part of the site's database URL, such as DB_HOST, so that code that reads the variable
-# directly can't reach the real database.
+# An unresolvable value for the variables from which the site's database URL is built, such as
+# DB_HOST. App code that reads such a variable directly then can't reach the real database.
 NOWHERE = "replaced-by-the-check.invalid"
 # Properties that name a schema. In MySQL and MariaDB, a schema is a database and overrides the URL.
 SCHEMA = re.compile(r"spring.*(schemas?|catalog)")
@@ -115,7 +115,11 @@ def _with_scratch(settings: Settings) -> tuple[Settings, set[str]]:
 def _with_referenced_variables(
     values: Mapping[str, str], configuration: Configuration, settings: Settings
 ) -> dict[str, str]:
-    """Return `values` plus overrides for variables (such as DB_HOST) that only they refer to."""
+    """Return the property overrides in `values`, plus overrides for the variables behind them.
+
+    For example, if the original database URL contains ${DB_HOST}, DB_HOST is overridden too. A
+    variable keeps its value if a property that isn't overridden also refers to that variable.
+    """
     entries, found = configuration.entries, dict(values)
     parts = {name: _references(entry.text) for name, entry in entries.items()}
     queue = list(found)

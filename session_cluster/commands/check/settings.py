@@ -77,14 +77,15 @@ def checked_site(jar: str | None, inventory: str, data: Sequence[str], allows: b
 
 
 def _without_app_overrides(data: Sequence[str]) -> list[str]:
-    """Return the items of --data that can't name a database."""
+    """Return the --data options, except for the settings that can override a database URL."""
     overrides = ("spring_properties=", "app_environment=", "app_java_opts=")
     return [item for item in data if not item.startswith(overrides)]
 
 
 def local_cluster(settings: Settings, profile: Profile, redis_port: int) -> Cluster:
     """Return a site on this machine; its two servers use app_port and second_port."""
-    # A proxy in front of the site usually terminates TLS, so visitors use HTTPS in that case too.
+    # Also test with HTTPS if the site is behind a proxy (the setting trusted_proxies), because such
+    # a proxy usually terminates TLS.
     uses_tls = settings.uses_tls or settings.trusted_proxies
     local = {
         "session_profile": profile,

@@ -29,7 +29,8 @@ from session_cluster.shared.visits.sessions import expects_session
 from session_cluster.shared.visits.walk import StepFailedError
 
 ALONE = STAGES[0]
-# Two visitors warm up both servers. The third shows which state every further visitor changes.
+# The number of test visitors. The first two trigger lazy initialisation on both servers. A Java
+# field that the third visitor still changes is reported as state that the servers don't share.
 VISITORS = 3
 # The advice for a failed journey, by the first stage that failed.
 FIXES = {
@@ -108,7 +109,8 @@ class Stages:
     def _behind_nginx(
         self, profile: Profile, browsers: Sequence[Browser], instances: Sequence[LocalApp]
     ) -> None:
-        # An app without Spring Session can't run in `clustered`, so inspect it in `sticky` instead.
+        # Session attributes and server-local state are normally inspected in `clustered`. An app
+        # without Spring Session can't run in that profile, so inspect the app in `sticky` instead.
         looks_inside = profile.in_redis or not self.has_spring_session
         states = [LocalState(instance) for instance in instances] if looks_inside else []
         add, (*first, last) = self.report.add, browsers

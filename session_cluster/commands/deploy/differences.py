@@ -24,7 +24,8 @@ from session_cluster.shared.comparison.reading import plain_variables
 from session_cluster.shared.run.run import Run
 
 READING_TIMEOUT = 30
-# files.sh prints nginx.conf with the planned worker limits under this name instead of a path.
+# files.sh labels each file in its output with the file's path. This special label marks a preview
+# of nginx.conf with the planned worker limits.
 SIZED = "sized"
 
 

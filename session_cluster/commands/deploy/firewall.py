@@ -22,11 +22,13 @@ def announced_firewall(run: Run) -> list[str]:
 
 def allow_new_hosts(run: Run, member: Member) -> None:
     cluster = run.cluster
-    # Ignore the error of a rollback without a target, because the preflight checks report it.
+    # Reading `run.decision.profile` raises RefusedError if there is no release to roll back to.
+    # Ignore that error, because the preflight checks report it.
     with suppress(RefusedError):
         if run.command.goes_back and run.decision.profile.in_redis:
-            # The rollback's target needs Redis, so use the target's session profile. The settings
-            # may specify `sticky`, and the change to that profile has closed Redis's port.
+            # The release to be restored keeps its sessions in Redis, so open the ports for that
+            # release's session profile. The current settings may specify `sticky`, for which the
+            # firewall has closed Redis's port.
             restored = cluster.settings.model_copy(update={"session_profile": run.decision.profile})
             cluster = replace(cluster, settings=restored)
     firewall.allow_new_hosts(run, member, services(cluster, member))
@@ -54,7 +56,7 @@ def _still_needs_second_port(run: Run, member: Member) -> bool:
 
 
 def _draining_slot_needs_redis(run: Run, member: Member) -> bool:
-    """Return whether a draining JVM still needs this host's Redis, though the settings don't.
+    """Return whether a draining JVM still uses this host's Redis, which the new settings omit.
 
     The host may have been removed from the group `redis`, and still have another role.
     """

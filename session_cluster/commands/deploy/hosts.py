@@ -71,7 +71,8 @@ def _host_errors(run: Run, member: Member) -> list[str]:
         reasons.append(redis_move_error(cluster, member, run.facts))
         reasons.append(lockout_error(run.settings, services(cluster, member), facts))
         reasons.append(run.redis.replication_error(member))
-        # Skip this check if a load balancer is excluded, because it may hold the virtual IP.
+        # Check that no unrelated host has the virtual IP. Skip the check if the setting `without`
+        # excludes a load balancer, because that load balancer may hold the IP.
         if member in cluster.lb and cluster.lb == cluster.every_lb:
             reasons.append(address_in_use(run.settings.virtual_ip, map(run.facts, cluster.lb)))
     else:
@@ -126,9 +127,10 @@ def check(run: Run, member: Member) -> None:
         error := address_error(member, facts)
     ):
         host.log_styled(error, fg="yellow", log_func=logger.warning)
-    # With -y, check_host runs only after the deploy lock has left its files on the host. So a host
-    # that the kit has never deployed is refused here. Other hosts are left to check_host, because
-    # only a run that has taken the lock writes a report and an audit entry.
+    # Refuse a host that is new to the kit right now, so that the host remains untouched. With the
+    # option -y, `check_host` runs only after the deploy lock has created files on the host.
+    # For all other hosts, let `check_host` report the errors, because a command writes a report and
+    # an audit entry only if it has taken the lock.
     if not has_run(run.paths, facts.entries) and _host_errors(run, member):
         raise RefusedError(preflight_refusal(run))
     check_host(run, member)

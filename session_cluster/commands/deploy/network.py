@@ -53,7 +53,8 @@ def check_connections(run: Run, member: Member) -> Commands:
 def closed_to_this_machine(run: Run, lb: Member) -> str | None:
     """Return an error message if the control machine can't reach a load balancer's site port.
 
-    The check is skipped behind an SSH proxy or with trusted_proxies, where a closed port is normal.
+    The check is skipped if SSH goes through a proxy, or if the site is behind a proxy (the setting
+    trusted_proxies). In both setups, the port may be unreachable on purpose.
     """
     settings, route = run.settings, _route(run, lb)
     if route.proxy_command or settings.trusted_proxies:

@@ -1,4 +1,8 @@
-"""Prepares the load balancers for a rollout: installs static files, and tests nginx_site."""
+"""Prepares the load balancers for a rollout.
+
+The steps install the static files, and test the operator's custom nginx file (the setting
+nginx_site).
+"""
 
 from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State

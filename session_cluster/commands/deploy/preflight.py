@@ -139,7 +139,10 @@ def _needed_ports(cluster: Cluster, member: Member) -> dict[int, str]:
 
 
 def _taken_ports(cluster: Cluster, member: Member, facts: HostFacts) -> dict[int, str]:
-    """Return one error per conflicting port, naming the other app rather than its process."""
+    """Return one error per port that is already taken.
+
+    If another app of the kit has the port, the error names that app instead of a process.
+    """
     in_use = _ports_in_use(cluster, member, facts)
     return dict(in_use) | dict(_ports_of_other_apps(cluster, member, facts))
 

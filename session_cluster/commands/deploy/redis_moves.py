@@ -104,8 +104,8 @@ def full_replacement_warnings(cluster: Cluster, all_facts: Mapping[Member, HostF
 def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFacts | None:
     """Return a server's slot that may have sessions in Redis, or may get new ones."""
     slot = slot_with_redis_sessions(facts(member)) if member in cluster.app else None
-    # A draining slot's deadline, `until`, is set after the cutover. While there is no deadline,
-    # nginx may still send new visitors to the slot.
+    # A draining slot gets its deadline, `until`, after nginx has switched to the new slot. While
+    # there is no deadline, nginx may still send new visitors to the draining slot.
     if slot is None or slot.state == "active" or not slot.until:
         return slot
     gets_new_sessions = any(facts(each).slot("active").session_store for each in cluster.app)
@@ -114,7 +114,10 @@ def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFa
 
 
 def _is_left_over(cluster: Cluster, member: Member, facts: FactsOf) -> bool:
-    """Return whether a server is down, and another already uses the new Redis or namespace."""
+    """Return whether this server is down, and the site has moved to the new session store.
+
+    The site has moved if any server's active slot uses the configured Redis and namespace.
+    """
     stores = (facts(server).slot("active").session_store for server in cluster.app)
     has_site_moved = any(store and _is_configured_store(cluster, store) for store in stores)
     return has_site_moved and not facts(member).answers

@@ -128,8 +128,9 @@ def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> Non
 def print_new_plan(run: Run, member: Member) -> Commands:
     if member != run.members[0] or run.stage != StateStage.Execute:
         return
-    # `apply` prints no plan if a preflight check fails. If that check passes now, under the lock,
-    # the run goes on and must print its plan here.
+    # Print the plan if the command has waited for the deploy lock. Also print it if a preflight
+    # check failed before the lock was taken. `apply` printed no plan after that failure, but the
+    # command continues if the check passes now.
     if not has_waited(run) and not preflight_refusal(run):
         return
     try:
@@ -185,7 +186,8 @@ def _roll_out(run: Run, runner: Runner) -> None:
         reason = f"health check failed: {first.reason}" if is_check else first.reason
         details = [reason, *first.lines]
         state = "\n".join(_recover(run, runner, error))
-        # Check the test sessions, so that the final output shows if they survived the recovery.
+        # Check the sessions that test visitors created before the rollout, so that the final output
+        # shows whether sessions survived the recovery.
         runner.checks.returning.finish()
         advice = f"{state} Read the log: {_log_of(run, error)} on {first.host}."
         raise RefusedError(

@@ -63,8 +63,9 @@ def announced_app_warnings(run: Run) -> list[str]:
         raise RefusedError("\n".join(bypasses))
     runs_clustered = any(facts.profile.in_redis for facts in all_facts)
     forced = forced_redis_sessions(artifact, settings)
-    # Refuse only a swap from `clustered`. An existing `sticky` site may always have kept its
-    # sessions in Redis, and must remain deployable.
+    # `forced` lists reasons why the app would keep its sessions in Redis even in `sticky`. Refuse
+    # the deploy only if the site runs in `clustered` now. An existing `sticky` site may always have
+    # kept its sessions in Redis, and must remain deployable.
     if forced and runs_clustered:
         raise RefusedError("\n".join(forced))
     is_changing = any(map(run.needs_update, run.cluster.app))

@@ -18,10 +18,11 @@ from session_cluster.shared.visits.visitor import Visitor
 
 # How long keepalived is stopped. Another load balancer needs less time to take over.
 STOPPED_SECONDS = 3
-# A Sentinel whose process has stalled starts no failover for this long.
+# The duration of Sentinel's TILT mode. After its process has stalled, a Sentinel starts no failover
+# for this long.
 TILT_SECONDS = 30
-# How many failover timeouts to wait. This allows three elections, because Sentinels wait for two
-# timeouts after a tie.
+# How long to wait for a new Redis primary, as a multiple of Sentinel's failover-timeout. This
+# allows three elections, because Sentinels wait for two timeouts after a tie.
 ELECTION_TIMEOUTS = 5
 
 

@@ -61,7 +61,7 @@ def practise(run: Run, member: Member, exercise: Exercise) -> Commands:
 
 
 def apply(run: Run, member: Member) -> None:
-    """Run the exercises that the site's hosts allow; every host calls this."""
+    """Run the exercises that the site's hosts allow; called once per host."""
     refuse_unhealthy(run, run.members)
     for exercise in host.loop(exercises(run)):
         if member == run.members[0]:

@@ -78,7 +78,8 @@ def visitors_with_sessions(run: Run) -> Iterator[list[Visitor]]:
 def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
     """Run the journey, and return the visitors who keep a session; raises StepFailedError.
 
-    An app that limits a user's sessions either refuses further logins or ends the older sessions.
+    If the journey has a login, some visitors may be left without a session. An app that limits a
+    user's sessions either refuses further logins or ends the older sessions.
     """
     arrived: list[Visitor] = []
     for visitor in visitors:

@@ -27,8 +27,8 @@ from session_cluster.shared.cluster.cluster import GROUPS
 from session_cluster.verify.host_keys import compare
 from session_cluster.verify.target import Target, open_target
 
-# Actuator endpoints that monitors and front ends request. Listing an endpoint doesn't expose it if
-# the app or the site's nginx file blocks it.
+# The value for the setting public_endpoints: the Actuator endpoints that monitoring tools and front
+# ends request. A listed endpoint remains closed if the app or the site's nginx file blocks it.
 PUBLIC_ENDPOINTS = ["health", "info"]
 
 
@@ -94,7 +94,8 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
             **carried.settings,
             **files.add_secrets(carried),
             **files.add_nginx(old, name),
-            # Disable the kit's limits, because the old site has only the limits in its nginx file.
+            # Disable the kit's limits per client address, so that only the limits in the site's
+            # nginx file apply, as they did before.
             "connections_per_address": 0,
             "uploads_per_address": 0,
             **sudo,

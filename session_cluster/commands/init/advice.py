@@ -56,7 +56,8 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     settings = cluster.settings
     if settings.server_names and not settings.uses_tls and not settings.nginx_site:
         yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": docs/https.md.'
-    # An app may have two session timeouts, for Spring Session and for Tomcat. The kit has one.
+    # Warn if the kit overrides a session timeout. An app may set different timeouts for Spring
+    # Session and for Tomcat, but the kit has a single setting for both.
     for each in overrides_of(cluster, artifact, {}):
         if canonical(each.name) in map(canonical, TIMEOUTS):
             yield each.sentence

@@ -47,7 +47,7 @@ class Answers:
         default: str | None = None,
         check: Callable[[str], object] = str,
     ) -> str:
-        """Return an option, or ask until the answer passes the check.
+        """Return an option's value. If the option is missing, prompt until the input is valid.
 
         Raises RefusedError for an invalid option, or if there is no terminal to ask.
         """

@@ -54,8 +54,9 @@ def check_hosts(
     except RefusedError as error:
         errors = [str(error)]
     try:
-        # Skip an adopted site (`init --adopt`, which sets `more`): its name and port are already
-        # chosen, and its session namespace must not change.
+        # Choose a name, ports and session namespace that no other site on the hosts uses. Skip this
+        # for a running site that `init --adopt` takes over (only such a site has `more`). That
+        # site's name and port are already chosen, and its session namespace must not change.
         if not site.more:
             write_files(
                 avoid_site_conflicts(site, inventory, settings, asks_hosts=not errors), inventory

@@ -49,7 +49,11 @@ class NewSite:
         return replace(self, hosts={**self.hosts, **hosts})
 
     def data(self, name: str, group: str) -> dict[str, object]:
-        """Return a host's inventory data for its first group, and {} for its other groups."""
+        """Return the data to write next to a host's name in one group of the inventory.
+
+        A host's data is written only once, in the first of the groups app, lb and redis that
+        contains the host. For the host's other groups, the result is {}.
+        """
         if group != next(each for each in ("app", "lb", "redis") if name in self.groups[each]):
             return {}
         host = self.hosts[name]

@@ -57,7 +57,10 @@ class NamedHosts:
         self.groups: dict[str, list[str]] = {}
 
     def ask(self, answers: Answers, uses_redis: bool) -> None:
-        """Ask for the hosts once, or for each role. Options for a role take precedence."""
+        """Prompt for a single list of hosts, or for one list per role.
+
+        The options --lb, --app and --redis take precedence over the single list.
+        """
         names = []
         if answers.is_given("host") or not any(map(answers.is_given, QUESTIONS)):
             question = "The hosts, such as ubuntu@203.0.113.10 (empty: ask for each role)"
@@ -133,7 +136,8 @@ def _address(destination: str, port: int | None) -> str:
                 "configuration knows."
             ) from None
     except ValueError as error:
-        # Accept such an address with a non-standard SSH port, which may be forwarded to a VM.
+        # Other hosts can't reach this address (127.0.0.1, for example). Accept the host anyway if
+        # SSH uses a proxy, or a non-standard port, which may be forwarded to a VM.
         if is_direct and route.port == SSH_PORT:
             raise RefusedError(
                 f"The address of {destination} is {error}: write the one that other hosts use."

@@ -36,7 +36,10 @@ def host_errors(inventory: Path, artifact: Artifact) -> Iterator[str]:
 
 
 def facts_of_hosts(inventory: Path) -> list[HostFacts]:
-    """Return the facts of the hosts that can be read; host_errors reports the others."""
+    """Return the facts of the hosts on which commands run as root; [] if any SSH login fails.
+
+    `host_errors` reports the failures of SSH and sudo.
+    """
     with open_target(str(inventory)) as target:
         members = () if target.connect() else target.cluster.members
         return [_facts(target, member) for member in members if _is_root(target, member)]
@@ -54,7 +57,9 @@ def _facts(target: Target, member: Member) -> HostFacts:
 def _obstacles(target: Target, member: Member, artifact: Artifact) -> Iterator[str]:
     """Yield the reasons why a deploy would refuse this host.
 
-    `deploy --dry` can't report these reasons while the app itself still needs changes.
+    `init` normally ends with `deploy --dry`, which runs the same checks. But `init` skips that dry
+    run if the user must first fix the app or its settings. Checking the host separately lets the
+    user see the problems of the host and of the app together.
     """
     cluster, facts = target.cluster, _facts(target, member)
     yield from preflight_errors(cluster, member, facts, artifact)

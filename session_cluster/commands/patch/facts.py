@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 from roles.agent.facts import facts_in
 from roles.engine.facts import all_of, flag, read_facts, text
 
-# For each role, the packages whose update restarts its service or replaces files that it loads
-# later.
+# For each role, the packages that can't be updated while the role serves traffic. Their update
+# either restarts the role's service, or replaces files that the running service loads later.
 PACKAGES = {
     "lb": re.compile("nginx|keepalived"),
     "app": re.compile("-(jre|jdk)"),
@@ -18,7 +18,7 @@ PACKAGES = {
 
 @dataclass(frozen=True)
 class Updates:
-    """The packages to update, and what earlier updates still need."""
+    """A host's available updates, and the restarts or repairs that earlier updates still need."""
 
     packages: tuple[str, ...] = all_of("update")
     # The version to which Redis will be updated, if `packages` includes Redis.

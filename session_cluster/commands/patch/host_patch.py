@@ -49,13 +49,13 @@ class HostPatch:
     def __init__(self, run: Run, member: Member, updates: Updates) -> None:
         self.updates = updates
         self.run, self.member, self.host = run, member, run.host(member)
-        # Redis before the app, and the app before nginx.
+        # Reverse the roles, so that Redis restarts before the app, and the app before nginx.
         self.roles = run.cluster.roles(member)[::-1]
         self._left = set[str]()
         self._errors: tuple[str, ...] = ()
 
     def patch(self) -> Updates:
-        """Patch the host, and return what it reports afterwards."""
+        """Patch the host, and return the updates and restarts that are still pending afterwards."""
         run, member = self.run, self.member
         try:
             if self.updates.is_due:

@@ -23,7 +23,7 @@ from session_cluster.shared.run.run import Run
 
 @cache
 def _failures(run: Run) -> dict[Member, list[str]]:
-    """Return the shared, mutable errors of each host, which fail the command at its end."""
+    """Return the shared dict that collects each host's errors; `check_result` reports them."""
     return {}
 
 
@@ -106,7 +106,7 @@ def check_result(run: Run, member: Member) -> Commands:
 
 
 def apply(run: Run, member: Member) -> None:
-    """Patch the hosts one after the other; every host calls this."""
+    """Patch the hosts one after the other; called once per host."""
     for due in host.loop(list(_plan(run))):
         patch_host(name=f"Patch {due.name}", run=run, member=member, due=due)
     check_result(run, member)

@@ -45,7 +45,8 @@ class AppTraces:
     deletes: tuple[str, ...]
     was_here: bool
     others: tuple[str, ...]
-    # Files named after the app that the kit didn't create, by role. These roles are skipped.
+    # For each role, the files that are named after the app but weren't created by the kit. A role
+    # that has such files isn't removed.
     foreign: Mapping[str, Sequence[str]]
     site: InstalledSite
 
@@ -172,7 +173,7 @@ def retire(retirement: Retirement) -> Commands:
 
 
 def apply(retirement: Retirement) -> None:
-    """Remove the app from a host; every host calls this."""
+    """Remove the app from a host; called once per host."""
     # Print the plan outside the operation: with -y, pyinfra doesn't evaluate operations in advance.
     announce(retirement)
     retire(name=f"Stop {retirement.app_name} and delete its secrets", retirement=retirement)

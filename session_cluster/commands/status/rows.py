@@ -1,4 +1,4 @@
-"""Builds the rows of the status from the facts of all hosts."""
+"""Builds the rows that the `status` command prints, from the facts of all hosts."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -85,7 +85,7 @@ class StatusRow:
 def status_rows(cluster: Cluster, found: Found) -> list[StatusRow]:
     """Return a row for each role of each host, by group.
 
-    `found` has each host's facts, or the reason why there is none.
+    `found` maps each host's name to its facts, or to the error that prevented reading them.
     """
     all_facts = [found[lb.name] for lb in cluster.lb]
     lbs = [facts for facts in all_facts if isinstance(facts, HostFacts)]

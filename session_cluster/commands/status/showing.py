@@ -49,7 +49,7 @@ def show_status(run: Run) -> NoReturn:
     """Print the status and end the run, which fails if a host can't be read."""
     for member in run.cluster.members:
         run.facts_or_error(member)
-    # Every host calls this, but the result is cached and printed once.
+    # pyinfra calls this function once per host, but the result is cached and printed only once.
     raise _result(run)
 
 

@@ -2,8 +2,8 @@
 # Functions that reload sshd and remove the baseline (the hardening of sshd and the kernel). Apps on a host share the
 # baseline, so it is removed only when the last app stops using it.
 
-# The program that also applies kernel settings at boot. It skips settings that the kernel lacks or that a container
-# can't write.
+# systemd-sysctl applies kernel settings, as it does at boot. It skips settings that the kernel lacks or that a
+# container can't write.
 set_kernel=/usr/lib/systemd/systemd-sysctl
 
 sshd_sockets() { ss -Hltnep | sed -n '/"sshd"/s/.*\(ino:[0-9]*\).*/\1/p'; }

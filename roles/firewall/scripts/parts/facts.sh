@@ -3,8 +3,8 @@
 # is slow: it searches all processes for the sockets' owners.
 
 # Prints the processes that listen on `ports`, and the ports of sshd. If COUNTS is not empty, also prints every
-# listening socket, for sockets.py. A UDP socket is reported as new if it is missing from `earlier`, the output of ss at
-# the start of the script.
+# listening socket, for sockets.py. The variable `earlier` lists the UDP sockets that were open when the gathering of
+# facts began. A UDP socket that is missing from that list is reported as new, because it may be short-lived.
 print_listeners() { # print_listeners COUNTS
     ss -Hltunwp | awk -v ports=" $ports " -v counts="$1" '
         # The unit is the first control group that is no slice. ps would take longer than all the rest.
@@ -58,7 +58,8 @@ print_sockets() {
         print_listeners "$counts"
         [ -z "$counts" ] || print_tunnels
         print_container_rules
-        # With socket activation, systemd listens instead of sshd.
+        # Also print the port of the kit's SSH connection. With socket activation, systemd listens instead of sshd, so
+        # print_listeners may miss that port.
         print_ssh
     } | sort -u -V
 }

@@ -2,8 +2,8 @@
 # Functions that lock, reload and remove the firewall. All apps on a host share the firewall, which remains installed as
 # long as at least one app enables it.
 
-# Takes the lock that serializes the firewall changes of all apps. Then waits up to a minute for any change that is
-# still on trial to be confirmed or reverted.
+# Takes the lock that serializes the firewall changes of all apps. An earlier change may still be on trial, which means
+# that the host reverts it unless the kit confirms that SSH still works. Waits up to a minute for that trial to end.
 lock_firewall() {
     mkdir -p "${firewall_note%/*}"
     exec 7>"${firewall_note%/*}/step"

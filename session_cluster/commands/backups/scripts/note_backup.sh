@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Records the result of a backup for the status and the metrics. Needs no lock: no other command writes these files.
+# Records the result of a backup for the `status` command and the metrics. Needs no lock, because no other command
+# writes these files.
 . engine/scripts/parts/common.sh
 
 [ -d "$state" ] || exit 0
@@ -8,7 +9,8 @@ printf '%s\n' "$error" | place_input "$state/backup-error" 0644
 {
     echo "backup_time $(now)"
     echo "backup_untested $untested"
-    # Keep more names than the highest allowed value of keep_backups.
+    # The kit deletes an old backup only if its name is in this list. So the list must hold more names than the highest
+    # allowed value of the setting keep_backups.
     grep -s '^backup ' "$state/backups" | tail -n 1000
     echo "backup $name"
 } | place_input "$state/backups" 0644

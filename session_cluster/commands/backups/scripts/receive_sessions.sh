@@ -1,12 +1,13 @@
 # shellcheck shell=sh
-# Receives a Redis snapshot on file descriptor 3 and stores it in a folder that only root can enter.
-# Prints `ready` if this host can load it, and `whole` once it has arrived; otherwise the reason.
+# Receives a Redis snapshot on file descriptor 3 and stores it in a folder that only root can enter. Prints `ready` if
+# this host can load the snapshot, and `whole` once the snapshot has arrived intact. On failure, prints the reason.
 set -eu
 . commands/backups/scripts/parts/free_disk.sh
 
 # Leftovers of interrupted restores.
 rm -rf "${folder%-*}"-*
-# Root owns the folder until its last write (parts/second_redis.sh), so that Redis's user can't plant symlinks in it.
+# The folder belongs to root for as long as root writes to it, so that Redis's user can't plant symlinks in it.
+# parts/second_redis.sh changes the owner afterwards.
 install -d -m 0700 "$folder"
 trap '[ -e "$folder/whole" ] || rm -rf "$folder"' EXIT
 printf '%s' "$format" >"$folder/head"

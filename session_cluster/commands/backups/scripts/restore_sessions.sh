@@ -1,12 +1,13 @@
 # shellcheck shell=sh
-# Copies an app's sessions from a snapshot into the running Redis. A second Redis, which only this script can
-# reach, loads the snapshot. So the one in use keeps running, with its replicas and its existing sessions.
+# Copies an app's sessions from a snapshot into the live Redis. A temporary Redis, which only this script can reach,
+# loads the snapshot and sends the keys in batches. So the live Redis needs no restart, and keeps its replicas and its
+# existing sessions.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . commands/backups/scripts/parts/second_redis.sh
 interval=0.1
-# How many bytes a replica may lag behind before the next batch: a replica that lags too far needs a full
-# resync, and a primary without replicas rejects writes.
+# The size of a batch in bytes. The next batch waits until every replica's lag is below this size. A replica that lags
+# too far would need a full resync, and a primary without replicas rejects writes.
 at_once=$((8 * 1024 * 1024))
 
 # Prints how many bytes the slowest replica lags behind.

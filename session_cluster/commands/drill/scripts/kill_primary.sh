@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Kills this host's Redis, and keeps it down until Sentinel has chosen another primary. systemd would
-# restart it before a second election, and then the drill couldn't tell whether a failover works.
+# Kills this host's Redis, and keeps it stopped until Sentinel has chosen another primary. Sentinel may need a second
+# election. If systemd restarted Redis before that election, the drill couldn't tell whether a failover works.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/sentinel_host.sh
 wait_for_other_runs "$state" "$busy_timeout"

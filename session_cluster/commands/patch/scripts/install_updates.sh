@@ -7,7 +7,7 @@
 . commands/patch/scripts/parts/restarts.sh
 
 wait_for_other_runs "$state" "$busy_timeout"
-# Ubuntu's needrestart would restart services that have visitors.
+# Suspend needrestart, which on Ubuntu would restart services while they still serve visitors.
 export LC_ALL=C DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 
 has_failed=

@@ -1,8 +1,12 @@
 # shellcheck shell=sh
-# Removes the services and secrets of an app's `roles`. action=look only prints what it finds: `user NAME`,
-# `serves WHAT` if the app is still in use, `delete WHAT` for what it would remove, `knows` if the app was
-# ever deployed here, and `other APP` for each other app. action=apply removes it, and prints `left PATH`
-# for what stays.
+# Removes the services and secrets of an app's `roles` from this host.
+# action=look changes nothing, and prints these lines:
+#   user NAME    the user who runs this script
+#   serves WHAT  evidence that the app is still in use
+#   delete WHAT  something that action=apply would remove
+#   knows        the app was deployed on this host at some time
+#   other APP    another app that the kit has deployed on this host
+# action=apply performs the removal, and prints `left PATH` for each path that is kept.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/nginx.sh

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Redis needs free space to rewrite its own file: on a full disk it rejects writes.
+# Checks that a snapshot won't fill the disk. Redis needs free space to rewrite its data file, and rejects writes if the
+# disk is full.
 
 refuse_full_disk() { # refuse_full_disk FOLDER BYTES: fails if there is too little space for BYTES more
     free=$(($(df -Pk "$1" | awk 'NR == 2 { print $4 }') / 1024))

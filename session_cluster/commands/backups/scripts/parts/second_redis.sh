@@ -9,14 +9,15 @@ give_up() {
     exit 1
 }
 
-as_redis_writes_it() { # as_redis_writes_it COMMAND...: prints it in the format of an append-only file
+as_redis_writes_it() { # as_redis_writes_it COMMAND...: prints COMMAND in the format of an append-only file of an append-only file
     printf '*%s\r\n' "$#"
     for word in "$@"; do
         printf '$%s\r\n%s\r\n' "$(printf '%s' "$word" | wc -c)" "$word"
     done
 }
 
-# Redis moves keys over TLS only if tls-cluster is on, even without a cluster.
+# Prints the options with which the temporary Redis can send keys to a live Redis that uses TLS. MIGRATE uses TLS only
+# if tls-cluster is on, even without a cluster.
 tls_options() {
     certificate=$(redis_tls_value tls-cert-file)
     [ -z "$certificate" ] || echo "--tls-cluster yes --tls-cert-file $certificate" \
@@ -39,7 +40,7 @@ load() {
     printf 'file %s seq 1 type %s\n' sessions.rdb b renew.aof i \
         >"$folder/appendonlydir/appendonly.aof.manifest"
     chown -R "$redis_account:$redis_account" "$folder"
-    # If the host runs out of memory, this Redis is killed first.
+    # The OOM score makes the kernel kill this temporary Redis first if the host runs out of memory.
     # shellcheck disable=SC2046
     setpriv --reuid "$redis_account" --regid "$redis_account" --clear-groups --pdeathsig KILL \
         "$redis_server" --port 0 --unixsocket "$folder/socket" --dir "$folder" --logfile "$folder/log" \

@@ -37,7 +37,8 @@ print_needs() {
     if [ -e /run/reboot-required ] || has_new_kernel; then say "needs_reboot yes"; fi
     has_needrestart || say "lacks_needrestart yes"
     find_outdated
-    # Don't report the app's main unit. It only relays the log, and restarting it would restart the blue and green JVMs.
+    # `own` collects the kit's units, which must not be reported as other services. The app's main unit is never
+    # reported as outdated either: it only relays the log, and restarting it would restart the app's JVMs.
     own=$app_name
     for role in $roles; do
         for each in $(units_of "$role"); do

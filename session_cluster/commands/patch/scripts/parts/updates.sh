@@ -14,8 +14,9 @@ upgradable() { # upgradable OPTION...
     apt-mark "$@" showauto '?upgradable' && apt-mark "$@" showmanual '?upgradable'
 }
 
-# A package has a fix if it is upgradable from the security sources alone, whichever source has its newest version.
-# apt's search patterns can neither match a label nor compare versions.
+# Prints the packages that have a security fix, even if another source offers a still newer version. To find them, apt
+# is given only the package lists of the security sources. An apt search pattern can't select these packages, because
+# patterns can neither match a source's label nor compare versions.
 with_security_fix() {
     # shellcheck disable=SC2016
     lists=$(apt-get indextargets --format '$(FILENAME) $(LABEL) $(SUITE) $(CODENAME)' 'Created-By: Packages') || return
