@@ -11,7 +11,8 @@ from roles.engine.member import Member, url_address
 from roles.redis.group import RedisGroup
 from roles.redis.paths import RedisPaths
 
-# The system's CA certificates. Debian's Java trusts the same CAs, so redis-cli and the app agree.
+# The system's CA certificates. Debian's Java trusts the same CAs, so redis-cli and the app accept
+# the same server certificates.
 SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
 
 
@@ -56,7 +57,10 @@ def redis_access(group: RedisGroup) -> RedisAccess:
 
 
 def redis_listing_access(group: RedisGroup) -> RedisAccess:
-    """Return access to Redis for listing keys; in the kit's own Redis, as the administrator.
+    """Return a Redis login for listing keys.
+
+    If the kit manages Redis, the login is the administrator's, because the app's user may lack the
+    permission to list keys.
 
     With several Redis hosts, the client connects to the first host. That host may be a replica,
     which has the same keys as the primary.

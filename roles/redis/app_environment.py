@@ -42,8 +42,9 @@ def redis_defaults(group: RedisGroup) -> dict[str, str]:
     if settings.redis_tls:
         connection = CONNECT_TIMEOUT_OF_TLS
     return {
-        # The kit enables keyspace notifications in its own Redis. In an external Redis, Spring
-        # Session may have to enable them.
+        # configure-action=none stops Spring Session from enabling keyspace notifications, which the
+        # kit has already enabled in its own Redis. For an external Redis the property isn't set,
+        # because the notifications may still be off.
         **({} if settings.redis_address else dict.fromkeys(CONFIGURE_ACTIONS, "none")),
         # With Lettuce's default timeout, a request would wait a minute for an unresponsive Redis.
         "SPRING_DATA_REDIS_TIMEOUT": f"{settings.redis_timeout_ms or response}ms",

@@ -21,8 +21,8 @@ DATA_COMMANDS = (
 # Additional commands for caches and locks. RedisCacheManager finds the entries to clear with KEYS,
 # or with SCAN if the app is configured for that. Locks and rate limits use Lua scripts.
 CACHE_COMMANDS = ("+keys", "+scan", "+eval", "+evalsha", "+script|load", "+script|exists")
-# An app that configures Redis itself uses CONFIG GET to check that keyspace notifications are on.
-# Other apps don't get this command, because it also reveals the replication password.
+# Some apps configure Redis at startup, and need CONFIG GET to check that keyspace notifications are
+# on. Other apps don't get this command, because it also reveals the replication password.
 CONFIGURING_COMMAND = "+config|get"
 
 
@@ -51,7 +51,8 @@ def redis_rights(settings: RedisSettings, sets_up: bool = False) -> str:
 def _lock_channel(prefix: str) -> str:
     """Return the channel on which Spring Integration announces a released lock.
 
-    Redis accepts a PSUBSCRIBE only if the user's rights contain exactly that pattern (redis#7993).
+    The result must equal the pattern to which Spring Integration subscribes, because Redis accepts
+    a PSUBSCRIBE only if the user's ACL contains exactly the same pattern (redis#7993).
     """
     return f"{prefix.removesuffix(SEPARATOR)}-channel:*"
 

@@ -19,9 +19,9 @@ def _share_mb(memory_mb: int, percent: int) -> int:
 def redis_memory_mb(memory_mb: int, percent: int, found_mb: int | None) -> int:
     """Return `percent` of the host's memory as Redis's limit; `found_mb` is the current limit.
 
-    The reported memory differs by a few megabytes between kernel versions, which shouldn't change
-    the configuration. So the current limit is kept if it is within 1 % of the computed limit, and
-    closer to `percent` than to the next whole percentage.
+    A host's total memory differs by a few megabytes between kernel versions, and a kernel update
+    shouldn't change Redis's configuration. So the current limit is kept if it is within 1 % of the
+    computed limit, and closer to `percent` than to the next whole percentage.
     """
     wanted = _share_mb(memory_mb, percent)
     if found_mb is not None and abs(found_mb - wanted) < min(wanted / 100, memory_mb / 200):

@@ -29,13 +29,14 @@ class RedisPaths(SitePaths):
     redis_log = "/var/log/redis/redis-server.log"
     redis_pid_file = "/run/redis/redis-server.pid"
     redis_state = "/var/lib/session-cluster/redis"
-    # The checksum of the files that Redis last loaded.
+    # This file holds the checksum of the settings and the ACL file as Redis last loaded them.
     redis_loaded = "/var/lib/session-cluster/redis/loaded"
     # The script that truncates a corrupt append-only file, and its backup of the last such file.
     # The script isn't in /etc/redis, because the Redis process could modify it there.
     redis_repair_script = "/var/lib/session-cluster/redis/repair.sh"
     redis_damaged_file = "/var/lib/redis/damaged.aof"
-    # The eviction count at the last health check. /run is writable even if the disk is full.
+    # This file holds Redis's eviction count at the last health check. The file is in /run, which is
+    # writable even if the disk is full.
     redis_evictions_file = "/run/session-cluster-redis-evictions"
 
     # The service that deletes leftover session copies after an interrupted rehearsal (the test of a
@@ -70,7 +71,7 @@ class RedisPaths(SitePaths):
     redis_tls = "/var/lib/session-cluster/redis/tls"
     # Redis reads this file after its other configuration files, so the TLS settings override them.
     redis_tls_settings = "/var/lib/session-cluster/redis/tls/redis.conf"
-    # Exists if Redis accepts only TLS.
+    # This file closes Redis's plain TCP port. It exists only while Redis accepts nothing but TLS.
     redis_only_tls = "/var/lib/session-cluster/redis/tls/only-tls.conf"
     # Each of the two certificate files also contains the certificate's private key.
     redis_certificate = "/var/lib/session-cluster/redis/tls/redis.pem"

@@ -199,7 +199,10 @@ def port_change_error(group: RedisGroup, member: Member, facts: RedisFacts) -> s
 
 
 def _shared_sentinel(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:
-    """Return an error if this app has one Redis host, which the apps `names` use with Sentinel."""
+    """Return an error if the inventory lists one Redis host, but that host runs Sentinel.
+
+    `names` lists the other apps that use the host's Redis, and may therefore need Sentinel.
+    """
     if group.replicates or facts.sentinel_primary is None:
         return None
     return (

@@ -1,6 +1,7 @@
 """Provides what the Redis steps share during a run (one execution of a command).
 
-That is the primary, the order in which the Redis hosts are configured, and the app's password.
+The steps share the choice of the primary, the order in which the Redis hosts are configured, and
+the app's password.
 """
 
 from collections.abc import Callable, Collection

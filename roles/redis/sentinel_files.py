@@ -58,7 +58,8 @@ def render_sentinel(group: RedisGroup, member: Member, primary: str) -> str:
 def sentinel_texts(paths: RedisPaths) -> dict[str, str]:
     """Return the texts of the failover scripts and of Sentinel's drop-in, by variable name.
 
-    RedisPaths has the path of each text as `<name>_file`.
+    The names are variables of redis.sh. Each text is installed at the path
+    `RedisPaths.<name>_file`.
     """
     templates = {
         "sentinel_script": "redis/demoted.sh",

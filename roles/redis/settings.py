@@ -19,7 +19,8 @@ from roles.site import SiteSettings
 
 # Separates the parts of a key, by convention.
 SEPARATOR = ":"
-# Characters that systemd's EnvironmentFile, Spring and Redis's client all read unchanged.
+# Matches the allowed passwords for an external Redis. They consist of characters that systemd's
+# EnvironmentFile, Spring and Redis's client all read unchanged.
 PLAIN = re.compile(r"[!#-\[\]-_a-~]+")
 ACCEPTED_ADDRESS = (
     "only the host name or IP address of an external Redis, without a scheme, login, port or "
@@ -135,7 +136,8 @@ class RedisSettings(SiteSettings):
     def cache_prefixes(self) -> list[str]:
         """The entries of `redis_key_prefixes` that belong to caches.
 
-        keep-room.sh uses the same rule, but doesn't exclude lock prefixes such as "cache-locks:".
+        keep-room.sh, which deletes cache entries before Redis is full, uses the same rule, but
+        doesn't exclude lock prefixes such as "cache-locks:".
         """
         return [
             prefix

@@ -169,7 +169,8 @@ def apply(redis: RedisRun, member: Member) -> None:
 def remove_rights(redis: RedisRun, member: Member) -> Commands:
     if redis.is_set_up_by_app(False) and not redis.is_set_up_by_app(True):
         variables = redis_variables(redis, member, RedisAction.APPLY, is_last=True)
-        # The host already has its passwords and the other apps' users, so this needs no secrets.
+        # The primary's secrets aren't passed to the script, because the host already has the
+        # passwords and the other apps' ACL users.
         yield script_step(redis.run, "redis", variables, BUSY_TIMEOUT + HOST_TIMEOUT)
 
 

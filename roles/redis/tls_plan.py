@@ -157,7 +157,9 @@ def protocols_during_rollout(wants_tls: bool, found: FoundRedisTls | None) -> st
 def is_tls_current(
     found: FoundRedisTls | None, protocols: str, files: str, supplied: bytes, now: datetime
 ) -> bool:
-    """Return whether Redis has the wanted `protocols`, checksum of `files`, and certificate.
+    """Return whether a host's TLS configuration (`found`) needs no change.
+
+    `protocols` are the desired protocols, and `files` is the desired checksum of the TLS files.
 
     If the operator has `supplied` a certificate, the host must have exactly that certificate. A
     generated certificate must not be close to expiry. The host's timer normally renews it long

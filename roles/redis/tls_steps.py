@@ -27,8 +27,8 @@ TIMEOUT = 60
 def _shared_ca(redis: RedisRun, member: Member) -> str:
     """Read the primary's CA for a replica, so that the Redis hosts can verify each other.
 
-    Returns "" for the primary, which keeps or creates the CA, and if the hosts don't generate their
-    certificates. Raises RefusedError if the CA can't be read.
+    Returns "" for the primary, which keeps or creates the CA. Also returns "" if TLS is off, or if
+    the operator supplies the certificate. Raises RefusedError if the CA can't be read.
     """
     primary = redis.primary()
     if member == primary or not redis.group.settings.renews_redis_tls:
@@ -82,7 +82,8 @@ def set_protocols(
         return
     wants_tls = group.settings.own_redis_tls
     protocols = protocols_during_rollout(wants_tls, found)
-    # App servers that this deploy skips still need the old protocol.
+    # After the rollout, disable the old protocol, unless this deploy has skipped app servers that
+    # may still use it.
     if is_last and group.clients == group.every_client:
         protocols = PROTOCOL_TLS_ONLY if wants_tls else ""
     if wants_tls:

@@ -58,8 +58,8 @@ ready() {
 
 has_unit_options() { printf '%s' "$unit_options" | cmp -s - "$redis_unit_options"; }
 
-# Succeeds if the kit has written redis.conf. Only the first two lines (the seed) are compared, because Redis appends
-# its own lines.
+# Succeeds if the kit has written redis.conf. Only the first two lines are compared with the kit's initial content
+# (`seed`), because Redis appends its own lines.
 is_seeded() { [ "$(head -n 2 "$redis_conf" 2>/dev/null)" = "$(printf '%s' "$seed")" ]; }
 
 is_current() {

@@ -3,8 +3,9 @@
 #   protocols=both  both ports, while the app servers switch one by one
 #   protocols=tls   only the TLS port, unless another app needs the plain port
 #   protocols=""    only the plain port, unless another app needs TLS
-# If `settings` is empty, the installed TLS settings are kept for clients that still use them. A new host in a group of
-# Redis hosts (replicates=yes) gets the primary's CA, and its Redis reads the TLS files when it starts.
+# If `settings` is empty, the installed TLS settings are kept for clients that still use them. With several Redis hosts
+# (replicates=yes), this script runs on a new host before Redis is configured. The script installs the primary's CA and
+# the TLS files, which Redis reads when it starts.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/redis_tls.sh

@@ -15,7 +15,8 @@ EMBEDDED_DATABASE = re.compile(
     r"jdbc:(h2|hsqldb|derby|sqlite|duckdb):(?!(\w+:)?//|tcp:|ssl:)|r2dbc:h2:(mem|file):"
 )
 URL = re.compile(r"\b(jdbc|r2dbc):\w|\b(mongodb(\+srv)?|postgres(ql)?|mysql|mariadb|neo4j|bolt)://")
-# Matches the canonical name of a property or variable that holds a database host, such as DB_HOST.
+# Matches the name of a property or variable that holds a database host. The name must first be
+# normalized with `canonical`, which turns DB_HOST into dbhost.
 SERVER = re.compile(
     r"(db|database|datasource|datasourceproperties|pg|postgres|sql|mongo|cassandra|elasticsearch)"
     r"(host|hostname|server|servername|uris?|contactpoints)$"
@@ -43,7 +44,10 @@ PORTS = {"postgresql": 5432, "mysql": 3306, "mariadb": 3306, "sqlserver": 1433}
 
 
 def databases(configuration: Configuration) -> dict[str, str]:
-    """Return the properties that name a database or its server, by their canonical names."""
+    """Return the properties that name a database or its server, with their values.
+
+    The keys are canonical names, which are equal for all of Spring's spellings of a property.
+    """
     return {
         name: value
         for name in configuration.entries
@@ -92,7 +96,10 @@ def address(url: str) -> str:
 
 
 def bypassing_urls(configuration: Configuration) -> list[str]:
-    """Return the JAR's properties that name a database other than the operator's DATASOURCE."""
+    """Return the JAR's properties that would bypass the operator's spring.datasource.url.
+
+    An example is a packaged spring.flyway.url that names a different database.
+    """
     given, url = configuration.entries.get(canonical(DATASOURCE)), configuration.value(DATASOURCE)
     if not given or given.source.startswith(CLASSES):
         return []

@@ -41,11 +41,12 @@ class HostFacts(
     # The Unix time at which a load balancer last loaded its nginx configuration, by that host's
     # clock.
     last_cutover: int = number(0)
-    # A load balancer's record of the start pages that have worked (see
-    # roles/agent/entrance/start_pages.py).
+    # The HTTP statuses of the site's start pages, such as /, that a deploy has recorded on a load
+    # balancer for later comparison (see roles/agent/entrance/start_pages.py).
     start_pages: str = text("")
-    # The hand-started apps that an adoption (the takeover of a hand-made site) replaces, by port:
-    # the running apps, the draining apps, and the memory in MB that each stopped app used.
+    # These three fields describe the hand-started apps that the kit replaces when it takes over a
+    # hand-made site. Each app is identified by its port. The fields hold the running apps, the
+    # draining apps, and the memory in MB that each stopped app used.
     old_apps: dict[int, FoundApp] = facts(found_apps)
     old_draining: tuple[int, ...] = all_of(read=int)
     old_stopped: dict[str, int] = by_name(read=int)
@@ -87,7 +88,8 @@ def role_health(
 ) -> Health:
     """Return a host's health in a role.
 
-    The result includes symptoms only if the facts were gathered with `checks_health`.
+    The result includes symptoms (the problems that health checks find) only if the facts were
+    gathered with `ClusterHosts.checks_health` enabled.
     """
     if isinstance(found, RefusedError):
         return Health(outage="it can't be read", failover_problem="", symptoms=(), drift=())

@@ -26,8 +26,9 @@ MOST_SHOWN = 20
 def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> None:
     """Raise RefusedError if a JAR's own properties contradict the kit's session settings.
 
-    The kit's environment variables override most packaged properties. They can't override a
-    property such as a Redis URL, which Spring Boot prefers to a host and port.
+    The kit's environment variables override most packaged properties. But some packaged properties
+    would still take effect. For example, Spring Boot prefers a packaged Redis URL to the host and
+    port that the kit sets.
     """
     documents, given = artifact.documents + settings.file_documents, settings.given_properties
     _refuse_malformed_file(documents, active_profiles(documents, settings.active_profiles, *given))

@@ -182,7 +182,7 @@ def variables(steps: Iterable[JourneyStep]) -> list[str]:
 
 
 def proves_sessions(steps: Iterable[JourneyStep]) -> bool:
-    """Return whether the last step checks the content, and so can detect a lost session."""
+    """Return whether the last step checks the response body, and so can detect a lost session."""
     *_, last = steps
     return last.shows is not None or last.gives is not None
 

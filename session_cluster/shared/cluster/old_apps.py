@@ -1,4 +1,4 @@
-"""The apps that were started by hand, and that a first deploy replaces (`adopt_apps`)."""
+"""Finds the hand-started apps that a first deploy replaces (the `adopt_apps` setting)."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -9,8 +9,9 @@ from roles.engine.member import Member
 from roles.redis.paths import RedisPaths
 from session_cluster.shared.cluster.cluster import Cluster
 
-# "nginx" also covers variants such as nginx-full, which either depend on that package or satisfy
-# its dependencies. curl sends the health checks.
+# A host with a variant such as nginx-full needs no special case, because each variant either
+# depends on the package nginx or satisfies that package's dependencies. curl sends the health
+# checks.
 LB_PACKAGES = ("nginx", "curl", PYTHON_PACKAGE)
 # openssl creates self-signed certificates for load balancers and Redis.
 CERTIFICATE_PACKAGES = ("openssl",)
@@ -26,8 +27,8 @@ ACL_PACKAGES = ("acl",)
 REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools,)
 BASE_PACKAGES = ("iproute2", "procps", "logrotate")
 FIREWALL_PACKAGES = ("nftables",)
-# Any one of these packages synchronizes the clock. Session timeouts depend on the app servers'
-# clocks.
+# Any one of these packages synchronizes the clock. The app servers' clocks must agree, because they
+# determine when a session expires.
 TIME_PACKAGES = ("systemd-timesyncd", "chrony", "ntpsec", "ntp", "openntpd")
 
 

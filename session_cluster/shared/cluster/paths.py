@@ -25,7 +25,8 @@ class Paths(
 ):
     """The paths of one app."""
 
-    # The guard service, which restores a hand-made site if the command that is taking it over dies.
+    # The guard service, which runs while the kit takes over a hand-made site. If the kit's command
+    # dies, the service restores the hand-made site.
     guard_unit = AppPath("session-cluster-{app}-adoption.service")
     guard_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-adoption.service")
 

@@ -33,7 +33,8 @@ def services(cluster: Cluster, member: Member) -> list[Service]:
         "https_port": [],
         "app_port": lbs,
         "second_port": lbs,
-        # The deploy connects to Actuator's own port from the host itself.
+        # No other host needs Actuator's separate port, because the deploy connects to that port
+        # from the app server itself.
         "readiness_port": None,
         "redis_port": redis_clients,
         "redis_tls_port": redis_clients,

@@ -16,7 +16,8 @@ def slot_with_redis_sessions(facts: AppFacts) -> SlotFacts | None:
     """Return the server's slot that serves sessions from Redis, even if that slot is down.
 
     The active slot takes precedence, because a draining slot with sessions in Redis only gets
-    visitors if the active slot doesn't use Redis. Returns None if neither slot does.
+    visitors if the active slot doesn't use Redis. Returns None if neither slot stores its sessions
+    in Redis.
     """
     slots = (facts.slot("active"), facts.slot("draining"))
     return next((slot for slot in slots if slot.session_store), None)

@@ -83,7 +83,10 @@ def _active_needs(artifact: Artifact, settings: Settings) -> list[RedisNeed]:
 
 
 def forced_redis_sessions(artifact: Artifact, settings: Settings) -> list[str]:
-    """Return a message for each annotation that forces sessions into Redis despite the profile."""
+    """Return a message for each annotation that forces sessions into Redis unexpectedly.
+
+    Such an annotation takes effect even if the session_profile setting keeps sessions in memory.
+    """
     if settings.session_profile.in_redis:
         return []
     prefix = "spring.session.redis" if boot_is_before(artifact, 4) else "spring.session.data.redis"
@@ -104,7 +107,8 @@ def data_without_redis(artifact: Artifact, settings: Settings) -> list[str]:
         return []
     needs = _active_needs(artifact, settings)
     users = [need.class_name for need in needs if not need.session_annotation]
-    # Only an external Redis accepts caches without redis_key_prefixes.
+    # Caches count only with an external Redis. The redis_key_prefixes setting is empty at this
+    # point, so the ACL of the kit's own Redis would deny the caches anyway.
     if settings.redis_address and _caches_in_redis(artifact, Configuration(artifact, settings, {})):
         users += [f"the cache {name}" for name in sorted(artifact.redis_code.caches)]
     if not users:

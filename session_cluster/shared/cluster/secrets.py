@@ -1,4 +1,7 @@
-"""Reads the secrets on the control machine, and keeps them out of logs and static_folder."""
+"""Reads the secrets on the control machine, and keeps them out of logs and public files.
+
+The public files are in the folder that the static_folder setting names, which nginx serves.
+"""
 
 import filecmp
 import os
@@ -18,15 +21,15 @@ from roles.lb.static_files import StaticFolder
 from session_cluster.shared.cluster.journey import JourneyStep, variables
 from session_cluster.shared.cluster.settings import Settings
 
-# The length from which every value in app_env_file is masked. Masking shorter values, such as
-# "prod" or "1", would make a log unreadable.
+# Every value from the app_env_file setting's file is masked in logs if it has at least this many
+# characters. Masking shorter values, such as "prod" or "1", would make a log unreadable.
 MIN_MASKED_LENGTH = 8
 # Matches values that aren't secrets although their name suggests it: booleans, as for
 # "password-policy.enabled", and very short texts, such as the start of a placeholder.
 NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
 PRIVATE = ("app_env_file", "nginx_site", "tls_key", "redis_tls_key", "backup_private_key")
-# File types that may be in both app_files and static_folder, because the app and the front end may
-# both need such a file.
+# The files in the app_files setting count as private, except for these file types. The app and the
+# browser may both need such a file, so it may also be in static_folder.
 MAY_BE_PUBLIC = re.compile(
     r"(?i)\.(png|jpe?g|gif|svg|webp|ico|pdf|css|html|[ot]tf|woff2?|crt|pub)$"
 )

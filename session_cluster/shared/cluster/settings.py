@@ -83,7 +83,8 @@ class Settings(
     def public_journey(self) -> list[JourneyStep]:
         """The journey (a test visitor's requests) with the paths that nginx publishes.
 
-        nginx_site may publish the app's paths under a different prefix.
+        The operator's own nginx configuration (the nginx_site setting) may publish the app's paths
+        under a different prefix.
         """
         return self.with_public_paths(self.journey)
 

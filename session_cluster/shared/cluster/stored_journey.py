@@ -20,8 +20,8 @@ LOGIN_NAME = re.compile(r"(?i)auth(?!or$)|session|signature|jwt|captcha|(\b|_)(p
 PLAIN_HEADER = re.compile(
     r"(?i)accept(-\w+)?|content-type|origin|user-agent|x-requested-with|hx-request|faces-request"
 )
-# A value is no secret if it consists only of placeholders and, optionally, this authorization
-# scheme.
+# Matches an optional authorization scheme. A value that has only such a scheme and placeholders,
+# such as "Bearer {token}", contains no secret.
 SCHEME = re.compile(r"(?i)(bearer |basic |token )?")
 
 # A step in the notation of the settings, such as {"get": "/"}.
@@ -46,7 +46,8 @@ def stored_text(journey: Sequence[JourneyStep]) -> str:
     secrets = [field.value for field in _fields(steps) if field.value and _is_secret(field)]
 
     def withhold(field: Field) -> Any:
-        # A form may repeat a password under any name.
+        # Also withhold any value that equals a secret, because a form may repeat a password in a
+        # field with any name.
         return WITHHELD if _is_secret(field) or field.value in secrets else field.value
 
     kept = [_with_fields(step, withhold) for step in steps]

@@ -25,8 +25,8 @@ from session_cluster.shared.cluster.settings import Settings
 # The keys that apply to a single host, not to the whole cluster.
 HOST_KEYS = ("address", "sudo_password_from", "visitor_addresses")
 HostData = Mapping[str, Mapping[str, Any]]
-# Legacy settings, which `journey` has replaced. Their defaults describe the sample app's picture
-# upload.
+# Legacy settings for the test requests, which the `journey` setting has replaced. Their defaults
+# describe the sample app's picture upload.
 SMOKE_DEFAULTS = {
     "smoke_path": "/image",
     "smoke_field": "image",

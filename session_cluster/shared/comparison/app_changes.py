@@ -103,7 +103,8 @@ def listed_changes(
 class AppChange:
     """The difference between the running and the desired configuration of the app.
 
-    `plain_names` are the canonical names of the kit's variables that hold no secret.
+    `plain_names` lists the variables that the kit sets and that hold no secret, so their values may
+    be printed. The names are normalized with `canonical`.
     """
 
     before: AppSetup

@@ -12,7 +12,8 @@ from roles.lb.syntax import Directive, parse
 from session_cluster.shared.comparison.app_changes import listed_changes
 
 ANY_NAME = "any name"
-# Maps directives in the kit's generated site file to the plan's label for the setting behind each.
+# Maps an nginx directive in the kit's site file to the name that the plan prints if the directive
+# changes.
 SETTINGS = {
     "client_max_body_size": "upload_limit_mb",
     "proxy_read_timeout": "read_timeout",

@@ -23,8 +23,9 @@ def destruction_error(run: Run) -> str:
 def _decided(run: Run, stage: StateStage) -> Once[str]:
     def decide() -> str:
         if _undoes_adoption(run):
-            # This rollback restores the hand-made site that the kit took over. That site's app has
-            # no stored settings to compare, and gets none of the running app's settings.
+            # This rollback restores the hand-made site that the kit took over. The hand-started app
+            # has no stored settings to compare, and won't get the settings of the app that the kit
+            # deployed. So the configuration always counts as different.
             return _another_site(run, has_other_configuration=True)
         changes = app_changes(run)
         differs = any(each.has_other_configuration for each in changes)

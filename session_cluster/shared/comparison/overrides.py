@@ -12,7 +12,7 @@ from session_cluster.shared.cluster.peers import app_peers
 def overrides_of(
     cluster: Cluster, artifact: Artifact, secrets: Mapping[str, str]
 ) -> list[Override]:
-    # The real password may not exist yet.
+    # Use a placeholder, because the real Redis password may not have been generated yet.
     peers = app_peers(cluster, redis_password="unknown")
     environment = app_environment(cluster.settings, cluster.every_app[0], peers, artifact, secrets)
     return list(overrides(artifact, cluster.settings, environment))

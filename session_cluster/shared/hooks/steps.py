@@ -36,9 +36,10 @@ def describe_hook(run: Run, hook: Hook) -> str:
 
 
 def hook_environment(run: Run, outcome: HookOutcome, reason: str = "") -> dict[str, str]:
-    """Return a hook's environment: the kit's environment, plus variables that describe the run.
+    """Return this process's environment, plus variables that describe the current command.
 
-    The kit adds no secrets, but the hook inherits any secrets in the kit's environment.
+    The added variables contain no secrets, but the hook inherits any secrets in this process's
+    environment.
     """
     about = {
         "WORK": run.command.work,

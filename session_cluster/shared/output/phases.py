@@ -110,8 +110,9 @@ class Phases(RunCallbacks):
         # done.
         if failed and self._running <= self._ended.keys():
             title = self._part or on_hosts(step_name(state, op_hash), failed)
-            # A part that follows a failed part is the recovery, so that part is printed as
-            # successful.
+            # If an earlier part of this step has failed, the current part is the recovery from that
+            # failure. The recovery is printed as successful, although the step as a whole has
+            # failed.
             if self._part or not self._has_failed:
                 self._print(title, succeeded=self._has_failed)
 

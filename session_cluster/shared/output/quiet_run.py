@@ -19,8 +19,8 @@ from roles.engine.pyinfra_internals import Stage, replace_stages
 from roles.engine.steps.run import MEASURED, PHASE, PLAN
 from session_cluster.shared.output.phases import Phases, on_hosts, step_name
 
-# PYINFRA_INTERNAL_FOLDERS lists the folders of pyinfra whose informational messages are hidden.
-# pyinfra's operations aren't included, because they log the differences for --diff.
+# PYINFRA_INTERNAL_FOLDERS lists the folders of pyinfra whose informational messages are hidden. The
+# folder pyinfra/operations isn't listed, because its messages contain the output of --diff.
 PACKAGES = Path(pyinfra.__path__[0]).parent
 PYINFRA_INTERNAL_FOLDERS = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
 # pyinfra logs one of these messages after it has read the script for all hosts, and before it asks

@@ -28,7 +28,8 @@ from session_cluster.shared.reports.requests import (
 )
 from session_cluster.shared.run.run import Run
 
-# The timeout for reading the facts again. The run may have failed because a host doesn't respond.
+# The timeout for reading the hosts' facts at the end of the run. The timeout is needed because the
+# run may have failed on a host that no longer responds.
 WAIT_SECONDS = 15
 # How long to wait for requests that are still open at the end, such as requests that nginx delayed
 # during a restart.
@@ -46,8 +47,8 @@ class Measured:
     before: Mapping[Member, HostFacts]
     after: Mapping[Member, HostFacts]
     logs: Mapping[Member, ClassifiedRequests | None]
-    # Descriptions of the requests that the logs don't cover. Each is printed after the word
-    # "unknown".
+    # Phrases that describe the requests that the logs don't cover, such as "while nginx was down on
+    # lb1". The summary prints each phrase after the word "unknown".
     gaps: Sequence[str] = ()
 
     @property
@@ -93,7 +94,11 @@ def _read_log(run: Run, lb: Member, began: float) -> tuple[ClassifiedRequests | 
 
 
 def measure(run: Run, has_worked: bool, began: float) -> Measured:
-    """Read the final facts and the access logs. Without `has_worked`, reuse the initial facts."""
+    """Read the final facts and the access logs.
+
+    `has_worked` is true if the run changed something or failed. If it is false, nothing is read,
+    and the initial facts also serve as the final facts.
+    """
     first = dict(run.first_facts)
     last = _facts_now(run) if has_worked else first
     before, after = ({m: each.get(m, HostFacts()) for m in run.members} for each in (first, last))
@@ -229,8 +234,9 @@ def sentence(run: Run, measured: Measured) -> str:
     if is_adopting or run.settings.release == ORIGINAL:
         gaps.append("for the old site")
     uncounted = [None for slot in crashed if slot.profile.saves_sessions and not slot.is_shared]
-    # Each exercise of a drill has already reported its test visitors' failed requests. Without this
-    # note, "0 failed" would seem to contradict those reports.
+    # The `drill` command causes failures on purpose, and has already reported how many requests of
+    # its test visitors failed. This summary doesn't count those requests. Without this note, "0
+    # failed" would seem to contradict those reports.
     left_out = " That leaves out the drill's own visitors." if record.exercises else ""
     return (
         f"Requests: {_requests(measured.visited, gaps)}. "

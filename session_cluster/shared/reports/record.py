@@ -28,22 +28,25 @@ class Phase:
 
 @dataclass
 class ReturningResults:
-    """The results of the returning visitors, who test a session from before the change.
+    """The results of the returning visitors.
 
-    Each visitor is identified by the place where its session is stored: Redis, or a specific JVM.
+    A returning visitor is a test visitor who gets a session before a change, and uses the session
+    again afterwards. Each visitor is identified by the place where its session is stored: Redis, or
+    a specific JVM.
     """
 
     survived: set[str] = field(default_factory=set)
     lost: set[str] = field(default_factory=set)
     # Whether a session worked right after the cutover, even if it was lost later.
     has_passed_cutover: bool = False
-    # By place, the reason why a session wasn't checked to the end. The key "" means the whole site.
+    # Maps a session's place (Redis or a JVM) to the reason why the session wasn't fully checked.
+    # The key "" means the whole site.
     gaps: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass
 class RunRecord:
-    """The events of a rollout, and the exercises of a drill.
+    """The events of a rollout, and the exercises (deliberate failures) of the `drill` command.
 
     A slot is one of the two JVM instances of an app server. A candidate is a started slot that
     hasn't passed its health checks yet.
@@ -70,7 +73,8 @@ class RunRecord:
     stopped: set[tuple[str, int]] = field(default_factory=set)
     # (server, slot name) of each slot that the run has changed, for example started or stopped.
     changed: set[tuple[str, str]] = field(default_factory=set)
-    # The session cookie's name for each slot that the run has accepted, by slot ID; "" is unknown.
+    # The session cookie's name for each slot that the run has accepted after the health checks, by
+    # slot ID. "" means that the name is unknown.
     cookies: dict[str, str] = field(default_factory=dict)
     # The session cookie names that candidates have reported. Test visitors need the names before
     # the slots are accepted.

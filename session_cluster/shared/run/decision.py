@@ -156,15 +156,19 @@ class Decision:
         return java_path(settings, self.hosts.facts(member), self.artifact)
 
     def is_desired(self, member: Member, slot: SlotFacts) -> bool:
-        """Return whether a slot (a server's blue or green JVM) started from the desired files."""
+        """Return whether a slot was started with the desired release and configuration files.
+
+        A slot is one of the two JVM instances of an app server.
+        """
         facts = self.hosts.facts(member)
         if not facts.is_intact(slot) or slot.profile != self.profile:
             return False
         if self.artifact is None:
             return slot.revision == self.revision_of(member)
         environment, properties, unit = self.app_files(member).values()
-        # If a previous kit version wrote the unit (host format 2), the slot's fingerprint covers
-        # only the unit's ExecStart line.
+        # The fingerprint is a checksum of the slot's release and configuration. Two fingerprints
+        # are accepted, because a previous kit version (host format 2) included only the unit's
+        # ExecStart line instead of the whole unit.
         command = "".join(line for line in unit.splitlines(True) if line.startswith("ExecStart="))
         return slot.fingerprint in (
             app_fingerprint(environment, properties, text, self.release) for text in (unit, command)

@@ -18,8 +18,8 @@ from session_cluster.shared.cluster.paths import Paths
 
 FACTS_TIMEOUT = 60
 # Tests whether the host can open an IPv6 socket: the kernel may lack IPv6, or a filter may forbid
-# it. bash is on every Debian and Ubuntu, and starts faster than Python. The test sends no packet,
-# and ignores a failure of connect().
+# it. The test uses bash, which is on every Debian and Ubuntu, and starts faster than Python. The
+# test sends no packet, and ignores a failure of connect().
 TRY_IPV6_SOCKET = "LC_ALL=C bash --norc -c ': </dev/udp/::1/9' 2>&1"
 OPENS_IPV6_SOCKET = f"! {TRY_IPV6_SOCKET} | grep -q ': socket: '"
 # Path templates for finding other apps' files. facts.sh replaces ANOTHER with an app's name.

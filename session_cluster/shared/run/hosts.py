@@ -57,8 +57,8 @@ class ClusterHosts(Hosts):
         self.settings = self.cluster.settings
         super().__init__(inventory, self.cluster.members, self.settings.paths)
         self._facts: dict[StateStage, dict[str, Greenlet[..., HostFacts | RefusedError]]] = {}
-        # The first facts read from each host in the latest stage, before the command changed that
-        # host.
+        # Each host's facts as they were first read in the latest pyinfra stage. They show the state
+        # before the command changed the host.
         self.first_facts: dict[Member, HostFacts] = {}
         # The Redis keys that may belong to test visitors. The count of sessions leaves them out.
         self.test_sessions = set[str]()
@@ -67,7 +67,8 @@ class ClusterHosts(Hosts):
     def test_session_ids(self) -> list[str]:
         """The session IDs in `test_sessions`, without the Redis namespace.
 
-        A draining JVM may use a different namespace from the one in the settings.
+        The namespace is removed because a draining JVM may use a different namespace from the one
+        in the settings.
         """
         return sorted(key.rpartition(":")[2] for key in self.test_sessions)
 

@@ -131,7 +131,11 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         return FoundLock(facts.lock, facts.lock_age)
 
     def was_interrupted(self, member: Member) -> bool:
-        """Return whether an interrupted run has left its lock or its `moved` marker on a host."""
+        """Return whether an interrupted run has left its lock or its `moved` marker on a host.
+
+        The marker is a file that exists from the time a run updates an app server until that run
+        ends.
+        """
         facts = self.facts(member)
         return bool(facts.lock) or facts.moved
 

@@ -107,7 +107,8 @@ def _group_data(folder: str) -> dict[str, dict[str, Any]]:
 def _add_defaults(inventory: Inventory) -> None:
     """Give each host the defaults that it still lacks.
 
-    If the defaults were loaded as group data, a group's defaults would override the user's all.py.
+    The defaults are added last, instead of being loaded as group data. As group data, the defaults
+    of a group such as app would override the settings in the user's all.py.
     """
     defaults = _read_defaults(["all", *inventory.groups])
     for host in inventory:
@@ -122,8 +123,8 @@ def _read_defaults(groups: Sequence[str]) -> dict[str, dict[str, Any]]:
     defaults = {file.stem: settings_of(run_file(file)) for file in files if file.is_file()}
     _warn_of_repeated_defaults(defaults)
     if not Path(state.cwd or "").samefile(KIT) and not isfile(defaults["all"][KNOWN_HOSTS]):
-        # The default path only fits a checkout of the kit, which has its inventories in a
-        # subfolder.
+        # The default path, inventory/known_hosts, only fits a checkout of the kit. Other projects
+        # default to a file named known_hosts, without a subfolder.
         defaults["all"][KNOWN_HOSTS] = "known_hosts"
     return {group: resolve_file_paths(_folder(), settings) for group, settings in defaults.items()}
 

@@ -15,7 +15,7 @@ from roles.engine.inventory_file import find_inventory
 from roles.engine.steps.failures import can_ask
 from session_cluster.shared.catalog import command_of
 
-# The program name (argv[0]) with which `exec` and `logs` start pyinfra.
+# The program name (argv[0]) with which the kit's commands `exec` and `logs` start pyinfra.
 SHELL_PROGRAM = "session-cluster exec"
 ASKING_FLAGS = ("same_sudo_password", "ssh_password_prompt")
 REFUSED_FLAGS = {
@@ -30,8 +30,9 @@ UNCONFIRMED = (
     "Nothing was changed: the run needs a confirmation, but there is no terminal. Add -y, or --dry "
     "for a dry run."
 )
-# The errors that the current command line would cause for a deploy. They are saved at start-up,
-# because click's options are no longer available while a user's deploy file runs.
+# The reasons why the current command line would be refused for a deploy. They are reported if a
+# user's own deploy file turns out to include the kit's deploy. They are saved at start-up, because
+# click's options are no longer available while that file runs.
 _errors_of_a_deploy: list[str] = []
 _inventory = ["INVENTORY"]
 

@@ -19,7 +19,9 @@ KNOWN_HOSTS = "ssh_known_hosts_file"
 
 @short_refusals()
 def prepared(data: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the data with its paths and `without` converted to strings; raises RefusedError.
+    """Return the data with its paths and the `without` setting (hosts to skip) as strings.
+
+    Raises RefusedError for invalid data.
 
     pyinfra and the host selection use these values before the settings are validated.
     """

@@ -24,7 +24,8 @@ LITERALS = {"true": "True", "false": "False", "null": "None", "yes": "True", "no
 # The kit's groups, and pyinfra's group of all hosts.
 ROLES = ("lb", "app", "redis", "all")
 HOST = 'a host is a name, "app1", or a name with its data, ("app1", {"ssh_hostname": "…"})'
-# Users' copies of group_data/all.py from previous kit versions import `transport` by these names.
+# Users' copies of group_data/all.py from previous kit versions import `transport` by these old
+# module names, so register the names as aliases.
 sys.modules.update(dict.fromkeys(("roles.transport", "roles.connection.transport"), transport))
 
 

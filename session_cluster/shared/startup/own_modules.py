@@ -1,8 +1,8 @@
 """Lets only the operator's own files import from the current folder.
 
 pyinfra adds the current folder to sys.path. A file in that folder could then be executed in place
-of a library's optional dependency, such as brotli or gssapi. For the same reason, this module
-imports only modules that Python has already loaded at start-up.
+of a library's optional dependency, such as brotli or gssapi. This module is loaded while the folder
+is still in sys.path, so it imports only modules that Python has already loaded at start-up.
 """
 
 import os

@@ -13,7 +13,11 @@ from session_cluster.shared.startup.inputs import validate_cluster
 
 
 def selection_error(inventory: Inventory, limit: Sequence[str], needs_all: bool) -> str | None:
-    """Return an error message if --limit matches no host, or omits a host despite `needs_all`."""
+    """Return an error message if the host selection is invalid; otherwise None.
+
+    Each --limit pattern must match a host or a group. If the command needs all hosts (`needs_all`),
+    no host may be left out.
+    """
     names = [host.name for host in inventory]
     if not names:
         return "The inventory has no hosts: name an inventory file, or a host that SSH can find."

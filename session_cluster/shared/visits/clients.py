@@ -128,8 +128,8 @@ def lb_client(
     `address` is written as in a URL. Over HTTPS, the client trusts `certificate` and its chain.
     """
     context = trusting(certificate)
-    # A certificate that the operator manages may be for any host name. `verify` reports a mismatch
-    # separately.
+    # Skip the host name check for a certificate that the operator manages on the hosts, because it
+    # may be for any name. The `verify` command reports a mismatch separately.
     context.check_hostname = not (settings.nginx_site and settings.has_certificate_on_hosts)
     return httpx.Client(
         base_url=site_url(settings, address),

@@ -52,7 +52,8 @@ class ForwardedStream(httpcore.NetworkStream):
         if ssl_context is NO_TLS:
             return self
         try:
-            # Unlike the ssl module's sockets, this stream needs no file descriptor.
+            # Use httpcore's TLSinTLSStream, because the ssl module's sockets need a real socket's
+            # file descriptor, which an SSH channel doesn't have.
             channel = cast(socket, self._channel)
             return TLSinTLSStream(channel, ssl_context, server_hostname, timeout)
         except (OSError, SSHException) as error:

@@ -1,8 +1,11 @@
 """Health checks that test visitors run from the control machine, before a slot gets traffic.
 
 A slot is one of the two JVM instances of an app server. Each test visitor sends the journey, a
-scripted list of requests. The new release must read a session of the previous release, and a new
-visitor must get a session, which must be in Redis if the profile stores sessions there.
+scripted list of requests.
+
+The "sessions" check tests that the new release can read a session of the previous release. The
+"smoke" check tests that a new visitor can complete the journey. If the session profile uses Redis,
+the smoke check also requires the visitor's session to be in Redis.
 """
 
 import re
@@ -188,7 +191,8 @@ class Visits:
         keys = self._session_keys | {key for each, _ in self._visitors for key in self._keys(each)}
         forgotten = forget(self.run, keys)
         self._log_out()
-        # If the app runs without the kit's Java library, the logout may have created a new session.
+        # Delete sessions a second time. Without the kit's Java library in the app, the visitors use
+        # the app's logout page, which may have created a new session.
         forget(self.run, self._session_keys - keys)
         self._session_keys.clear()
         return forgotten
@@ -249,7 +253,9 @@ class Visits:
     def attempt(self, arrive: Callable[[Visitor], None], seconds: int) -> Visitor:
         """Return a new visitor who has completed the preferred journey, or else the fallback.
 
-        If neither journey passes, raises the StepFailedError of the preferred journey.
+        There can be two journeys: the journey that was stored with the revision, and the currently
+        configured journey. `Journeys.of` decides which is preferred. If neither journey passes,
+        raises the StepFailedError of the preferred journey.
         """
         first, *others = self.journeys
         try:
@@ -320,7 +326,8 @@ class Visits:
     def _reuse_old_session(self) -> None:
         """Repeat the last request with the old session; raises StepFailedError if it is lost.
 
-        A start page works with any session, so in that case only a changed cookie reveals the loss.
+        If the journey only requests the start page, that request succeeds even after the session is
+        lost. The only sign of the loss is then a changed session cookie.
         """
         assert self._probe is not None
         self._probe.look()
@@ -359,7 +366,8 @@ class Visits:
             passed.append(self.attempt(Visitor.arrive_and_reject_error_pages, seconds))
 
         # Unlike Actuator's readiness probe, an ordinary page responds before the app's start-up
-        # tasks have finished. If readiness_path is such a page, retry after any error.
+        # tasks have finished. If the readiness_path setting names such a page, the app may still be
+        # starting, so retry after any error.
         page = self.settings.readiness_path
         is_starting = bool(page) and not re.search("/health|/readyz", page)
         tried = keep_trying(

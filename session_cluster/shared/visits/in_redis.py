@@ -133,9 +133,9 @@ def clear_caches(run: Run) -> list[str]:
 
 @contextmanager
 def fresh_caches(run: Run) -> Iterator[None]:
-    """Empty the caches before and after a block that moves visitors off a release.
+    """Empty the caches before and after a `with` block that moves visitors off a release.
 
-    The outgoing release may refill the caches until the block ends.
+    The second time is needed because the outgoing release may refill the caches during the block.
     """
     lines = clear_caches(run)
     yield
@@ -189,7 +189,7 @@ def _namespaces(lines: list[str], user: str, seconds: float) -> list[str]:
     except ValueError:
         return []
     return [
-        # A namespace may itself end in ":sessions".
+        # Split at the last ":sessions:", because a namespace may itself end in ":sessions".
         str(each["object"]).rpartition(SESSIONS)[0]
         for each in refusals
         if (each["username"], each["reason"]) == (user, "key")

@@ -32,7 +32,11 @@ class Journeys:
         self._said: set[tuple[Member, str]] = set()
 
     def of(self, member: Member, revision: str) -> list[list[JourneyStep]]:
-        """Return a revision's preferred journey, and any fallback for failures other than a 5xx."""
+        """Return the journeys to try for a revision, with the preferred journey first.
+
+        A second journey is a fallback, for when the first gets an unexpected response other than a
+        5xx.
+        """
         if revision in self._settled:
             return [self._settled[revision]]
         own = self._own_journey(member, revision)
@@ -48,8 +52,8 @@ class Journeys:
         """Return whether the configured journey comes first, although it may not fit the revision.
 
         That is the case if the revision has no usable stored journey, or if only the configured
-        journey can detect a lost session. Users often write a journey only after their first
-        deploy.
+        journey can detect a lost session. The second case is common, because users often write a
+        journey only after their first deploy.
         """
         own = self._own_journey(member, revision)
         return own is None or (proves_sessions(self.today) and not proves_sessions(own))

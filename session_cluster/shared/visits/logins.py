@@ -16,8 +16,8 @@ LOGIN_WORDS = re.compile(
     r"|войти|로그인|ログイン|登录",
     re.IGNORECASE,
 )
-# Matches only at the end of a path, and not "sign-off", because paths such as /devices/logout-all
-# or /orders/7/sign-off trigger other actions.
+# Matches the path of a logout. The word must end the path, and "sign-off" isn't accepted, because
+# paths such as /devices/logout-all or /orders/7/sign-off trigger other actions.
 LOGOUT_PATH = re.compile(r"(log.?(out|off)|sign.?out)(\.\w+|/)?$", re.IGNORECASE)
 FAILURE_WORDS = re.compile(r"error|fail|invalid|denied", re.IGNORECASE)
 # A generator that yields each request, receives its response, and returns the page that it found.
@@ -40,8 +40,9 @@ class LoginSearch:
     def page_with_form(self) -> Search:
         """Return the first page that has a login form; None if the search finds none.
 
-        Tries `start`, which may redirect to the login, then `login` in each parent folder, then the
-        folders themselves. Login links on these pages are followed first.
+        The search begins with `start`, which may redirect to the login page. If `start` is
+        /shop/cart, the search continues with /shop/login and /login, and then with /shop/ and /.
+        Whenever a page has a login link, that link is tried next.
         """
         waiting = [self.start, *self._named_login(), *self._folders()]
         while waiting and len(self.seen) < MOST_PAGES:
@@ -94,8 +95,8 @@ def logout_path(page: httpx.Response) -> str:
 
 
 def _shortest(paths: Iterator[str]) -> str:
-    # Prefer the shortest path, because an admin page may also log out others, as with
-    # /users/7/logout.
+    # Prefer the shortest path, because an admin page may also have links or forms that log out
+    # other users, such as /users/7/logout.
     return min(paths, key=len, default="")
 
 

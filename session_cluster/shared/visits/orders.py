@@ -1,7 +1,8 @@
 """Tells the library (the kit's Java code inside the app) to keep, move or end a test session.
 
-Each such order is a header on an OPTIONS request (see library/README.md), which is harmless to an
-app without the library. The visitor's HTTP client must be open.
+Such an instruction is called an order, and is sent as a header on an OPTIONS request (see
+library/README.md). The request is harmless to an app without the library. The visitor's HTTP client
+must be open.
 """
 
 from collections.abc import Iterator
@@ -29,12 +30,20 @@ MOST_ANSWERS_PER_JVM = 10
 
 
 def keep_session(visitor: Visitor) -> bool:
-    """Tell the library to move a test session like a real one; return whether it acknowledged."""
+    """Tell the library to preserve a test session; return whether the library acknowledged.
+
+    The session then survives like a real session when the JVM is restarted or replaced, or when the
+    sessions move into Redis.
+    """
     return _is_acknowledged(visitor, "keep")
 
 
 def move_session_first(visitor: Visitor) -> bool:
-    """Like `keep_session`, but a change to `clustered` saves the session before the cutover."""
+    """Like `keep_session`, but the test session moves into Redis before the real sessions.
+
+    When the session profile changes to `clustered`, the library saves this session in Redis before
+    the cutover.
+    """
     return _is_acknowledged(visitor, "move-first")
 
 

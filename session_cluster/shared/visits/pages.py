@@ -53,14 +53,17 @@ def _one_line(text: str) -> str:
 
 
 def is_error_page(response: httpx.Response, missing: httpx.Response) -> bool:
-    """Return whether `response` is the same error page as `missing`, a nonexistent page's response.
+    """Return whether `response` is the app's error page.
 
-    Only the elements and headings must be equal, because the other text may name the exception. The
-    pages must also share an error phrase, because some apps return their start page for every path.
+    `missing` is the app's response for a nonexistent path, and serves as a sample of the error
+    page. Only the two pages' HTML tags and headings must be equal, because the other text may name
+    the exception. The pages must also share an error phrase, because some apps return their start
+    page for every path.
     """
     page, other = _read(response), _read(missing)
-    # Skip static files, which have Accept-Ranges: the page of a single-page app may contain a
-    # hidden error message.
+    # A static file, recognized by its Accept-Ranges header, never counts as an error page. A
+    # single-page app returns the same file for every path, and the file may contain a hidden error
+    # message.
     if page is None or other is None or "accept-ranges" in response.headers:
         return False
     common = _texts(page) & _texts(other)

@@ -61,7 +61,8 @@ def use_session(
     visitor.look()
     step = visitor.journey[-1]
     is_replaced = visits.session_cookies(visitor.cookies) != visits.session_cookies(cookies)
-    # A start page works with any session, so only a new cookie shows that the old one is lost.
+    # A request for the start page succeeds even after the session is lost. The only sign of the
+    # loss is then a changed session cookie.
     if is_replaced and (needs_same_cookie or isinstance(step, StartPageStep)):
         number = len(visitor.journey)
         raise StepFailedError(number, step, "the same session", "a new one", is_retryable=False)
@@ -84,7 +85,7 @@ def _use_with_either_journey(visitor: Visitor, visits: Visits, cookies: Mapping[
 
 
 def failed_return(visitor: Visitor, visits: Visits, check: str) -> str | None:
-    """Test a session from another JVM on a slot; return the error, or None if the session works."""
+    """Test whether a slot can use a session that another JVM created; return the error or None."""
     began, seconds = monotonic(), visits.settings.session_gate_timeout
     visits.receive(visitor, seconds)
     visitor.client.headers.update(AS_MOVING)
@@ -116,8 +117,8 @@ def _server_error(visitor: Visitor, seconds: int) -> str | None:
 def cookies_after_loss(visitor: Visitor, visits: Visits, seconds: int) -> dict[str, str] | None:
     """Simulate a lost session: send the last step without cookies, and return new session cookies.
 
-    Returns None if the step fails or needs a token, because a lost session is then detectable
-    without comparing cookies.
+    Returns None if the step fails or if the journey sends a token from an earlier response in a
+    header, because a lost session is then detectable without comparing cookies.
     """
     if visitor.walk.has_token:
         return None

@@ -16,11 +16,13 @@ SESSION_COOKIES = ("SESSION", "JSESSIONID")
 # The characters accepted in a session ID. They cover Spring's IDs, and are safe in a shell command.
 SESSION = re.compile(r"[0-9A-Za-z._-]+")
 # Matches a Tomcat session ID followed by the ID of its slot (the blue or green JVM). The visitor
-# keeps this cookie after the session moves into Redis. A JVM that kit version 0.4.0 started derives
-# the session's new ID from the cookie (SessionIds.derivedFrom).
+# keeps this cookie after the session moves into Redis. If kit version 0.4.0 started the JVM, the
+# session's ID in Redis is a hash of the cookie (SessionIds.derivedFrom in the kit's Java library).
+# `_decodings` computes the same hash.
 SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
-# How long Redis keeps an expired session of Spring's indexed repository, so that the app can remove
-# the session from the index by user name.
+# The TTL that the kit sets on a test session of Spring's indexed repository, instead of deleting
+# the session. The app must still read the session to remove it from the index of sessions by user
+# name.
 INDEX_SECONDS = 2
 
 

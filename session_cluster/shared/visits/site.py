@@ -69,8 +69,8 @@ def status_of(request: ProbeRequest, seconds: int) -> int | OSError | HTTPExcept
         ) as client:
             client.send(PROXY_PROTOCOL if entrance.has_proxy_protocol else b"")
             if entrance.has_tls:
-                # Accept any certificate: the request contains no secret, and `verify` checks the
-                # certificate.
+                # Accept any certificate: the request contains no secret, and the `verify` command
+                # checks the certificate.
                 context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
                 context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
                 client.sock = context.wrap_socket(

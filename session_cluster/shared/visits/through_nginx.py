@@ -41,5 +41,5 @@ class VisitsThroughNginx(Visits):
         return client
 
     def set_journey(self, visitor: Visitor, journey: Sequence[JourneyStep]) -> None:
-        """Set a visitor's journey, mapping the app's paths to the public paths of nginx_site."""
+        """Set a visitor's journey, mapping the app's paths to the paths that nginx publishes."""
         visitor.journey, visitor.walk.journey = journey, self.settings.with_public_paths(journey)

@@ -137,7 +137,8 @@ class Walk:
     # The URL that the login was sent to, and the last HTML page since then. The logout needs both.
     login_url: httpx.URL | None = None
     last_html: httpx.Response | None = None
-    # The responses with status 200 that contained a step's `shows` text, by step number.
+    # The responses with status 200 that contained the text that their step expects (its `shows`
+    # field), by step number.
     _shown: dict[int, httpx.Response] = field(default_factory=dict)
     _taken: dict[str, str] = field(default_factory=dict)
     _page: httpx.Response | None = None
@@ -195,8 +196,9 @@ class Walk:
     def last_path(self) -> str:
         """The path and query of the journey's last page. The result may contain a secret.
 
-        Downloads (steps with `gives`) are skipped, because for a download an app may load the
-        session only in the controller.
+        Downloads (steps whose `gives` field specifies the exact response body) are skipped. Callers
+        need a request that makes the app load the session, and for a download an app may not load
+        the session until the request reaches the controller.
         """
         steps = list(filter(self.can_take, self.journey))
         pages = [step for step in steps if step.method == "GET" and step.gives is None]

@@ -34,8 +34,9 @@ visitors_sessions() { # visitors_sessions KEYS
 }
 
 # Prints how many of SESSIONS have been logged out. The indexed repository keeps such a session for five minutes,
-# without its `expires` key and with a maxInactiveInterval of 0 (as JSON or as a serialized Java Integer). At most 500
-# sessions are queried: the default repository has no `expires` keys, so all of its sessions would be.
+# without its `expires` key and with a maxInactiveInterval of 0 (as JSON or as a serialized Java Integer). Only sessions
+# without an `expires` key are queried, and at most 500 of them. The limit matters for Spring Session's default
+# repository, in which no session has an `expires` key.
 count_logged_out() { # count_logged_out SESSIONS
     printf '%s\n' "$1" | awk '/^[A-Za-z0-9:._-]+ 0$/ && ++asked <= 500 { print "hget", $1, "maxInactiveInterval" }' |
         query_redis_with_password "$redis_admin_password_file" --no-raw | grep -cE '^"0"$|xp(\\x00){4}"$'

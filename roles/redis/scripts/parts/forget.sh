@@ -6,7 +6,8 @@
 delete_key() { printf '%s' "$1" | $client -x del; }
 
 # With Spring Session's indexed repository, deleting a session's `expires` key makes the app remove the session from the
-# index. The app must read the session to do that, so the session gets a short TTL instead of being deleted.
+# index of sessions by user name. The app must read the session to do that, so the session gets a short TTL instead of
+# being deleted.
 forget_sessions() {
     for key in $keys; do
         case $(delete_key "${key%:*}:expires:${key##*:}") in

@@ -70,11 +70,12 @@ write_append_only_file() {
 }
 
 # Succeeds unless systemd is waiting to restart a crashed Redis. With several Redis hosts, that delay leaves time for
-# the failover. A Redis that started earlier would return as a primary without replicas, and reject writes.
+# the failover. If the crashed primary were started before the delay ended, it would return as a primary without
+# replicas, and reject writes.
 has_no_restart_pending() { [ "$(systemctl show -p SubState --value "$redis_server")" != auto-restart ]; }
 
 # Sets `way` to the method that applies the new configuration: start, restart, or change (at runtime). Must be called
-# before Redis's files are replaced, because they contain the current port.
+# before Redis's files are replaced, because only the old files contain the port on which Redis is listening.
 choose_restart_method() {
     way=start
     systemctl is-active --quiet "$redis_server" || return 0

@@ -59,7 +59,7 @@ remove_user() { # remove_user USERS_FILE
 }
 
 remove_redis() {
-    # Another app's deploy may be changing Redis.
+    # Take the lock for changes to Redis, because another app's deploy may be changing Redis right now.
     mkdir -p "$redis_state"
     exec 8>"$redis_state/step"
     flock -w "$busy_timeout" 8
@@ -81,7 +81,7 @@ remove_redis() {
         systemctl disable --quiet --now "${redis_room_files##*/}" 2>/dev/null || true
         # shellcheck disable=SC2086
         rm -f $redis_room_files
-        # Stop Redis before Sentinel: a primary fails over to a replica when it stops.
+        # Stop Redis before Sentinel, because a stopping primary needs Sentinel to fail over to a replica.
         systemctl disable --quiet --now "$redis_server"
         [ ! -e "$sentinel_password_file" ] || systemctl disable --quiet --now "$sentinel_service"
         redis_data=$(cat "$redis_settings" "$redis_conf" 2>/dev/null | sed -n '/^dir / { s///p; q; }')
@@ -89,7 +89,7 @@ remove_redis() {
             "$redis_settings" "$redis_repair_script" "$redis_evictions_file"
         delete_sentinel_files
         end_redis_tls
-        # Redis keeps the replication password in redis.conf, which isn't deleted.
+        # redis.conf remains on the host, so remove the replication password from it.
         [ ! -e "$redis_conf" ] || sed -i '/^masterauth /d' "$redis_conf"
         rmdir "$(dirname "$redis_unit_options")" 2>/dev/null || true
         systemctl daemon-reload

@@ -44,7 +44,7 @@ desired_option() { # desired_option OPTION: prints its configured value
 }
 
 # Prints the Sentinels and replicas that this Sentinel still knows, although their hosts have left the inventory. Until
-# a reset, a removed Sentinel still counts when the majority for a failover is computed.
+# SENTINEL RESET is sent, a removed Sentinel still counts when the majority for a failover is computed.
 former_peers() {
     for kind in sentinels replicas; do
         ask_sentinel sentinel "$kind" "$redis_group" | sed -n '/^ip$/{ n; p; }'
@@ -109,7 +109,7 @@ sentinel_commands() {
     echo "SENTINEL SET $redis_group auth-pass $(cat "$sentinel_password_file")"
     echo "SENTINEL CONFIG SET sentinel-pass $(cat "$sentinel_password_file")"
     own_sentinel_users | sed 's/^user \([^ ]*\)/ACL SETUSER \1 reset/'
-    # Sentinel doesn't save a reset by itself, and would count the former hosts again after a restart.
+    # FLUSHCONFIG saves the result of RESET. Without it, Sentinel would count the removed hosts again after a restart.
     [ -z "$(former_peers)" ] || printf 'SENTINEL %s\n' "RESET $redis_group" FLUSHCONFIG
 }
 

@@ -11,8 +11,8 @@ print_sentinel() {
     echo "sentinel_primary ${primary:--}"
 }
 
-# Succeeds if the follower is enabled, and is running unless the app is stopped too. A follower that was stopped by hand
-# counts as missing, so the next deploy starts it again.
+# Succeeds if the follower is enabled and running. While the app is stopped, the follower only has to be enabled. A
+# follower that was stopped by hand counts as missing, so the next deploy starts it again.
 follower_runs() {
     follower=${follower_unit_file##*/}
     [ -e "$follower_unit_file" ] && systemctl is-enabled --quiet "$follower" || return 1

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Records the site's inventory and the property overrides that the plan has shown. facts.sh prints the file verbatim.
+# Records which inventory deployed the site, and which overridden Spring properties the deploy's plan has already shown
+# to the user. facts.sh prints the file verbatim.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

@@ -27,7 +27,7 @@ print_free_space() {
         [ -e "$folder" ] || folder=/
         disks="$disks $folder"
     done
-    # File systems that create inodes on demand report 0 or -.
+    # File systems that create inodes on demand report an inode total of 0 or "-", so their free inodes aren't printed.
     # shellcheck disable=SC2086
     df -B1M --output=avail,itotal,iavail $disks | {
         read -r _
@@ -59,7 +59,7 @@ print_system() {
     echo "processors $(nproc)"
     echo "memory_mb $((memory / 1024))"
     awk '/^MemAvailable:/ { print "available_mb", int($2 / 1024) }' /proc/meminfo
-    # PID 1 has raised its own limit to the host's maximum.
+    # Read the host's maximum number of open files from PID 1, which has raised its own limit to that maximum.
     sed -n 's/^Max open files *[0-9]* *\([0-9]*\) .*/open_files_limit \1/p' /proc/1/limits
     sshd -T 2>/dev/null | awk '
         $1 == "maxsessions" { print "max_sessions", $2 }
