@@ -186,8 +186,12 @@ def read_properties(text: str, allowance: SizeBudget) -> tuple[list[Any], int | 
         if SEPARATOR.fullmatch(line[0]):
             parts.append({})
             continue
+        joined = CONTINUATION.sub(r"\1", line[0]).lstrip(" \t\f")
+        # On a continuation line, # and ! begin a key and not a comment.
+        if line[0].lstrip().startswith("\\") and joined.startswith(("#", "!")):
+            joined = f"\\{joined}"
         try:
-            parts[-1] |= javaproperties.loads(CONTINUATION.sub(r"\1", line[0]))
+            parts[-1] |= javaproperties.loads(joined)
         except javaproperties.InvalidUEscapeError:
             return [{}], text.count("\n", 0, line.start()) + 1
     return parts, None

@@ -14,7 +14,7 @@ def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
     with patch.multiple(
         "session_cluster.rollout.runner",
         Observer=lambda *_: observer,
-        Slots=lambda *_: slots,
+        SlotController=lambda *_: slots,
         Progress=lambda *_: progress,
         Router=lambda *_: Mock(timed=lambda slot: slot),
         LoadBalancers=lambda *_: Mock(**{"load.return_value": [], "unreached.return_value": []}),

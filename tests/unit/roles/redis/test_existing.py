@@ -32,11 +32,11 @@ def test_redis_in_use_is_refused_unless_adopted() -> None:
 @pytest.mark.parametrize(
     ("found", "message"),
     [
-        (FoundRedis("runs", 0, (), has_traffic=True), "which clients have used. If it"),
-        (FoundRedis("runs", 0, (), has_jvm=True), "which a Java app there may need. If it"),
-        (FoundRedis("runs", 1, ()), "with 1 key. If it"),
-        (FoundRedis("runs", 0, ("10.0.0.5",)), "with 0 keys and clients from 10.0.0.5. If it"),
-        (FoundRedis("runs", 0, tuple("abcdefg")), "from a, b, c, d, e and 2 more. If it"),
+        (FoundRedis("runs", 0, (), has_traffic=True), "which clients have used. If this"),
+        (FoundRedis("runs", 0, (), has_jvm=True), "which a Java app there may need. If this"),
+        (FoundRedis("runs", 1, ()), "with 1 key. If this"),
+        (FoundRedis("runs", 0, ("10.0.0.5",)), "with 0 keys and clients from 10.0.0.5. If this"),
+        (FoundRedis("runs", 0, tuple("abcdefg")), "from a, b, c, d, e and 2 more. If this"),
     ],
 )
 def test_redis_with_keys_or_clients_is_in_use(found: FoundRedis, message: str) -> None:

@@ -39,7 +39,7 @@ def back_up(hosts, tmp_path, monkeypatch):
 )
 def test_only_old_backups_of_this_site_go(back_up, hosts, tmp_path, tested, keep, removed):
     said = back_up("sessions 3\n" * tested + SNAPSHOT, keep)
-    assert ("restored 3 sessions" if tested else "Only its format") in said
+    assert ("recovered 3 sessions" if tested else "Only its format") in said
     assert FILES - {file.name for file in tmp_path.iterdir()} == removed
     assert bool(hosts.given["note_backup"]["untested"]) != tested
 
@@ -61,6 +61,6 @@ def test_backups_that_the_hosts_do_not_know_are_named(back_up, tmp_path):
 def test_backup_fails_if_an_old_one_stays(back_up, tmp_path):
     (tmp_path / OLDEST).unlink()
     (tmp_path / OLDEST).mkdir()
-    with pytest.raises(RefusedError, match=rf"restored 3 .* can't remove 1 of 2 .*{OLDEST}"):
+    with pytest.raises(RefusedError, match=rf"recovered 3 .* can't remove 1 of 2 .*{OLDEST}"):
         back_up(f"sessions 3\n{SNAPSHOT}", 1)
     assert not (tmp_path / OWN[1]).exists()

@@ -6,7 +6,7 @@ from tempfile import TemporaryDirectory
 import javaproperties
 import pytest
 import yaml
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from roles.app.artifact import read_artifact
@@ -100,6 +100,7 @@ def test_any_configuration_is_read_or_refused_in_a_short_message(examples: int) 
 
 @SEEDED
 @given(st.lists(st.sampled_from([*"ab=: \t#!\\\\\n\n\r", "\\u00e9"]), max_size=30).map("".join))
+@example("\\\n#")
 def test_lines_are_joined_as_by_javaproperties(text: str) -> None:
     try:
         expected = javaproperties.loads(text)

@@ -60,7 +60,7 @@ def test_each_login_gets_its_own_password_and_none_is_guessed():
     assert restored(text, logins("/login", "c", "d")) == logins("/login", "c", "d")
     assert restored(text, logins("/enter", "{env:P}")) == logins("/login", "{env:P}", "{env:P}")
     for today in (logins("/enter", "c", "d"), read_journey(LAST)):
-        with pytest.raises(UnusableJourneyError, match="the password for POST /login"):
+        with pytest.raises(UnusableJourneyError, match="no unambiguous password for POST /login"):
             restored(text, today)
 
 

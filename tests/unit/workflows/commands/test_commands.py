@@ -70,7 +70,7 @@ def site(tmp_path: Path) -> Path:
         (["host-keys", "a.py"], "The inventory a.py is not a file"),
         (["exec", "a.py", "uptime"], "the command after --: session-cluster exec"),
         (["exec", "a.py", "--", "uptime"], "The inventory a.py is not a file"),
-        (["docs", "journeys"], "There is no page journeys: choose from accidents,"),
+        (["docs", "journeys"], "There is no page journeys: choose from apps,"),
     ],
 )
 @pytest.mark.thorough

@@ -94,11 +94,11 @@ def test_later_release_keeps_the_old_apps_unless_it_breaks_the_database(adoption
 
 @pytest.mark.parametrize(("fails", "lost"), [(False, [3, 3]), (True, [None, None])])
 def test_way_back_counts_lost_sessions_only_if_it_succeeds(adoption, monkeypatch, fails, lost):
-    def bring_back(*_):
+    def restore_old_site(*_):
         if fails:
             raise RefusedError("shop.service doesn't start")
 
-    monkeypatch.setattr(way_back, "bring_back", bring_back)
+    monkeypatch.setattr(way_back, "restore_old_site", restore_old_site)
     monkeypatch.setattr(way_back, "refuse", lambda *_: False)
     run = adoption(DRAINING, RUNNING)
     assert way_back._go_back(None, None, run) != fails

@@ -134,7 +134,7 @@ def test_todays_journey_decides_unless_the_own_gets_a_server_error(site, status,
 def test_host_gets_no_variable_that_todays_journey_does_not_use(site, monkeypatch):
     monkeypatch.setenv("OTHER", "private")
     error = site.visitors([{"get": "/cart?a={env:OTHER}"}]).failed_journey(site.old)
-    assert "GET /basket" in error and "it needs OTHER" in site.said[0]
+    assert "GET /basket" in error and "variable OTHER" in site.said[0]
 
 
 @pytest.mark.parametrize("own", [None, [{"get": "/"}]])
