@@ -17,8 +17,8 @@ NEWEST_LINES = 20_000
 def served_by(target: Target, lb: Member, prefix: str, requests: Collection[str]) -> set[str]:
     """Return the names of the app servers that served the requests.
 
-    Their IDs begin with `prefix`. Waits until the log contains all of them, and fails the check if
-    some are still missing after LOG_SECONDS.
+    Their IDs begin with `prefix`. Waits until the log has as many lines with that prefix as there
+    are requests, and fails the check if it has fewer after LOG_SECONDS.
     """
     entries = _entries(target, lb, prefix, len(requests))
     return {entry.server for entry in entries if entry.request in requests}

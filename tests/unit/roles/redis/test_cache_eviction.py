@@ -1,0 +1,41 @@
+"""keep-room.sh deletes cache entries, and no sessions, from a real Redis that is nearly full."""
+
+import subprocess
+
+import pytest
+
+from roles.redis.files import eviction_files, redis_rights
+from session_cluster.commands.check.redis import local_redis
+from tests.unit.doubles.examples import cluster
+
+FILL = "for i = 1, 30 do redis.call('set', ARGV[1] .. i, string.rep('x', 1e5)) end"
+
+
+def cache_prefixes(script, settings, users_file):
+    """Run the script's function of that name on an ACL file in which the app is the second user."""
+    users_file.write_text(f"user default on ~* +@all\nuser shop on {redis_rights(settings)}\n")
+    functions = script.partition("\ntls=")[0].replace(settings.paths.redis_users, str(users_file))
+    return subprocess.check_output(["sh"], input=f"{functions}\ncache_prefixes", text=True).split()
+
+
+@pytest.mark.parametrize("namespace", ["spring:session", "geocache:session"])
+def test_only_cache_entries_are_deleted(namespace, tmp_path):
+    own_prefixes = ["products::", "PageCache:", "locks:"]
+    settings = cluster(session_namespace=namespace, redis_key_prefixes=own_prefixes).settings
+    paths = settings.paths
+    files = eviction_files(paths)
+    caches = cache_prefixes(files[paths.redis_room_script], settings, tmp_path / "host.acl")
+    prefixes = [f"{namespace}:sessions:", *own_prefixes]
+
+    with local_redis(settings, tmp_path) as redis:
+        for prefix in prefixes:
+            redis.ask("eval", FILL, "0", prefix)
+        redis.ask("config", "set", "maxmemory", "8mb", "maxmemory-policy", "noeviction")
+        redis.ask("eval", files[paths.redis_room_command], "0", *caches)
+        sessions, products, pages, locks = (
+            len(redis.ask("keys", f"{prefix}*").split()) for prefix in prefixes
+        )
+
+    assert (sessions, locks) == (30, 30)
+    # The entries are picked at random, so a few may be left.
+    assert products < 10 and pages < 10
