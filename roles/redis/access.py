@@ -77,8 +77,8 @@ def tls_options(group: RedisGroup) -> tuple[str, ...]:
     if not group.settings.own_redis_tls:
         return ()
     # With a single Redis host, the connection never leaves the host, so the certificate isn't
-    # verified (see redis_cli.sh). With several hosts, it is verified against their shared CA, which
-    # the certificate file also contains.
+    # verified. With several hosts, the certificate is verified against the hosts' shared CA. The
+    # file `redis_certificate` contains that CA's certificate too.
     insecure = () if group.replicates else ("--insecure",)
     return ("--tls", *insecure, "--cacert", group.settings.paths.redis_certificate)
 

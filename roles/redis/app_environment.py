@@ -34,7 +34,7 @@ def redis_connection(group: RedisGroup, password: str, ca: str = "") -> RedisCon
 
 
 def redis_defaults(group: RedisGroup) -> dict[str, str]:
-    """Return the app's default variables for Redis timeouts and for `configure-action`."""
+    """Return the defaults of the app's environment variables for Redis, such as the timeouts."""
     settings = group.settings
     response, connection = TIMEOUT, CONNECT_TIMEOUT
     if group.replicates:
@@ -42,9 +42,9 @@ def redis_defaults(group: RedisGroup) -> dict[str, str]:
     if settings.redis_tls:
         connection = CONNECT_TIMEOUT_OF_TLS
     return {
-        # configure-action=none stops Spring Session from enabling keyspace notifications, which the
-        # kit has already enabled in its own Redis. For an external Redis the property isn't set,
-        # because the notifications may still be off.
+        # Spring Session normally enables keyspace notifications with CONFIG SET at startup. The kit
+        # has already enabled them in a Redis that it manages, so configure-action=none skips that
+        # command. An external Redis may still need the command.
         **({} if settings.redis_address else dict.fromkeys(CONFIGURE_ACTIONS, "none")),
         # With Lettuce's default timeout, a request would wait a minute for an unresponsive Redis.
         "SPRING_DATA_REDIS_TIMEOUT": f"{settings.redis_timeout_ms or response}ms",

@@ -42,10 +42,12 @@ class FoundRedis:
 class FoundRedisTls:
     """The current TLS configuration of a Redis host.
 
-    `files` is the checksum of the TLS settings and the renewal files. `protocols` is what this app
-    needs: "tls", "both" (TLS and plain TCP, during a rollout) or "" (no TLS). Any other value means
-    that a change was interrupted. `renews` is whether the host creates and renews the certificate
-    itself. `chain` is Redis's certificate, followed by the CA certificate.
+    `files` is the checksum of the TLS settings and of the files that renew the certificate.
+    `renews` is whether the host creates and renews the certificate itself. `chain` is Redis's
+    certificate, followed by the CA certificate.
+
+    `protocols` records what Redis must accept for this app: "tls", "" (plain TCP), or "both" while
+    the app servers switch. Any other value means that a change was interrupted.
     """
 
     files: str
@@ -122,7 +124,8 @@ class RedisFacts(SystemFacts):
     redis_listens: int | None = number()
     redis_memory_mb: int | None = number()
     redis_users: tuple[RedisUser, ...] = all_of("redis_user", _user)
-    # The checksum of the files of the service that deletes cache entries, or "stopped".
+    # The checksum of the files of the service that deletes cache entries before Redis is full. The
+    # value is "stopped" if that service is installed but not running.
     redis_room: str | None = text()
     # The checksum of the app's and Sentinel's passwords, which must be equal on all Redis hosts.
     redis_secrets: str | None = text()
@@ -138,9 +141,9 @@ class RedisFacts(SystemFacts):
     sessions_in_redis: int | None = number()
     # The memory that is left until Redis reaches maxmemory.
     redis_room_kb: int | None = number()
-    # The primary's address according to the host's Sentinel; "-" if it names none.
+    # The primary's address according to the host's Sentinel; "-" if Sentinel returns no address.
     sentinel_primary: str | None = text()
     sentinel_listens: int | None = number()
-    # On an app server, the checksum of the files of the service that closes the app's connections
-    # to the former primary after a failover.
+    # App servers run a service that closes the app's connections to the former primary after a
+    # failover. This field is the checksum of that service's files.
     follower: str | None = text()

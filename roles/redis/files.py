@@ -9,9 +9,9 @@ from roles.redis.paths import RedisPaths
 from roles.redis.primary import PRIORITY
 from roles.redis.settings import SEPARATOR, RedisSettings
 
-# Commands that read and write keys. The ACL's key patterns restrict them to the app's keys.
-# Commands that list keys are excluded, because they would reveal other apps' session IDs, which are
-# enough to hijack those sessions.
+# Commands that read and write keys. The ACL's key patterns restrict these commands to the app's
+# keys. Commands that list keys ignore those patterns, and would reveal other apps' session IDs. An
+# ID is enough to hijack a session, so such commands are excluded.
 DATA_COMMANDS = (
     *("nocommands", "+@read", "+@write", "+@connection", "+@pubsub", "+@transaction"),
     *("-@dangerous", "-@scripting", "-scan", "-randomkey"),
@@ -27,10 +27,11 @@ CONFIGURING_COMMAND = "+config|get"
 
 
 def redis_rights(settings: RedisSettings, sets_up: bool = False) -> str:
-    """Return the ACL rules of the app's Redis user, for both of Spring Session's repositories.
+    """Return the ACL rules of the app's Redis user.
 
-    The rules also allow the commands for caches and locks if `redis_key_prefixes` is set, and
-    CONFIG GET if the app configures Redis itself at startup (`sets_up`).
+    The rules cover Spring Session's default repository and its indexed repository. They also allow
+    the commands for caches and locks if the setting `redis_key_prefixes` is set, and CONFIG GET if
+    the app configures Redis itself at startup (`sets_up`).
     """
     sessions, prefixes = settings.session_keys, settings.redis_key_prefixes
     # The indexed repository listens for deleted and expired keys of database 0.

@@ -21,7 +21,8 @@ def redis_memory_mb(memory_mb: int, percent: int, found_mb: int | None) -> int:
 
     A host's total memory differs by a few megabytes between kernel versions, and a kernel update
     shouldn't change Redis's configuration. So the current limit is kept if it is within 1 % of the
-    computed limit, and closer to `percent` than to the next whole percentage.
+    computed limit. The difference must also be below 0.5 % of the host's memory, so that changing
+    `percent` by one always takes effect.
     """
     wanted = _share_mb(memory_mb, percent)
     if found_mb is not None and abs(found_mb - wanted) < min(wanted / 100, memory_mb / 200):
@@ -32,9 +33,10 @@ def redis_memory_mb(memory_mb: int, percent: int, found_mb: int | None) -> int:
 def redis_share_mb(
     group: RedisGroup, member: Member, memory_mb: int, found_mb: int | None = None
 ) -> int:
-    """Return Redis's memory limit: the configured share, or a default that leaves the app room.
+    """Return Redis's memory limit, according to the setting `redis_memory_percent`.
 
-    If no share is configured, a higher current limit (`found_mb`) is kept, up to DEFAULT_PERCENT.
+    Without that setting, the default leaves room for an app on the same host. If the current limit
+    (`found_mb`) is above that default, it is kept, up to DEFAULT_PERCENT of the host's memory.
     Lowering the limit could make Redis evict sessions at once.
     """
     configured = group.settings.redis_memory_percent

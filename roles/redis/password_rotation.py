@@ -17,7 +17,7 @@ from roles.engine.steps.changes import Commands, refuse, run_step, step
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_steps import shared_secrets
 
-# The timeout of rotate_passwords.sh in seconds, excluding its wait for other commands of the kit.
+# The timeout of rotate_passwords.sh in seconds, excluding the wait for the host's lock.
 STEP_TIMEOUT = 60
 
 
@@ -100,6 +100,9 @@ def renew_passwords(redis: RedisRun, member: Member) -> Commands:
 
 @step("Disable the old Redis passwords")
 def disable_old_passwords(redis: RedisRun, member: Member) -> Commands:
-    """Disable the old passwords on every Redis host, unless skipped hosts may still need them."""
+    """Disable the old passwords on every Redis host, unless skipped hosts may still need them.
+
+    The operator skips hosts with the setting `without`. A skipped host gets no new password.
+    """
     if member == redis.group.members[0] and _is_under_way(redis) and not redis.group.without:
         yield FunctionCommand(_forget, (redis,), {})

@@ -31,8 +31,8 @@ class RedisPaths(SitePaths):
     redis_state = "/var/lib/session-cluster/redis"
     # This file holds the checksum of the settings and the ACL file as Redis last loaded them.
     redis_loaded = "/var/lib/session-cluster/redis/loaded"
-    # The script that truncates a corrupt append-only file, and its backup of the last such file.
-    # The script isn't in /etc/redis, because the Redis process could modify it there.
+    # The repair script cuts a corrupt end off the append-only file, after it has copied that file
+    # to damaged.aof. The script isn't in /etc/redis, where the Redis process could modify it.
     redis_repair_script = "/var/lib/session-cluster/redis/repair.sh"
     redis_damaged_file = "/var/lib/redis/damaged.aof"
     # This file holds Redis's eviction count at the last health check. The file is in /run, which is

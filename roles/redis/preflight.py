@@ -29,7 +29,7 @@ def redis_errors(group: RedisGroup, member: Member, facts: RedisFacts) -> list[s
 
 
 def foreign_settings(group: RedisGroup, facts: RedisFacts) -> list[str]:
-    """Return the files that the kit would replace, although someone else has written them."""
+    """Return the hand-made Redis and Sentinel configuration files that a deploy would overwrite."""
     unused = "" if group.replicates else group.settings.paths.sentinel_conf
     return [file for file in facts.found_settings if file != unused]
 

@@ -1,7 +1,7 @@
 """Finds the primary Redis, and the order in which the Redis hosts are changed.
 
 A replica can't load data from a newer Redis version, and deletes its own data before it detects the
-problem. So the primary must be a host with the oldest version.
+problem. So if the hosts' Redis versions differ, the primary must run the oldest of them.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -20,7 +20,8 @@ DEFAULT_REDIS: Mapping[tuple[str, str], Version] = {
     ("debian", "13"): (8, 0),
     ("ubuntu", "24.04"): (7, 0),
 }
-# Values of replica-priority. Sentinel promotes the replica with the lowest value, except for 0.
+# Values of replica-priority, for hosts with the oldest Redis version and with a newer version.
+# Sentinel prefers the replica with the lower value.
 PRIORITY, PRIORITY_OF_NEWER = 100, 110
 RETIRE = "`session-cluster retire HOST --data app_name=NAME`"
 
@@ -171,9 +172,11 @@ def redis_order(states: Sequence[RedisState], primary: str) -> list[str]:
     """Return the names of the Redis hosts in the order in which they are configured.
 
     Existing replicas come first, then the primary, then new hosts, which need a configured primary.
-    After new hosts, the primary is configured a second time, because it can raise
-    min-replicas-to-write only once it has enough replicas. A primary that lacks the app's password
-    comes before all other hosts, because it generates that password for them.
+    If there are new hosts, the primary appears again at the end, because min-replicas-to-write can
+    be raised only once enough replicas are connected.
+
+    A primary that lacks the app's password comes first, because the primary generates that password
+    for all hosts.
     """
     replicas = [
         state.name for state in states if state.is_primary is False and state.name != primary

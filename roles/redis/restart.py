@@ -12,8 +12,9 @@ RESTART, KEY_COUNT_PREFIX, DATA_SIZE_PREFIX = "restart ", "holds ", "occupies "
 # The directives that locate Redis's data files. If one of them changes, Redis starts empty.
 FOLDERS = {"dir", "appenddirname", "appendfilename"}
 MEGABYTE = 2**20
-# Values for estimating the downtime: the startup time of an empty Redis, and the lowest loading
-# rates for small keys and for large values. docs/benchmarks.md has the measurement.
+# Values for estimating the downtime. START_SECONDS is the startup time of an empty Redis. The two
+# rates are the slowest measured speeds at which Redis loads small keys and large values from disk
+# (see docs/benchmarks.md).
 START_SECONDS = 1
 KEYS_A_SECOND = 60_000
 MEGABYTES_A_SECOND = 130

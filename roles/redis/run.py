@@ -34,9 +34,11 @@ def primary_of(
 class RedisRun:
     """The Redis role's view of a run. Two callbacks provide information about the app servers.
 
-    `used_addresses` returns the Redis addresses to which app servers connect without Sentinel.
-    `is_set_up_by_app` returns whether any app server may try to configure Redis at startup. Its
-    argument selects the state before (False) or after (True) the rollout.
+    `used_addresses()` returns the Redis addresses to which app servers connect without Sentinel.
+
+    `is_set_up_by_app(after_rollout)` returns whether any JVM may try to configure Redis at startup,
+    as Spring Session does to enable keyspace notifications. With True, the result describes the
+    state after the app servers have been updated.
     """
 
     def __init__(
@@ -54,9 +56,9 @@ class RedisRun:
     def primary(self) -> Member:
         """Return the Redis primary, or the host that should become it if there is none yet.
 
-        The result is based on facts from the start of the current pyinfra stage. A failover may
-        have happened since, so a step that depends on the primary checks again on the host. Raises
-        RefusedError if the hosts contradict each other.
+        The result is based on facts from the start of the current pyinfra stage (planning or
+        execution). A failover may have happened since, so the scripts on the hosts check Redis's
+        role again. Raises RefusedError if the hosts disagree about the primary.
         """
         return primary_of(self.group, self.facts, self.used_addresses())
 

@@ -30,7 +30,7 @@ APP_RIGHTS = (
     "+unsubscribe +punsubscribe +sentinel|get-master-addr-by-name +sentinel|master "
     "+sentinel|masters +sentinel|replicas +sentinel|slaves +sentinel|sentinels"
 )
-# Sentinel's failover time-out, as a multiple of redis_down_after_ms.
+# Sentinel's failover-timeout, as a multiple of the setting redis_down_after_ms.
 FAILOVER_FACTOR = 2
 
 
@@ -58,8 +58,8 @@ def render_sentinel(group: RedisGroup, member: Member, primary: str) -> str:
 def sentinel_texts(paths: RedisPaths) -> dict[str, str]:
     """Return the texts of the failover scripts and of Sentinel's drop-in, by variable name.
 
-    The names are variables of redis.sh. Each text is installed at the path
-    `RedisPaths.<name>_file`.
+    The keys are shell variables of redis.sh, which installs the texts. For example, the text of
+    "alone_script" is installed at `RedisPaths.alone_script_file`.
     """
     templates = {
         "sentinel_script": "redis/demoted.sh",

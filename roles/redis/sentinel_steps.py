@@ -1,7 +1,7 @@
 """Deploy steps for a site with several Redis hosts.
 
-They read the primary's secrets for the replicas, install the service that makes the app follow a
-failover, and remove Sentinel when only one Redis host is left.
+The steps read the primary's secrets for the replicas, and remove Sentinel when only one Redis host
+is left. On the app servers, they install a service that makes the app reconnect after a failover.
 """
 
 from roles.engine.errors import RefusedError
@@ -26,7 +26,10 @@ def follow_redis(redis: RedisRun, member: Member) -> Commands:
 
 @step("Stop the unused Sentinel")
 def remove_unused_sentinel(redis: RedisRun, member: Member) -> Commands:
-    """Stop Sentinel if only one Redis host is left; no app server uses it any more."""
+    """Stop Sentinel if only one Redis host is left.
+
+    This step runs after the rollout, when the app servers connect to that Redis directly.
+    """
     if redis.group.replicates or redis.facts(member).sentinel_primary is None:
         return
     variables = {"port": str(redis.group.settings.redis_port)}

@@ -134,10 +134,10 @@ class RedisSettings(SiteSettings):
 
     @property
     def cache_prefixes(self) -> list[str]:
-        """The entries of `redis_key_prefixes` that belong to caches.
+        """The entries of `redis_key_prefixes` that look like cache prefixes, such as "products::".
 
-        keep-room.sh, which deletes cache entries before Redis is full, uses the same rule, but
-        doesn't exclude lock prefixes such as "cache-locks:".
+        keep-room.sh, which deletes cache entries before Redis is full, has a similar rule. Unlike
+        this property, that script also treats a prefix such as "cache-locks:" as a cache.
         """
         return [
             prefix

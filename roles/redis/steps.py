@@ -32,17 +32,17 @@ from roles.redis.variables import RedisAction, redis_variables
 # The value of vm.overcommit_memory. Redis forks to rewrite its append-only file, and without
 # overcommit the fork can fail once half of the memory is in use.
 OVERCOMMITS = 1
-# The timeout of redis.sh in seconds, excluding its wait for other commands of the kit. It allows
-# for a full resync from the primary and a failover.
+# The timeout of redis.sh in seconds, excluding the wait for the host's lock. The timeout allows for
+# a full resync from the primary and a failover.
 HOST_TIMEOUT = 300
 
 
 def _check(redis: RedisRun, member: Member, earlier_visits: int = 0) -> ScriptResult:
     """Return the result of redis.sh's check, which fails if the host's Redis needs a change.
 
-    The result is cached per pyinfra stage and per `earlier_visits`, which counts the host's earlier
-    positions in the configuration order (the primary can appear twice). The first call starts the
-    checks of all hosts in parallel.
+    The first call starts the checks of all hosts in parallel, and the results are cached per
+    pyinfra stage. A deploy may configure the primary twice. The second time, `earlier_visits` is 1,
+    which forces a new check.
     """
     _start_checks(redis)
     result: ScriptResult = _start_check(redis, member, redis.run.stage, earlier_visits).get()
@@ -119,7 +119,11 @@ def _configure(state: State, host: Host, redis: RedisRun, member: Member) -> boo
 
 @operation()
 def configure(redis: RedisRun, member: Member, position: int) -> Commands:
-    """If `member` is at `position` in the order, configure its Redis and wait for a response."""
+    """Configure the host's Redis if the host is at `position` in `redis.order()`.
+
+    pyinfra runs an operation on all hosts at once. So `apply` adds this operation once for each
+    position, and only one host acts each time.
+    """
     order = redis.order()
     if position >= len(order) or order[position] != member.name:
         return
@@ -154,7 +158,8 @@ def apply(redis: RedisRun, member: Member) -> None:
     if redis.group.replicates:
         redis_tls.apply(redis, member)
     hosts = len(redis.group.members)
-    # The primary of several hosts may be configured twice.
+    # Reserve an extra position, because the primary is configured again after new replicas have
+    # joined (see `redis_order` in primary.py).
     positions = hosts + 1 if hosts > 1 else 1
     for position in host.loop(range(positions)):
         which = f", host {position + 1} of at most {positions}" if hosts > 1 else ""

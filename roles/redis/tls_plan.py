@@ -139,7 +139,10 @@ def trusted_ca(found: FoundRedisTls | None) -> str:
 
 
 def ca_of(chain: bytes) -> str:
-    """Return the last certificate of a chain in one line, as Spring reads it; "" if empty."""
+    """Return the last certificate of a chain (the CA), or "" if the chain is empty.
+
+    The result is PEM on a single line, because Spring gets it in an environment variable.
+    """
     if END not in chain:
         return ""
     last = chain[: chain.rindex(END)].rpartition(BEGIN)[2]
@@ -147,7 +150,10 @@ def ca_of(chain: bytes) -> str:
 
 
 def protocols_during_rollout(wants_tls: bool, found: FoundRedisTls | None) -> str:
-    """Return the protocols that Redis must support during the rollout."""
+    """Return the protocols that Redis must accept while the app servers are updated one by one.
+
+    The result is "tls", "" (plain TCP only), or "both" if the deploy turns TLS on or off.
+    """
     protocols = found.protocols if found else ""
     if wants_tls:
         return PROTOCOL_TLS_ONLY if protocols == PROTOCOL_TLS_ONLY else BOTH
@@ -162,8 +168,8 @@ def is_tls_current(
     `protocols` are the desired protocols, and `files` is the desired checksum of the TLS files.
 
     If the operator has `supplied` a certificate, the host must have exactly that certificate. A
-    generated certificate must not be close to expiry. The host's timer normally renews it long
-    before a deploy has to.
+    certificate that the host has generated must not be close to expiry. That check is a fallback,
+    because a systemd timer on the host normally renews the certificate much earlier.
     """
     certificate = found_redis_certificate(found)
     if found is None or certificate is None:

@@ -20,7 +20,7 @@ from roles.redis.tls_plan import (
     trusted_ca,
 )
 
-# The timeout of redis_tls.sh in seconds, excluding its wait for other commands of the kit.
+# The timeout of redis_tls.sh in seconds, excluding the wait for the host's lock.
 TIMEOUT = 60
 
 
@@ -60,8 +60,8 @@ def _set_protocols(
         "renewal_texts": encoded(render_renewal(redis.group, member)),
     }
     succeeded = run_step(state, host, redis.run, "redis_tls", variables, BUSY_TIMEOUT + TIMEOUT)
-    # Discard the host's cached facts, so that the app servers get the CA that may just have been
-    # created.
+    # The script may have created the CA. Discard the host's cached facts, so that later steps read
+    # the new CA certificate and pass it to the app servers.
     redis.run.forget(member)
     return succeeded
 

@@ -28,7 +28,7 @@ PASSWORD_SUM = re.compile(r"#[0-9a-f]{64}\b")
 
 
 class RedisAction(StrEnum):
-    """The actions of redis.sh: print Redis's future users, check for changes, or apply them."""
+    """The actions of redis.sh: print the desired ACL file, check for changes, or apply them."""
 
     USERS = "users"
     CHECK = "check"
@@ -47,8 +47,8 @@ def redis_variables(
 ) -> dict[str, str]:
     """Return the variables of redis.sh, without the secrets that several hosts share.
 
-    After the rollout (`is_last`), the app's Redis user loses the permissions that only the replaced
-    JVMs needed.
+    `is_last` is true once all app servers have been updated. The app's Redis user then loses the
+    permission for CONFIG GET, if only the replaced JVMs needed it.
     """
     group, primary = redis.group, redis.primary().address
     return {

@@ -27,9 +27,11 @@ from session_cluster.shared.run.run import Run
 
 
 def revised_files(run: Run, lb: Member) -> dict[str, str]:
-    """Return, by path, the text that a rollback writes to nginx files shared with other sites.
+    """Return the texts, by path, that a rollback must write instead of the original nginx files.
 
-    A file is included only if the other sites in that file prevent restoring its original text.
+    A rollback to the hand-made site normally restores each nginx file as it was before the
+    adoption. But a file may also contain other sites, which may have changed since. If the original
+    text would break such a site, the result has a corrected text for the file.
     """
     facts = run.facts(lb)
     if facts.adoption != "done":

@@ -20,10 +20,11 @@ from session_cluster.rollout.proof.differences import (
 )
 from session_cluster.shared.cluster.settings import Settings
 
-# The new JVM is still cold, so it gets more time.
+# Each pair is the timeout of one request and of one round of all requests, in seconds. The new site
+# gets more time, because its JVM hasn't warmed up yet.
 OLD_SITE_TIMEOUTS, NEW_SITE_TIMEOUTS = ProbeTimeouts(4, 30), ProbeTimeouts(15, 60)
-# The pause before each round of requests, in seconds. It lets timestamps in URLs change and
-# transient errors clear.
+# The pause before each round of requests, in seconds. The pauses let transient errors clear. They
+# also let a timestamp in a redirect's URL change, so that it is recognised as a varying part.
 PAUSES_OF_OLD, PAUSES_OF_NEW = (0, 1), (0, 1, 2)
 # If the old site responds with one of these statuses, its normal response is unknown, so the
 # request is not compared.
@@ -67,7 +68,11 @@ class SiteComparison:
                 self._before[request] = parts
 
     def differences(self) -> list[Difference]:
-        """Send the requests to the new site; return unplanned differences that survive retries."""
+        """Send the requests to the new site, and return the differences that persist on retries.
+
+        Expected differences are ignored: rejections by a rate limit or by maintenance mode, and
+        404s for the Actuator paths that the kit hides.
+        """
         requests, seen = list(self._before), defaultdict[ProbeRequest, list[ProbeResponse]](list)
         for pause in PAUSES_OF_NEW:
             if not requests:
@@ -98,7 +103,7 @@ class SiteComparison:
         return in_maintenance or response.status == self.questions.refusals.get(request)
 
     def _is_planned_404(self, request: ProbeRequest, response: ProbeResponse) -> bool:
-        """Return whether the response is a planned 404 for a non-public Actuator path."""
+        """Return whether the response is a 404 for an Actuator path that the kit hides."""
         settings, actuator = self.settings, self.settings.actuator
         if response.status != 404 or actuator.has_own_port:
             return False
@@ -107,7 +112,7 @@ class SiteComparison:
         return f"{path}/".startswith((f"{base}/", f"{actuator.base}/")) and not is_public
 
     def summary(self, accepted: int) -> Iterator[str]:
-        """Describe a comparison that has passed."""
+        """Describe a passed comparison, in which the operator allowed `accepted` differences."""
         result = f"accepted differences: {accepted}" if accepted else "no unplanned difference"
         if self._compared:
             yield f"compared {self._compared} requests with the old site; {result}"

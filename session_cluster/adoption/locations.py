@@ -11,12 +11,14 @@ from roles.lb.own_routes import kind_of, matches_pattern
 from roles.lb.syntax import Directive
 from session_cluster.rollout.proof.entrances import MADE_UP
 
-# Directives that run a program or mirror the request, whatever its path and method are.
+# Directives that run a program or mirror the request. In a location with such a directive, any
+# request may have side effects.
 RUNS_SOMETHING = re.compile(
     r"(fastcgi|uwsgi|scgi|grpc|memcached)_pass|content_by_lua\w*|js_content|perl|mirror"
 )
 ON_THIS_HOST = re.compile(r"unix:.*|(127\.[\d.]+|localhost|\[::1\]|0\.0\.0\.0)(:\d+)?")
-# These two match parts of a location's regex: a group with no nested group, and a wildcard like .*
+# Patterns for turning a location's regex into an example path. INNERMOST_GROUP matches a group such
+# as (png|jpg), and captures the first alternative. ANY_TEXT matches a wildcard such as .*
 INNERMOST_GROUP = re.compile(r"(?<!\\)\((?:\?:|\?P?<\w+>)?([^()|]*)[^()]*\)")
 ANY_TEXT = re.compile(r"(?:(?<!\\)\.|\\w|\[[^]]*\])[*+]")
 RATE = re.compile(r"rate=([1-9]\d{0,8})r/([sm])")
@@ -55,7 +57,10 @@ def _encoded(path: str) -> str:
 
 
 def _example(pattern: str) -> str:
-    """Return a path that a simple regular expression may match."""
+    """Guess a path that matches a location's regex, such as /api/v1 for ^/api/(v1|v2)$.
+
+    The guess may be wrong for a complex regex, so the caller must verify it.
+    """
     text = pattern
     while INNERMOST_GROUP.search(text):
         text = INNERMOST_GROUP.sub(r"\1", text)

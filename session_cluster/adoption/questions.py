@@ -17,8 +17,9 @@ from session_cluster.shared.cluster.settings import Settings
 
 MOST_REQUESTS = 300
 UNKNOWN_HOST = f"{MADE_UP}.invalid"
-# Requests are spaced out to stay within nginx's rate limits. The pause is the interval that the
-# limit requires, capped at LONGEST_INTERVAL seconds, times MARGIN to allow for nginx's clock.
+# Requests are spaced out to stay within nginx's rate limits (limit_req). The pause is the interval
+# that the limit requires, but at most LONGEST_INTERVAL seconds. It is then multiplied by the safety
+# factor MARGIN. For example, rate=10r/s gives a pause of 0.11 s.
 LONGEST_INTERVAL, MARGIN = 1, 1.1
 
 
@@ -32,14 +33,18 @@ class ComparisonRequests:
     # The requests that the new server blocks (the setting `nginx_site`) still proxy to the
     # hand-made site's app (the setting `adopt_apps`).
     to_old_app: set[ProbeRequest] = field(default_factory=set)
-    # The arguments of each nginx `location` for which a test request might have side effects.
+    # The locations that aren't tested because a request might have side effects, such as "~
+    # \.php$".
     left_out: set[str] = field(default_factory=set)
     beyond_limit: int = 0
 
 
 @dataclass(frozen=True)
 class Block:
-    """A server block of the old site or of nginx_site."""
+    """A server block of the hand-made site or, if `is_new`, of the file that replaces that site.
+
+    `entrances` are the combinations of host name, address and port that reach the block.
+    """
 
     server: Directive
     configuration: NginxConfiguration
@@ -100,7 +105,11 @@ class _Chooser:
             yield ProbeRequest(entrance._replace(host=UNKNOWN_HOST), "/")
 
     def _other_pages(self) -> list[ProbeRequest]:
-        """Return the requests for all locations, starting with each block's first host name."""
+        """Return the requests for all locations, under all host names.
+
+        The requests for each server block's first host name come first, so that the limit
+        MOST_REQUESTS cuts off the requests for aliases before any others.
+        """
         first, others = list[ProbeRequest](), list[ProbeRequest]()
         for block in (each for each in self.blocks if each.entrances):
             pages = list(self._pages_of(block))
@@ -128,8 +137,9 @@ class _Chooser:
         blocks = self.blocks_at.get(request.entrance, [])
         handlers = [(block, block.handler(request.path)) for block in blocks]
         leaving = [h for block, h in handlers if block.configuration.leaves_the_site(h, self.known)]
-        # If the new site proxies the request to the app, send it even if the old backend looks
-        # external: the old file may name the app in a way that only nginx can resolve.
+        # Skip a request that may run a program or reach a third party, except for GET /. But if the
+        # new site proxies the request to the app, the old backend may only look external. For
+        # example, the old file may use a host name for the app. Such a request is sent.
         is_apps = any(self._proxies_to_app(block, handler) for block, handler in handlers)
         is_start_page = (request.method, request.path) == ("GET", "/")
         if leaving and not is_apps and not is_start_page:
@@ -168,7 +178,7 @@ def _one_per_port(entrances: Sequence[Entrance]) -> list[Entrance]:
 
 
 def _app_pages(settings: Settings) -> list[str]:
-    """Return the public paths of the start page, the scripted test GETs and the health checks."""
+    """Return the app's paths to compare: start page, GETs of the setting `journey`, Actuator."""
     actuator = settings.actuator
     journey = [step.path for step in settings.journey if step.method == "GET"]
     endpoints = [f"{actuator.base}/{name}" for name in ("health", *settings.public_endpoints)]

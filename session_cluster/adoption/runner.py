@@ -45,14 +45,14 @@ def runner_of(run: Run, goal: Goal, is_recovery: bool = False) -> Runner:
 
 
 class AdoptingRunner(Runner):
-    """A rollout during which the old site serves, until all servers have passed their checks."""
+    """A rollout in which the old site serves visitors until all new JVMs have passed the checks."""
 
     def __init__(self, run: Run, goal: Goal) -> None:
         self._cluster = run.cluster
         self._has_cut_over = False
         self._probe: Visitor | None = None
         super().__init__(run, goal)
-        # The comparison with the old site replaces the check of the start pages.
+        # Disable the base class's check of the start pages, because `_compare` covers these pages.
         self.start_pages = None
 
     @property
@@ -68,7 +68,8 @@ class AdoptingRunner(Runner):
         self.old_site = old_apps_of(self.run)
         plan = super()._make_plan()
         plan.losses |= dict.fromkeys(lost_by_adoption(self._cluster.settings, self.old_site))
-        # An interrupted deploy may have left JVMs that are up to date but were never watched.
+        # An interrupted deploy may have left up-to-date JVMs, for which the planner adds no watch.
+        # These JVMs were never monitored for errors, so add the watch.
         if self.goal.watches and not plan.slots("watch"):
             plan.steps.append(Step("watch", self.final_slots(plan)))
         return plan
@@ -78,7 +79,8 @@ class AdoptingRunner(Runner):
 
     def routing(self, step: Step) -> Routing:
         old = self.old_site
-        # Drain nginx's requests first, because the old app may abort them when it is stopped.
+        # After the reload, wait for nginx's open requests, because the old app may abort them when
+        # it is stopped later. Don't wait if old apps have to stop before the new JVMs start.
         routing = replace(super().routing(step), drains=not old.stopping)
         if all(each.member in old.stopping for each in old.apps):
             return routing

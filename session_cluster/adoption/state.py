@@ -17,7 +17,10 @@ ID_LENGTH = 8
 
 
 def is_pending(run: Run) -> bool:
-    """Return whether a load balancer still serves the old site, or may roll back to it."""
+    """Return whether a load balancer still serves the old site, or awaits the final confirmation.
+
+    Until a deploy confirms the adoption, the load balancer may restore the old site by itself.
+    """
     named = set(run.settings.adopt_nginx)
     return any(
         facts.adoption != "done" and (facts.adoption or named & {s.file for s in facts.nginx_sites})
@@ -43,7 +46,7 @@ def ends_draining(run: Run) -> bool:
 
 
 def keeps_visitors(run: Run) -> bool:
-    """Return whether a running old app must keep serving its in-memory sessions."""
+    """Return whether the hand-made site's app must keep serving the sessions in its memory."""
     if not run.settings.adopt_apps or ends_draining(run) or not running_apps(run):
         return False
     if is_pending(run):
@@ -52,7 +55,11 @@ def keeps_visitors(run: Run) -> bool:
 
 
 def old_backends(run: Run, state: str = ADOPTED) -> list[Backend]:
-    """Return all old apps as backends, in order, so that ip_hash maps visitors as before."""
+    """Return the hand-made site's JVMs as nginx backends, including the JVMs that have stopped.
+
+    ip_hash sends each visitor to the same JVM as before only if the number and the order of the
+    backends are unchanged.
+    """
     return [
         Backend(sha256(address.encode()).hexdigest()[:ID_LENGTH], address, Profile.STICKY, state)
         for address in run.settings.adopt_apps

@@ -1,4 +1,4 @@
-"""Stops or drains the hand-made site's app once the adoption (the kit's takeover) is confirmed."""
+"""Stops or drains a hand-made site's app (the old app) after the kit has adopted the site."""
 
 from collections.abc import Iterator
 

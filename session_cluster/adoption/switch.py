@@ -29,9 +29,10 @@ UNSEEN = "in the old app, which adopt_apps doesn't name"
 
 @dataclass(frozen=True)
 class OldApps:
-    """The running old apps with their names.
+    """The running JVMs of the hand-made site. `apps` maps each JVM to its name in messages.
 
-    `backends` is empty unless the old apps keep serving their in-memory sessions.
+    `backends` are nginx's upstream entries for these JVMs. The list is empty unless the JVMs keep
+    serving their in-memory sessions after the switch.
     """
 
     apps: Mapping[OldAppEndpoint, str]
@@ -63,7 +64,7 @@ def old_apps_of(run: Run) -> OldApps:
 
 
 def lost_by_adoption(settings: Settings, old: OldApps) -> list[str]:
-    """Return a phrase for each old app that will lose an unknown number of sessions."""
+    """Return where the switch loses sessions, as phrases such as "in shop.service on app1"."""
     in_memory = old.apps.items() if not settings.session_profile.in_redis else ()
     stopped = [f"in {name}" for app, name in in_memory if app.member in old.stopping]
     return stopped if settings.adopt_apps else [UNSEEN]
@@ -121,7 +122,8 @@ def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
 def restore_old_site(run: Run, hosts: Sequence[Member], crowded: Sequence[Member]) -> None:
     """Start the old apps, restore nginx's files and stop the kit's JVMs; raises RefusedError.
 
-    `crowded` hosts can't run both apps, so the kit's JVMs stop first and nginx delays requests.
+    `crowded` lists the hosts that can't run the old app and the kit's JVM at once. On these hosts,
+    the kit's JVMs stop first, and nginx delays requests until the old app has started.
     """
     old_backends = state.old_backends(run, "active")
     if crowded:
@@ -139,7 +141,8 @@ def restore_old_site(run: Run, hosts: Sequence[Member], crowded: Sequence[Member
 def _route(run: Run, backends: Sequence[Backend]) -> None:
     """Point nginx at these backends, ignoring errors.
 
-    After an error, visitors' requests fail for a while instead of being delayed.
+    This routing only serves to delay requests while the old app starts. If it can't be loaded,
+    requests fail for a while, but the old site can still be restored.
     """
     if backends:
         routing = Router(run).routing(Step("route"), backends)

@@ -4,7 +4,8 @@ groups:
 - name: session-cluster
   rules:
     - alert: SessionClusterSiteDown
-      # A host that is switched off has no metrics, but the other hosts still report its role as needed.
+      # Fires if a role (such as app or redis) has no healthy host, or if no Redis accepts writes. A host that is
+      # switched off has no metrics, so every host lists all of the site's roles in session_cluster_role_needed.
       expr: (max by (job, app, site, role) (session_cluster_role_needed or session_cluster_up)
         unless max by (job, app, site, role) (session_cluster_up) == 1)
         or label_replace(max by (job, app, site) (session_cluster_redis_accepts_writes) == 0, "role", "redis", "", "")

@@ -4,8 +4,8 @@
 #                 (`restart REASON`) and how much Redis has to load again (`holds KEYS`, `occupies BYTES`)
 #   action=apply  applies the configuration, if possible without a restart
 #   action=users  prints the users that Redis would have, with their password hashes
-# Other apps' users don't change. Passwords are generated once, on the host. With several Redis hosts (replicates=yes),
-# the primary generates the shared passwords, and the kit passes them to the replicas.
+# The Redis users of other apps on this host are preserved. Passwords are generated once, on the host. With several
+# Redis hosts (replicates=yes), the primary generates the shared passwords, and the kit passes them to the replicas.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/sentinel_host.sh

@@ -7,8 +7,8 @@ REDISCLI_AUTH=$redis_password
 export REDISCLI_AUTH
 [ -z "$leading" ] || client="$client -h $(sh -c "$leading")"
 
-# The keys are handled in Lua, because they may be binary. SCAN is limited to the Redis type string, which Spring uses
-# for cache entries.
+# A Lua script scans and deletes the keys inside Redis, because a key may contain bytes that the shell can't handle.
+# SCAN is limited to the Redis type "string", which Spring uses for cache entries.
 some='local function has(key, prefixes)
     for prefix in prefixes:gmatch("%S+") do
         if key:sub(1, #prefix) == prefix then return true end

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2034
-# Deletes the sessions of the kit's test visitors in this host's Redis. Connects with the installed port and TLS
-# configuration, which may differ from the current settings. On a replica, nothing is deleted.
+# Deletes the sessions of the kit's test visitors in this host's Redis. Connects with the port and TLS configuration
+# that Redis has now, because the operator's settings may not be deployed yet. On a replica, nothing is deleted.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/forget.sh

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2034
-# Lists the sessions in this host's Redis. Connects with the installed port and TLS configuration, which may differ from
-# the current settings.
+# Lists the sessions in this host's Redis. Connects with the port and TLS configuration that Redis has now, because the
+# operator's settings may not be deployed yet.
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/list.sh
 REDISCLI_AUTH=$(cat "$redis_admin_password_file")

@@ -3,9 +3,10 @@
 #   protocols=both  both ports, while the app servers switch one by one
 #   protocols=tls   only the TLS port, unless another app needs the plain port
 #   protocols=""    only the plain port, unless another app needs TLS
-# If `settings` is empty, the installed TLS settings are kept for clients that still use them. With several Redis hosts
-# (replicates=yes), this script runs on a new host before Redis is configured. The script installs the primary's CA and
-# the TLS files, which Redis reads when it starts.
+# `settings` holds Redis's tls-* directives, and is empty when this app turns TLS off. The installed directives are then
+# kept for as long as any client needs TLS.
+# With several Redis hosts (replicates=yes), this script runs on a new host before Redis is configured. The script
+# installs the primary's CA and the TLS files, which Redis reads when it starts.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/redis_tls.sh
@@ -76,8 +77,8 @@ install_supplied_certificate() {
 
 wait_for_other_runs "$redis_state" "$busy_timeout"
 mkdir -p "$apps"
-# While the file contains "changing", other apps' deploys close neither of the two ports. If this script is interrupted,
-# that value also makes the next deploy repeat the change.
+# While this app's file contains "changing", other apps' deploys close neither the TLS port nor the plain port. If this
+# script is interrupted, that value also makes the next deploy repeat the change.
 echo changing >"$apps/$app_name"
 if [ -n "$settings" ]; then
     if [ -n "$supplied_certificate" ]; then
@@ -88,7 +89,8 @@ if [ -n "$settings" ]; then
     fi
     # shellcheck disable=SC2046
     redis_config_set $(printf '%s\n' "$settings" | grep '^tls-')
-    # Once this file exists, redis_options selects the TLS port, so Redis must already listen on that port.
+    # Write the file only after CONFIG SET has opened the TLS port. As soon as the file exists, redis_options makes
+    # every redis-cli call use that port.
     place "$redis_tls_settings" 0644 "$settings"
 fi
 if all_speak_tls; then

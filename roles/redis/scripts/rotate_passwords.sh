@@ -102,7 +102,7 @@ end_older_connections() { # end_older_connections UNIT
 }
 
 wait_for_other_runs "$redis_state" "$busy_timeout"
-# A new Redis host gets its passwords when it is configured.
+# Skip a new Redis host, which has no passwords to rotate. redis.sh gives it passwords later.
 [ -s "$redis_admin_password_file" ] || exit 0
 case "$action" in
 accept)

@@ -69,8 +69,9 @@ def _headers(location: Directive, host: str) -> list[str]:
 def _redirect(proxy_pass: Directive, location: Directive) -> list[str]:
     """Return an explicit proxy_redirect line if the location relied on nginx's default.
 
-    nginx has no default if proxy_pass contains a variable. A location nested in another proxying
-    location inherits the outer proxy_redirect.
+    nginx derives the default from the proxy_pass URL, which the kit is about to change. No line is
+    needed if that URL contains a variable, because nginx then applies no default. Nor does a
+    location inside another proxying location need a line, because it inherits the outer rule.
     """
     passes_around = (block.named("proxy_pass") for block in [*location.outward()][1:])
     if "$" in proxy_pass.value or location.inherited("proxy_redirect") or any(passes_around):

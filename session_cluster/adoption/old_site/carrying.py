@@ -43,7 +43,8 @@ from session_cluster.adoption.old_site.survey import Process
 EXCLUDE = canonical("spring.autoconfigure.exclude")
 BOOT2_REDIS = re.compile(r"springredis(host|port|url|username|password|database|ssl)")
 FORWARDING = "server.forward-headers-strategy"
-# Canonical names of properties that the kit's checks read, or that it sets for Redis.
+# Matches the properties that the kit reads in its checks, or sets for Redis. The names are in
+# canonical form (lower case, no separators), so spring.cache.type is "springcachetype".
 READ_BY_THE_KIT = re.compile(
     r"spring(flyway|liquibase)(?!url$|user$|password$).+|springcache(type|rediskeyprefix)"
     r"|springjpa(hibernateddlauto|generateddl|.*hbm2ddlauto.?)|serverservletsessioncookiename"
@@ -62,7 +63,7 @@ OPTIONS_FILE = "jvm.options"
 IN_OPTIONS_FILE = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
 DISTRIBUTIONS_JAVA = re.compile(r"/usr/lib/jvm/java-\d+-openjdk-\w+/bin/java")
 # Options of the old app's systemd unit that need no "Not carried over" note. Either the kit's unit
-# covers the option, or the kit reads the option's effect from the running process.
+# has an equivalent, or the kit copies the option's effect, such as the umask, from the old process.
 UNIT_OPTIONS = re.compile(
     r"Description|Documentation|After|Wants|WantedBy|Type|User|Group|WorkingDirectory|ExecStart"
     r"|Environment(File)?|SuccessExitStatus|Restart(Sec)?|Standard\w+|SyslogIdentifier|LimitNOFILE"
@@ -72,7 +73,11 @@ UNIT_OPTIONS = re.compile(
 
 @dataclass
 class Carried:
-    """Settings, the content of app_env_file and of app_files, and what the user must know."""
+    """The configuration that is carried over from the hand-made app to the kit.
+
+    `properties`, `variables` and `files` are the content for the settings `spring_properties`,
+    `app_env_file` and `app_files`. `notes` and `to_do` are messages for the operator.
+    """
 
     settings: dict[str, object] = field(default_factory=dict)
     properties: dict[str, str] = field(default_factory=dict)
@@ -92,7 +97,11 @@ def _is_secret(name: str, value: str) -> bool:
 
 
 def free_ports(taken: Iterable[int], start: int) -> Iterator[int]:
-    """Yield each free port whose paired port, for the server's second JVM, is free too."""
+    """Yield the ports that the new app could use.
+
+    An app server runs two JVMs during a release. The second JVM's port is derived from the first
+    JVM's port, so both ports must be free.
+    """
     used = set(taken)
     return (p for p in count(max(start, 8080)) if used.isdisjoint((p, second_port_of(p))))
 
@@ -164,7 +173,10 @@ def _can_work_in(folder: str, defaults: AppSettings) -> bool:
 def _carry_paths(
     carried: Carried, instance: RunningApp, configuration: Configuration, ports: Iterator[int]
 ) -> None:
-    """Copy the properties that locate the site and Actuator; move a separate Actuator port."""
+    """Copy the properties that determine the URLs of the site and of Actuator.
+
+    If Actuator has a separate port, choose a new port, because the old app still uses the old one.
+    """
     carried.properties |= {
         name: value for name in HEALTH_URL_PROPERTIES if (value := configuration.value(name))
     }
@@ -192,15 +204,19 @@ def _carry_redis(
 
 
 def _carry_locations(started: LaunchConfiguration, configuration: Configuration) -> None:
-    """Move spring.config.* to JVM options, because Spring reads spring_properties too late."""
+    """Turn properties such as spring.config.location into -D options of the JVM.
+
+    Spring needs these properties before it loads any configuration file. They can't go into the
+    setting `spring_properties`, which itself becomes such a file.
+    """
     steering = {
         name: configuration.value(name)
         for name in (LOCATION, MORE_LOCATIONS, "spring.config.name", "spring.config.import")
         if canonical(name) in started.names
     }
     started.remove(steering)
-    # The kit sets additional-location itself. Appending the app's value to spring.config.location
-    # preserves the order of precedence.
+    # The kit needs spring.config.additional-location for its own file. So append the app's
+    # additional locations to spring.config.location, which preserves their precedence.
     if more := steering.pop(MORE_LOCATIONS, ""):
         steering[LOCATION] = f"{steering.get(LOCATION) or DEFAULT_LOCATIONS},{more}"
     started.options += (f"-D{name}={value}" for name, value in steering.items())
@@ -278,7 +294,10 @@ def _carry_properties(carried: Carried, started: LaunchConfiguration) -> None:
 
 
 def _carry_options(carried: Carried, started: LaunchConfiguration, folder: str) -> None:
-    """Copy JVM options to app_java_opts, using an @file for secrets and special characters."""
+    """Copy the JVM options to the setting `app_java_opts`.
+
+    Options with secrets or special characters go into a private argument file (`java @file`).
+    """
     plain, private = list[str](), list[str]()
     for option in started.options:
         name, _, value = option.removeprefix("-D").partition("=")

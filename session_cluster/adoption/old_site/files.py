@@ -27,7 +27,7 @@ PUBLIC_DIRECTIVES = re.compile(
 class AdoptedFiles:
     """The files to write, by path relative to the inventory's folder.
 
-    Each `add_` method returns the settings, or the value, that refer to the added files.
+    `add_secrets` and `add_nginx` return the settings that refer to the files which they add.
     """
 
     def __init__(self, inventory: Path) -> None:
@@ -93,7 +93,8 @@ def seems_secret(directive: Directive) -> bool:
     words = [word.strip("()") for word in directive.words]
     if directive.name == "map":
         words += [each.name for each in directive.children if each.name != "default"]
-    # The value follows the first name that suggests a secret.
+    # Only the words after a name that suggests a secret can be the secret, such as "abc" in
+    # `proxy_set_header X-Api-Key abc`.
     _, *values = list(dropwhile(lambda word: not NGINX_SECRET.search(word), words)) or [""]
     line = " ".join(words)
     if PUBLIC_DIRECTIVES.fullmatch(line):

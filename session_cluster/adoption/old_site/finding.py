@@ -38,10 +38,10 @@ BY_HAND = (
 
 @dataclass(frozen=True)
 class OldSite:
-    """A hand-made site, as each load balancer's routes (proxy_pass directives) to the app.
+    """A hand-made site. `routes` has each load balancer's proxy_pass directives for the app.
 
-    The file for the setting `nginx_site` is built from the first load balancer's server blocks.
-    `other_ports` holds the routes to other ports of the same JVMs, usually to Actuator.
+    `other_ports` holds the routes to other ports of the same JVMs, usually to Actuator. The kit
+    copies the first load balancer's server blocks into the file for the setting `nginx_site`.
     """
 
     routes: dict[OldNginx, list[ProxyRoute]]
@@ -89,9 +89,9 @@ class OldSite:
 
 
 def find_site(hosts: Sequence[OldHost], domains: Sequence[str], old_app: str = "") -> OldSite:
-    """Return the Java app that nginx serves; raises RefusedError.
+    """Return the hand-made site on these hosts; raises RefusedError if none can be taken over.
 
-    If there are several apps, `domains` or `old_app` (PORT or ADDRESS:PORT) selects one.
+    If nginx serves several Java apps, `domains` or `old_app` (PORT or ADDRESS:PORT) selects one.
     """
     fronts = [OldNginx(host, hosts) for host in hosts]
     apps = _by_app([route for front in fronts for route in front.routes])
@@ -121,8 +121,8 @@ def _is_at(route: ProxyRoute, old_app: str) -> bool:
 def _by_app(routes: Sequence[ProxyRoute]) -> list[list[ProxyRoute]]:
     """Group the routes by app.
 
-    Routes belong together if they share a JVM, or if they lead to the same JAR name and loopback
-    port: each load balancer may run a local copy of the app.
+    Two routes belong to the same app if they share a JVM. Each load balancer may also run a local
+    copy of the app, so routes with the same JAR name and loopback port are grouped too.
     """
     apps: list[tuple[set[object], list[ProxyRoute]]] = []
     for route in routes:

@@ -28,7 +28,7 @@ from session_cluster.adoption.old_site.targets import URL, ProxyTarget, possible
 MOST_INCLUDES = 5
 KITS_MARK = "Made by the deploy"
 OWN_SITE_SUFFIX = ".session-cluster.conf"
-# Options of an upstream's server that change which one ip_hash chooses.
+# Matches the options of an upstream's `server` line that change how ip_hash distributes visitors.
 WEIGHTS = re.compile(r"weight=(?!1$)|down$")
 
 
@@ -105,7 +105,7 @@ class OldNginx:
         self.routes = [route for route in self._routes() if route.instances]
 
     def upstream_names(self, routes: Sequence[ProxyRoute]) -> set[str]:
-        """Return the names of the upstreams in the files that the adoption doesn't delete."""
+        """Return the names of the upstreams that remain on the host after the adoption."""
         gone = {self._leaving(f) for f in self.files_of(routes) if not self._staying(f, routes)}
         return {name for name, (file, _) in self._upstreams.items() if file not in gone}
 
@@ -201,7 +201,8 @@ class OldNginx:
         used = {route.file for route in routes}
         upstreams = {route.upstream[1].value for route in routes if route.upstream}
         for file in {route.upstream[0] for route in routes if route.upstream}:
-            # A file with further upstreams or maps may serve other sites too.
+            # Move the upstream's file into nginx_site only if the file contains nothing else. Other
+            # upstreams or maps in the file may serve other sites.
             if all(each.value in upstreams for each in parse(self._files[file]).children):
                 used.add(self._leaving(file))
         return [
@@ -227,7 +228,7 @@ class OldNginx:
         return files
 
     def own_file(self, routes: Sequence[ProxyRoute], app_name: str) -> str:
-        """Return the text of nginx_site: the old files, merged and proxying to the kit's app."""
+        """Return the text of nginx_site: the merged old files, with routes to http://<app_name>."""
         parts = []
         upstreams = {route.upstream[1].value for route in routes if route.upstream}
         for file in self.files_of(routes):
@@ -254,9 +255,10 @@ class OldNginx:
         logs = (
             log for s in self._servers(file) if s not in others for log in s.below("access_log")
         )
-        # nginx must read a log_format or a map_hash_* size before its first use, but may read the
-        # kit's files before this file. So if the app's server blocks use a log_format from this
-        # file, or if this file sets a map size, the whole file moves into nginx_site.
+        # If the file contains other sites, they normally remain in it, along with all directives
+        # outside server blocks. But nginx must read a log_format or a map_hash_* size before its
+        # first use, and may read the kit's files first. So the whole file moves into nginx_site if
+        # it sets a map size, or defines a log_format that the app's server blocks use.
         depends_on_order = any(formats.intersection(each.values) for each in logs) or any(
             each.name in BEFORE_ALL_MAPS for each in shared
         )

@@ -23,7 +23,8 @@ WITH_VALUE = (
     "--patch-module",
     "--enable-native-access",
 )
-# In an @file, # begins a comment. Quoted text ends at a line break, unless a backslash escapes it.
+# Patterns for a Java argument file (`java @file`). In such a file, # begins a comment, and quoted
+# text ends at a line break unless a backslash escapes the line break.
 QUOTED_IN_FILE = r"""(["'])((?:\\\r?\n|\\.|(?!\1)[^\\\r\n])*)\1?"""
 PART_IN_FILE = re.compile(rf"""{QUOTED_IN_FILE}|([^\s"'#]+)|#.*|\s+""")
 PART_IN_VARIABLE = re.compile(r"""(["'])(.*?)\1|([^\s"']+)|\s+""", re.DOTALL)
@@ -34,9 +35,10 @@ Read = Callable[[str], str | None]
 
 @dataclass(frozen=True)
 class JavaCommand:
-    """A parsed `java` command, in which each option and its value form one string.
+    """A parsed `java` command.
 
-    `jar` is the path as written, or "" if the command has no -jar.
+    Each entry of `options` includes the option's value, as in "--add-modules=java.sql". `jar` is
+    the path as written, or "" if the command has no -jar.
     """
 
     options: tuple[str, ...]
@@ -45,12 +47,16 @@ class JavaCommand:
 
 
 def parse_command(command: Sequence[str], variables: Mapping[str, str], read: Read) -> JavaCommand:
-    """Return what a JVM was started with. An @file that can't be read stays among the options."""
+    """Parse a JVM's command line, including options from environment variables and @files.
+
+    If an @file can't be read, the argument "@file" itself is returned as an option.
+    """
     tool, launcher, last = (
         list(_words(PART_IN_VARIABLE, variables.get(name, ""))) for name in OPTION_VARIABLES
     )
     given = list(command[1:])
-    # If `java` is a wrapper script, the command is its interpreter followed by the script's path.
+    # If `java` is a wrapper script, the command begins like `/bin/sh /opt/bin/java`. Skip the
+    # script's path too.
     if given and re.fullmatch("/.*/java", given[0]):
         del given[0]
     remaining, from_file = [*launcher, *given], list[str]()

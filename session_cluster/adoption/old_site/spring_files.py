@@ -77,7 +77,8 @@ class SpringFiles:
             self.unread.add(source)
             return
         if importer and not source and not written.startswith("/"):
-            # Relative to the importing file, which may be in the JAR.
+            # Spring resolves such an import relative to the importing file. If that file is in the
+            # JAR, `folder` isn't absolute, and the import is skipped below.
             folder = dirname(importer.file)
         if not written or source == "classpath" or not folder.startswith("/"):
             return

@@ -1,4 +1,4 @@
-"""Reads how the old app is configured: its variables, options, arguments and files."""
+"""Reads how a hand-made site's app (the old app) is configured, for `init --adopt`."""
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
@@ -22,7 +22,8 @@ INCIDENTAL = re.compile(
     r"|DEBIAN_FRONTEND|LESS(OPEN|CLOSE)|RUNTIME_DIRECTORY|LC_TERMINAL\w*"
     r"|(SSH|DBUS|SUDO|SYSTEMD|MEMORY_PRESSURE|SDKMAN|NVM|TMUX|XDG_(SESSION|RUNTIME))(_.*)?"
 )
-# PATH entries that needn't be copied: systemd sets them, or they hold nothing that an app runs.
+# Matches standard PATH entries. A PATH with only such entries isn't copied to the new app, because
+# systemd's default PATH is sufficient.
 USUAL_FOLDER = re.compile(r"(/usr(/local)?)?/(s?bin|games)|/snap/bin")
 
 
@@ -46,11 +47,14 @@ class LaunchConfiguration:
 
     @property
     def names(self) -> set[str]:
-        """The canonical names of the properties in `given`."""
+        """The names in `given`, in canonical form: lower case and without separators."""
         return set(map(canonical, self.given))
 
     def remove(self, names: Iterable[str]) -> None:
-        """Remove properties in all their spellings, wherever they were given."""
+        """Remove properties from the variables, -D options and arguments.
+
+        All spellings match, so removing server.port also removes SERVER_PORT.
+        """
         unwanted = set(map(canonical, names))
         self.variables = {n: v for n, v in self.variables.items() if canonical(n) not in unwanted}
         self.arguments = {n: v for n, v in self.arguments.items() if canonical(n) not in unwanted}

@@ -31,8 +31,10 @@ class Process:
     """A running JVM. `writes` lists the files that it has open for writing.
 
     `user` is "" if the UID has no account. `group` is "" for the user's primary group.
-    `foreign_unit` is a systemd unit that started the JVM but may have other work. `option_files`
-    holds the name and text of each @file.
+    `option_files` holds the name and text of each argument file (`java @file`).
+
+    `unit` is the JVM's own systemd unit. If the JVM runs inside another program's unit, such as
+    cron.service, that unit is in `foreign_unit` instead.
     """
 
     id: str = text("")
@@ -63,7 +65,7 @@ class Process:
 
     @property
     def jar(self) -> str:
-        """The path of its JAR; "" if it was started in another way."""
+        """The path of the process's JAR; "" if the process wasn't started with `java -jar`."""
         written = self.java_command.jar
         return normpath(join(self.folder, written)) if written else ""
 
@@ -103,7 +105,7 @@ class Survey:
 
 
 class OldHost:
-    """A host of the site; raises RefusedError if root can't read it."""
+    """A host of the hand-made site. Raises RefusedError if the SSH user can't become root."""
 
     def __init__(self, target: Target, member: Member) -> None:
         self.name, self._shell = member.name, target.host(member)
@@ -131,7 +133,8 @@ class OldHost:
     def _run_as(self, process: Process, *command: str) -> Any:
         """Run a command with the user and groups of a process.
 
-        The app's user controls the app's paths, and could trick root into reading any file.
+        Running as root would be unsafe. The app's user could replace a configuration file with a
+        symbolic link, and so make the kit read any file on the host.
         """
         groups = ",".join([process.group_id, *process.further_group_ids])
         ids = (f"--reuid={process.user_id}", f"--regid={process.group_id}", f"--groups={groups}")

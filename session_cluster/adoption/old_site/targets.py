@@ -14,7 +14,10 @@ DEEPEST_VARIABLE = 5
 
 @dataclass(frozen=True)
 class ProxyTarget:
-    """A parsed proxy_pass URL; `host` is ADDRESS:PORT or an upstream, and `rest` follows it."""
+    """A parsed proxy_pass URL. `host` is ADDRESS:PORT or the name of an upstream.
+
+    `rest` is the text after the host, such as "/shop/" or "$request_uri".
+    """
 
     scheme: str
     host: str
@@ -30,8 +33,9 @@ def target_of(proxy_pass: Directive) -> ProxyTarget | None:
     for _ in range(DEEPEST_VARIABLE):
         if (found := URL.fullmatch(url)) and not found[2].endswith((":", ".", "-", "_")):
             target = ProxyTarget(*found.groups())
-            # If the URL has a variable, its path replaces the whole request path. Without the
-            # variable, nginx would replace only the location's prefix.
+            # `proxy_pass http://$backend/shop/` replaces the whole request path with /shop/. With a
+            # literal host, nginx would replace only the location's prefix. So such a URL can't be
+            # written without the variable.
             has_fixed_path = url != proxy_pass.value and target.rest and "$" not in target.rest
             return None if has_fixed_path else target
         url = VARIABLE.sub(lambda name: _constant(proxy_pass, name), url, count=1)
@@ -46,7 +50,7 @@ def _definitions(proxy_pass: Directive, name: str) -> list[Directive]:
 
 
 def _constant(proxy_pass: Directive, variable: re.Match[str]) -> str:
-    """Return a variable's value if it is constant at this proxy_pass, or else the variable."""
+    """Return a variable's value if it is constant at this proxy_pass, or else "$name" unchanged."""
     definitions = _definitions(proxy_pass, variable[1] or variable[2])
     if any(each.name == "map" or each.around("if") for each in definitions):
         return variable[0]
@@ -58,7 +62,11 @@ def _constant(proxy_pass: Directive, variable: re.Match[str]) -> str:
 
 
 def possible_urls(proxy_pass: Directive, url: str = "", depth: int = 0) -> Iterator[str]:
-    """Yield the URL with each value that `set` or `map` gives its first variables."""
+    """Yield the URL of a proxy_pass, and every URL that it may expand to.
+
+    Variables are expanded from left to right, with each value that a `set` or `map` can assign.
+    Partly expanded URLs are yielded too.
+    """
     url = url or proxy_pass.value
     yield url
     if depth < DEEPEST_VARIABLE and (variable := VARIABLE.search(url)):

@@ -2,15 +2,15 @@
 # Prints facts about a host's Redis, such as whether the app can log in, the number of sessions, and the replication
 # state. roles/redis/facts.py parses the output.
 
-# Sets found_options to the redis-cli options for the installed port. While an old JVM drains, the port and namespace in
-# the kit's settings may already differ from those that are installed on this host.
+# Sets found_options to the redis-cli options for the port in this host's Redis configuration. The setting redis_port is
+# only a fallback, because the operator may have changed it while a draining JVM still uses the old port.
 find_redis_options() {
     [ -z "${found_options:-}" ] || return 0
     installed_port=$(sed -n 's/^port //p' "$redis_settings" 2>/dev/null)
     found_options=$(redis_options "${installed_port:-$redis_port}")
 }
 
-# Prints the installed session namespace, which is the first key pattern in the ACL of the app's user.
+# Prints the session namespace that was last deployed, which is the first key pattern in the ACL of the app's user.
 print_installed_namespace() {
     sed -n "s/^user $app_name [^~]*~\([^ ]*\):\*.*/\1/p" "$redis_users" 2>/dev/null
 }
@@ -33,10 +33,11 @@ visitors_sessions() { # visitors_sessions KEYS
         END { for (id in keys) print keys[id], has_expires[id] + 0 }'
 }
 
-# Prints how many of SESSIONS have been logged out. The indexed repository keeps such a session for five minutes,
-# without its `expires` key and with a maxInactiveInterval of 0 (as JSON or as a serialized Java Integer). Only sessions
-# without an `expires` key are queried, and at most 500 of them. The limit matters for Spring Session's default
-# repository, in which no session has an `expires` key.
+# Prints how many of SESSIONS (the output of visitors_sessions) have been logged out. The indexed repository keeps such
+# a session for five minutes, but deletes its `expires` key and sets its maxInactiveInterval to 0. grep matches that 0
+# as JSON or as a serialized Java Integer.
+# Spring Session's default repository has no `expires` keys, so every session would have to be queried. The number of
+# queries is therefore limited to 500.
 count_logged_out() { # count_logged_out SESSIONS
     printf '%s\n' "$1" | awk '/^[A-Za-z0-9:._-]+ 0$/ && ++asked <= 500 { print "hget", $1, "maxInactiveInterval" }' |
         query_redis_with_password "$redis_admin_password_file" --no-raw | grep -cE '^"0"$|xp(\\x00){4}"$'
@@ -121,8 +122,8 @@ print_found_settings() {
         is_packaged "$redis_server" "$redis_conf" || echo "found_settings $redis_conf"
         [ ! -e "$redis_users" ] || echo "found_settings $redis_users"
     fi
-    # Sentinel rewrites its file at its first start, so the file can't be compared with the packaged version. It counts
-    # as unmodified if it monitors only the package's default primary and knows no other hosts.
+    # Sentinel rewrites sentinel.conf at its first start, so the file can't be compared with the packaged version. The
+    # file counts as unmodified if it lists only the default primary (mymaster), and no replicas or other Sentinels.
     if [ -e "$sentinel_conf" ] && ! is_marked "$sentinel_conf" &&
         grep '^sentinel \(monitor\|known-\)' "$sentinel_conf" | grep -qv ' mymaster 127.0.0.1 6379 2$'; then
         echo "found_settings $sentinel_conf"

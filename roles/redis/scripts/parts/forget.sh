@@ -5,9 +5,9 @@
 # `client` is $redis_cli with its options. No option or key contains a space, so word splitting is safe.
 delete_key() { printf '%s' "$1" | $client -x del; }
 
-# With Spring Session's indexed repository, deleting a session's `expires` key makes the app remove the session from the
-# index of sessions by user name. The app must read the session to do that, so the session gets a short TTL instead of
-# being deleted.
+# Spring Session's indexed repository has an additional `expires` key for each session. When that key is deleted, the
+# app reads the session and removes it from the index by user name. The session must still exist at that moment, so it
+# gets a short TTL. A session without an `expires` key is deleted at once.
 forget_sessions() {
     for key in $keys; do
         case $(delete_key "${key%:*}:expires:${key##*:}") in

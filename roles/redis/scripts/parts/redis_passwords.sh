@@ -3,7 +3,8 @@
 # holds the current password:
 #   FILE.coming    the next password, which is already valid
 #   FILE.leaving   the hashes of earlier passwords, which are valid until no client uses them
-# So a rotation interrupts no client, and an interrupted rotation can continue.
+# Old and new passwords are valid together, so no client is locked out. The files also let an interrupted rotation
+# resume.
 
 ensure_password() { # ensure_password FILE PASSWORD: stores PASSWORD; if it is "", keeps FILE or generates a password
     if [ -n "$2" ]; then

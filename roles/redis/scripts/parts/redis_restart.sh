@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2046
 # Finds out if the new configuration needs a restart of Redis, and why.
 
-# Directives that Redis reads only when it starts. The port could be changed at runtime, but is listed too, because the
-# script sends all other changes through the old port.
+# Directives that Redis reads only when it starts. `port` could be changed at runtime, but is listed too, because
+# redis.sh would keep sending its remaining commands to the old port.
 fixed="aclfile appenddirname appendfilename daemonize dir logfile pidfile port supervised"
 live_port=$port
 

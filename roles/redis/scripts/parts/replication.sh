@@ -55,8 +55,8 @@ configure_replication() {
         }
     elif ! is_primary; then
         # This replica is the only Redis host left in the inventory, so it must become the primary. Give it the lowest
-        # replica-priority, so that Sentinel chooses it in the failover. Sentinel reads the priorities only every ten
-        # seconds.
+        # replica-priority, so that Sentinel chooses it in the failover. hand_over waits until Sentinel has read the new
+        # priority, which can take ten seconds.
         ask_redis config set replica-priority 1 >/dev/null
         hand_over "$address"
         printf 'CONFIG SET replica-priority 100\nCONFIG REWRITE\n' | ask_redis >/dev/null

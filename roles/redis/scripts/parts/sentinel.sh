@@ -24,7 +24,7 @@ sentinel_users() {
     } | LC_ALL=C sort
 }
 
-# Prints the lines of the configuration that Sentinel itself never changes.
+# Filters a sentinel.conf on standard input down to the directives that Sentinel itself never changes.
 fixed_sentinel_lines() {
     grep -E '^((tls-)?port|bind|aclfile|protected-mode|sentinel (announce-ip|[a-z-]*-script)) ' | tr -d '"'
 }
@@ -75,7 +75,8 @@ sentinel_is_current() {
         systemctl is-enabled --quiet "$sentinel_service"
 }
 
-# Installs the failover scripts. This must happen before Redis restarts, because Redis's unit runs hand-over.sh.
+# Installs the failover scripts. This must happen before Redis restarts, because systemd runs one of them, hand-over.sh,
+# when it stops Redis.
 place_scripts() {
     place "$sentinel_script_file" 0755 "$sentinel_script"
     place "$alone_script_file" 0755 "$alone_script"

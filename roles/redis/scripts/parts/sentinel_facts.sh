@@ -3,7 +3,7 @@
 # closes the app's connections to a former primary.
 
 print_sentinel() {
-    # This runs only for a Sentinel that the kit has set up, so the port in Debian's default file isn't reported.
+    # Print the port that is in use. With TLS, the file has "port 0" and a tls-port line.
     sed -n 's/^\(tls-\)*port \([1-9]\)/sentinel_listens \2/p' "$sentinel_conf"
     # shellcheck disable=SC2046
     primary=$(REDISCLI_AUTH=$(cat "$redis_admin_password_file") timeout 2 "$redis_cli" $(sentinel_options) \

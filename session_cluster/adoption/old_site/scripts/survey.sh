@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2034
-# Prints nginx's configuration and the running Java apps, except the kit's. Changes nothing. Each app's lines begin
-# with its process ID; values that may have line breaks are in base64.
+# Prints nginx's configuration and facts about the running Java apps that the kit didn't start. Changes nothing. The
+# lines about an app begin with its process ID, as in "1234:port 8080". Values that may contain line breaks are in
+# base64.
 . engine/scripts/parts/agent.sh
 
 encoded() { base64 -w 0; }
