@@ -85,7 +85,7 @@ def _renew(state: State, host: Host, redis: RedisRun) -> bool:
     return done
 
 
-def _forget(state: State, host: Host, redis: RedisRun) -> bool:
+def _disable_on_all_hosts(state: State, host: Host, redis: RedisRun) -> bool:
     return _on_each_host(redis, RotationStep.FORGET, redis.group.members)
 
 
@@ -105,4 +105,4 @@ def disable_old_passwords(redis: RedisRun, member: Member) -> Commands:
     The operator skips hosts with the setting `without`. A skipped host gets no new password.
     """
     if member == redis.group.members[0] and _is_under_way(redis) and not redis.group.without:
-        yield FunctionCommand(_forget, (redis,), {})
+        yield FunctionCommand(_disable_on_all_hosts, (redis,), {})

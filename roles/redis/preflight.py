@@ -127,14 +127,14 @@ def shared_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -> 
         return None
     names = " and ".join(user.name for user in others)
     return (
-        _shared_sentinel(group, facts, names)
-        or _other_port(group, facts, names)
-        or _other_memory(group, facts, names)
-        or _shared_keys(group, others)
+        _sentinel_conflict(group, facts, names)
+        or _port_conflict(group, facts, names)
+        or _memory_conflict(group, facts, names)
+        or _key_prefix_conflict(group, others)
     )
 
 
-def _other_port(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:
+def _port_conflict(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:
     configured, found = group.settings.redis_port, facts.redis_listens
     if found in (None, configured):
         return None
@@ -144,7 +144,7 @@ def _other_port(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:
     )
 
 
-def _other_memory(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:
+def _memory_conflict(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:
     percent, found_mb = group.settings.redis_memory_percent, facts.redis_memory_mb
     if percent is None or found_mb is None:
         return None
@@ -159,7 +159,7 @@ def _other_memory(group: RedisGroup, facts: RedisFacts, names: str) -> str | Non
     )
 
 
-def _shared_keys(group: RedisGroup, others: Sequence[RedisUser]) -> str | None:
+def _key_prefix_conflict(group: RedisGroup, others: Sequence[RedisUser]) -> str | None:
     settings = group.settings
     own = {settings.session_keys: f"session_namespace is {settings.session_namespace!r}"}
     own |= {prefix: f"redis_key_prefixes has {prefix!r}" for prefix in settings.redis_key_prefixes}
@@ -198,7 +198,7 @@ def port_change_error(group: RedisGroup, member: Member, facts: RedisFacts) -> s
     return None
 
 
-def _shared_sentinel(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:
+def _sentinel_conflict(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:
     """Return an error if the inventory lists one Redis host, but that host runs Sentinel.
 
     `names` lists the other apps that use the host's Redis, and may therefore need Sentinel.

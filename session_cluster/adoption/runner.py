@@ -93,7 +93,7 @@ class AdoptingRunner(Runner):
         try:
             act(self.run, "begin", self._hosts)
             self._on_each(lambda comparison: comparison.ask_old_site(), "Ask the old site")
-            self._write_probe()
+            self._create_probe_session()
             super().roll_out()
             # Confirm on the load balancers last. The old app must remain available for as long as a
             # load balancer may roll back to it.
@@ -114,14 +114,14 @@ class AdoptingRunner(Runner):
         if step.action == "watch":
             still_running = [] if self.old_site.stopping else list(self.old_site.apps)
             return self.checks.watch(step.slots, (), still_running[:1])
-        if step.action == "start" and (problems := self._make_room(step)):
+        if step.action == "start" and (problems := self._stop_conflicting_old_apps(step)):
             return problems
         if step.action == "route":
             self._has_cut_over = self.progress.record.has_visitors = True
         problems = super()._take(step)
         if step.is_final and self._comparisons and not problems:
             self._compare()
-        return problems or (self._unread_session(step) if step.action == "check" else [])
+        return problems or (self._check_probe_session(step) if step.action == "check" else [])
 
     def _new_comparisons(self) -> list["SiteComparison"]:
         # Imported lazily, because only the adopting deploy needs these modules.
@@ -170,7 +170,7 @@ class AdoptingRunner(Runner):
             self.progress.say(each.lb.name, each.summary(accepted=len(found[each.lb])))
         self._comparisons = []
 
-    def _make_room(self, start: Step) -> list[Problem]:
+    def _stop_conflicting_old_apps(self, start: Step) -> list[Problem]:
         """Stop the old apps that can't run alongside the JVMs that this step starts.
 
         If no new JVM serves yet, first make nginx delay incoming requests.
@@ -191,12 +191,12 @@ class AdoptingRunner(Runner):
         address = f"{self._cluster.member(slot.server).url_address}:{slot.port}"
         return Backend(slot.id, address, slot.profile, held_by=self.goal.lock_id)
 
-    def _write_probe(self) -> None:
+    def _create_probe_session(self) -> None:
         if self.old_site.apps and not self._in_memory:
             first = next(iter(self.old_site.apps))
             self._probe = self.checks.visitors.session_of_old_app(first)
 
-    def _unread_session(self, check: Step) -> list[Problem]:
+    def _check_probe_session(self, check: Step) -> list[Problem]:
         probe, self._probe, slot = self._probe, None, check.slots[0]
         if not (error := probe and self.checks.visitors.unreadable(slot, probe)):
             return []

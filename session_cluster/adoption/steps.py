@@ -34,7 +34,7 @@ def end_old_app(run: Run, member: Member) -> Commands:
     yield script_step(run, *call, BUSY_TIMEOUT + 2 * OLD_STOP_SECONDS)
 
 
-def _outliving(run: Run) -> str:
+def _running_old_app_names(run: Run) -> str:
     """Return the names of the old apps that still run after a completed adoption."""
     if not run.settings.adopt_apps or not is_done(run):
         return ""
@@ -42,7 +42,7 @@ def _outliving(run: Run) -> str:
 
 
 def announced_old_apps(run: Run) -> Iterator[str]:
-    names = _outliving(run)
+    names = _running_old_app_names(run)
     if names and keeps_visitors(run):
         yield (
             f"Visitors from before the adoption stay with {names}, whatever this run deploys. "
@@ -53,5 +53,5 @@ def announced_old_apps(run: Run) -> Iterator[str]:
 
 
 def lost_with_old_apps(run: Run) -> Iterator[str]:
-    if ends_draining(run) and (names := _outliving(run)):
+    if ends_draining(run) and (names := _running_old_app_names(run)):
         yield f"The sessions in {names} end."

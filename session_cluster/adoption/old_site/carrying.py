@@ -87,7 +87,7 @@ class Carried:
     to_do: list[str] = field(default_factory=list)
 
 
-def _is_the_kits(name: str) -> bool:
+def _is_managed_by_kit(name: str) -> bool:
     is_owned = reserved_property_error({name: ""}, "") or BOOT2_REDIS.fullmatch(canonical(name))
     return bool(is_owned) or canonical(name) in map(canonical, HEALTH_URL_PROPERTIES)
 
@@ -125,7 +125,7 @@ def carry_over(
     _carry_user_and_directory(carried, instance.process, defaults)
     _carry_redis(carried, instance, artifact, configuration)
     _carry_paths(carried, instance, configuration, ports)
-    _carry_locations(started, configuration)
+    _carry_config_locations(started, configuration)
     _carry_from_files(carried, started, files, configuration, defaults)
     _carry_defaults(carried, configuration, has_both_schemes)
     # The old app's arguments become the setting `spring_properties`, which has a lower precedence
@@ -203,7 +203,7 @@ def _carry_redis(
         )
 
 
-def _carry_locations(started: LaunchConfiguration, configuration: Configuration) -> None:
+def _carry_config_locations(started: LaunchConfiguration, configuration: Configuration) -> None:
     """Turn properties such as spring.config.location into -D options of the JVM.
 
     Spring needs these properties before it loads any configuration file. They can't go into the
@@ -241,7 +241,7 @@ def _carry_from_files(
         name = INDEX.sub("", entry.name)
         is_needed = canonical(name) in of_the_kit or READ_BY_THE_KIT.fullmatch(canonical(name))
         winner = configuration.entries.get(canonical(name), entry)
-        if is_needed and not _is_the_kits(name) and canonical(name) not in started.names:
+        if is_needed and not _is_managed_by_kit(name) and canonical(name) not in started.names:
             is_list = name != entry.name or winner.text.startswith("[")
             copied[name] = ",".join(configuration.values(name)) if is_list else winner.text
     started.arguments |= copied
@@ -282,7 +282,7 @@ def _carry_properties(carried: Carried, started: LaunchConfiguration) -> None:
             if canonical(name) == EXCLUDE:
                 # session_profile determines whether Redis's auto-configurations are excluded.
                 value = ",".join(c for c in value.split(",") if c not in REDIS_AUTO_CONFIGURATIONS)
-            if _is_the_kits(name) or (canonical(name) == EXCLUDE and not value):
+            if _is_managed_by_kit(name) or (canonical(name) == EXCLUDE and not value):
                 continue
             if given is variables:
                 carried.variables[name] = value
@@ -301,7 +301,7 @@ def _carry_options(carried: Carried, started: LaunchConfiguration, folder: str) 
     plain, private = list[str](), list[str]()
     for option in started.options:
         name, _, value = option.removeprefix("-D").partition("=")
-        if not (option.startswith("-D") and _is_the_kits(name)) or name == LOCATION:
+        if not (option.startswith("-D") and _is_managed_by_kit(name)) or name == LOCATION:
             is_plain = PLAIN_OPTION.fullmatch(option) and not _is_secret(name, value)
             (plain if is_plain else private).append(option)
         if with_port := OPTION_WITH_PORT.match(option):

@@ -106,7 +106,7 @@ def find_site(hosts: Sequence[OldHost], domains: Sequence[str], old_app: str = "
         {f: own for f in fronts if (own := [r for r in f.routes if r.directive in to_site])},
         other_ports,
     )
-    _refuse_unknown_parts(site)
+    _refuse_unsupported_site(site)
     return site
 
 
@@ -255,7 +255,7 @@ def _nothing_found(hosts: Sequence[OldHost], domains: Sequence[str]) -> str:
     )
 
 
-def _helpful_edit(route: ProxyRoute) -> str:
+def _unsupported_route_advice(route: ProxyRoute) -> str:
     """Return why the kit can't take a proxy_pass over, and what to change; "" if it can."""
     endpoint = route.upstream[1].value if route.upstream else route.instances[0].endpoint
     if not route.target:
@@ -272,10 +272,10 @@ def _helpful_edit(route: ProxyRoute) -> str:
     return ""
 
 
-def _refuse_unknown_parts(site: OldSite) -> None:
+def _refuse_unsupported_site(site: OldSite) -> None:
     for front, routes in site.routes.items():
         for route in routes:
-            if edit := _helpful_edit(route):
+            if edit := _unsupported_route_advice(route):
                 raise RefusedError(
                     f"{front.host.name}: {route} {edit}, reload nginx, and run this again."
                 )

@@ -99,17 +99,19 @@ class OldNginx:
         }
         self.texts = {file: self._movable(file, text) for file, text in own.items()}
         self.trees = {
-            file: in_configuration(text, self._configuration, self._leaving(file))
+            file: in_configuration(text, self._configuration, self._if_deletable(file))
             for file, text in self.texts.items()
         }
         self.routes = [route for route in self._routes() if route.instances]
 
     def upstream_names(self, routes: Sequence[ProxyRoute]) -> set[str]:
         """Return the names of the upstreams that remain on the host after the adoption."""
-        gone = {self._leaving(f) for f in self.files_of(routes) if not self._staying(f, routes)}
+        gone = {
+            self._if_deletable(f) for f in self.files_of(routes) if not self._staying(f, routes)
+        }
         return {name for name, (file, _) in self._upstreams.items() if file not in gone}
 
-    def _leaving(self, file: str) -> str:
+    def _if_deletable(self, file: str) -> str:
         """Return `file` if the adoption may delete that file from the host, or else "".
 
         Some files, such as nginx.conf, must continue to exist. Only server blocks can move from
@@ -118,7 +120,7 @@ class OldNginx:
         return "" if must_exist(file, self._configuration) else file
 
     def _movable(self, file: str, text: str) -> str:
-        if not self._leaving(file):
+        if not self._if_deletable(file):
             text = "\n\n".join(map(_unindented, http_blocks(parse(text), "server")))
         return self._with_includes(text).rstrip() + "\n"
 
@@ -204,7 +206,7 @@ class OldNginx:
             # Move the upstream's file into nginx_site only if the file contains nothing else. Other
             # upstreams or maps in the file may serve other sites.
             if all(each.value in upstreams for each in parse(self._files[file]).children):
-                used.add(self._leaving(file))
+                used.add(self._if_deletable(file))
         return [
             file
             for file in self.trees

@@ -73,7 +73,9 @@ class LaunchConfiguration:
 
 def read_started(process: Process) -> LaunchConfiguration:
     variables = {
-        name: value for name, value in process.variables.items() if _matters(process, name, value)
+        name: value
+        for name, value in process.variables.items()
+        if _should_copy_variable(process, name, value)
     }
     arguments: dict[str, str] = {}
     for each in process.java_command.arguments:
@@ -84,7 +86,7 @@ def read_started(process: Process) -> LaunchConfiguration:
     return LaunchConfiguration(variables, list(process.java_command.options), arguments)
 
 
-def _matters(process: Process, name: str, value: str) -> bool:
+def _should_copy_variable(process: Process, name: str, value: str) -> bool:
     if name == "HOME":
         return value != process.home
     if name == "PATH":
