@@ -9,10 +9,10 @@ A time may be written with units (30min, 1h30m, PT30M), and a path with ~: see d
 from roles.engine.ssh.transport import nodelay_transport
 
 # Where sessions are stored. "clustered": round robin, sessions in Redis. "sticky": nginx ip_hash,
-# sessions in each server's memory. "local": round robin with sessions in memory, which loses them;
-# it exists only for comparison and needs allow_session_loss. allow_session_loss also lets `drain`
-# stop JVMs that still have sessions, and lets a command continue if a test visitor loses its
-# session.
+# sessions in each server's memory. "local": round robin with sessions in memory, so visitors lose
+# their sessions. "local" exists only for comparison, and requires allow_session_loss = True. That
+# setting also lets the `drain` command stop JVMs that still have sessions, and lets a command
+# continue if a test visitor loses its session.
 session_profile = "clustered"
 allow_session_loss = False
 
@@ -37,12 +37,14 @@ redis_port = 6379
 sentinel_port = 26379
 
 # With several Redis hosts: how long the primary may be unreachable before a replica takes over, in
-# milliseconds. The failover itself takes another second or two. A primary without a majority stops
-# accepting writes after the same time, so up to that much acknowledged data can be lost.
+# milliseconds. The failover itself takes another second or two. A primary that is cut off from the
+# other Redis hosts still accepts writes for redis_down_after_ms, and the failover loses those
+# writes.
 redis_down_after_ms = 3000
 
-# Whether the app connects to Redis with TLS, and the TLS port of the kit's own Redis, which creates
-# and renews its certificate (docs/redis.md). With redis_address the port is redis_port.
+# Whether the app connects to Redis with TLS, and the TLS port of the kit's own Redis. The kit
+# creates and renews the certificate (docs/redis.md). An external Redis (redis_address) uses
+# redis_port for TLS too.
 redis_tls = False
 redis_tls_port = 6380
 
@@ -62,13 +64,15 @@ redis_password_from = ""
 # The largest upload in megabytes. The limits of nginx, Spring and Tomcat are derived from it.
 upload_limit_mb = 10
 
-# The scripted requests with which a test visitor gets a session, in health checks and the
-# verification. The last step checks that the session still exists, and is repeated on every server.
-# With [], the visitor requests the start page and checks that any session it gets is kept; on the
-# sample app, it uploads a picture. See docs/journey.md for examples with a login and a cart.
+# The scripted requests with which a test visitor gets a session, in health checks and in
+# `session-cluster verify`. The last step checks that the session still exists, and is repeated on
+# every server. With [], the visitor only requests the start page, and checks that any session
+# cookie stays the same. On the kit's sample app, [] uploads a picture instead. See docs/journey.md
+# for examples with a login and a cart.
 journey: list[dict[str, object]] = []
 
-# The name of the session cookie, if the site sets several candidates; "" detects the name.
+# The name of the session cookie, in case several of the site's cookies could be the session cookie;
+# "" detects the name.
 session_cookie = ""
 
 # Written by `session-cluster init --adopt` to take over (adopt) a hand-made site: the old app's
@@ -77,10 +81,11 @@ session_cookie = ""
 adopt_apps: list[str] = []
 adopt_nginx: list[str] = []
 
-# Only for sites adopted by a previous kit version; otherwise use app_user. Folders of the old app
-# that the new app may use too: {"/home/ubuntu/shop/uploads": "uploads"}. Each value is the folder's
-# name in the app's working directory, "." to make it the working directory, or "" for neither. The
-# folders keep their owner, and get an ACL for the app's user.
+# Only for hand-made sites that a previous kit version took over; otherwise use app_user. Folders of
+# the old app that the new app may use too: {"/home/ubuntu/shop/uploads": "uploads"}. Each folder
+# appears under the given name in the app's working directory. "." makes the folder the working
+# directory, and "" only grants access. The folders keep their owner, and get an ACL for the app's
+# user.
 adopt_folders: dict[str, str] = {}
 
 # A disposable database that the app uses during `session-cluster check`, and may migrate and fill:
@@ -90,12 +95,13 @@ scratch_database_url = ""
 scratch_database_user = ""
 scratch_database_password_from = ""
 
-# How long a deploy waits for another process that is installing packages on a host, in seconds. A
-# new VM updates itself at its first boot.
+# How long a deploy waits for another process that is installing packages on a host, in seconds. For
+# example, a new VM installs updates at its first boot.
 apt_lock_timeout = 300
 
-# How long a command waits for the deploy lock, in seconds (3600 at most). With 0, it fails at once
-# if the lock is taken, as `restore` and `retire` always do. Useful if pipelines may overlap.
+# How long a command waits for another command to release the deploy lock, in seconds (3600 at
+# most). Useful if CI pipelines may overlap. With 0, the command fails at once. `restore` and
+# `retire` never wait.
 lock_wait = 0
 
 # Hosts to skip because they are down, on the command line: --data without=app3, or --data
@@ -121,9 +127,9 @@ before_roll = ""
 after_deploy = ""
 hook_timeout = 600
 
-# Whether to harden sshd and the kernel of every host, based on dev-sec's rules. This disables
-# password logins, agent forwarding and X11 forwarding; docs/firewall.md has the list. A host
-# reverts the change by itself if the kit can't open a new connection to it.
+# Whether to harden sshd and the kernel of every host, based on the DevSec hardening baselines. This
+# disables password logins, agent forwarding and X11 forwarding; docs/firewall.md has the list. A
+# host reverts the change by itself if the kit can't open a new SSH connection afterwards.
 baseline = False
 
 # The folder on this machine for backups, and a public key file (SSH or age) to encrypt them with;
@@ -138,7 +144,8 @@ keep_backups = 0
 # overdue; 0 disables the check.
 backup_max_hours = 26
 
-# For `restore` and `drill`: the backup file, and the private key file that decrypts it.
+# For the commands `restore` and `drill`: the backup file, and the private key file that decrypts
+# it.
 backup = ""
 backup_private_key = ""
 
@@ -156,8 +163,9 @@ metrics_folder = ""
 # The folder on this machine for the report of each run, as HTML and JSON; "" writes none.
 report_folder = "reports"
 
-# `session-cluster drill` only runs on a test site, which has staging = True or an inventory named
-# staging.py. On any other site, confirm the drill with --data drill_confirm=<app_name>.
+# `session-cluster drill` causes failures on purpose, so it is meant for test sites. A test site has
+# staging = True, or an inventory named staging.py. On any other site, confirm the drill with --data
+# drill_confirm=<app_name>.
 staging = False
 drill_confirm = ""
 
@@ -176,8 +184,8 @@ firewall_open: dict[str, list[str]] = {}
 ssh_allow: list[str] = []
 
 # SSH host keys must be known in advance. Run `session-cluster host-keys INVENTORY` once: it shows
-# each key's fingerprint for you to verify, and adds the keys to the file. Outside a clone of the
-# kit, the default file is known_hosts.
+# each key's fingerprint for you to verify, and adds the keys to ssh_known_hosts_file. If your
+# project isn't a clone of the kit's repository, that setting defaults to "known_hosts".
 ssh_strict_host_key_checking = "yes"
 ssh_known_hosts_file = "inventory/known_hosts"
 

@@ -1,7 +1,8 @@
 """Settings of the lab, the local test cluster whose hosts share one machine's processors."""
 
-# Using only the C1 compiler halves the CPU time that a JVM needs to start. On a VM with its own
-# processors, a JVM without this option is faster after the first minutes.
+# Using only the C1 compiler halves the CPU time that a JVM needs to start. The option isn't a
+# general default: on a VM with its own processors, the app is faster without it after the first
+# minutes.
 app_java_opts = "-XX:TieredStopAtLevel=1"
 
 # A firewall would block the tests that connect directly to the hosts' ports, because this machine

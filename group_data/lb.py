@@ -6,14 +6,14 @@
 nginx_site = ""
 
 # A folder on this machine with files that nginx serves itself, such as "frontend/dist". In
-# nginx_site, write `root $<app_name>_static;`, replacing each - in the name with _. The files
-# change with the release, at a cutover or rollback. The previous release's hashed assets stay
-# available.
+# nginx_site, write `root $<app_name>_static;`, with _ for each - in the name: `root
+# $my_shop_static;` for my-shop. The files change with the release, at a cutover or rollback. The
+# previous release's hashed assets stay available.
 static_folder = ""
 
-# The site's host names, such as ["shop.example", "www.shop.example"]. The verification uses the
-# first one; "*.shop.example" matches every subdomain. Requests for other names are refused. Several
-# apps can share the ports if they have different names. [] accepts every name.
+# The site's host names, such as ["shop.example", "www.shop.example"]. `session-cluster verify` uses
+# the first name. "*.shop.example" matches every subdomain. Requests for other names are refused.
+# Several apps can share the ports if they have different names. [] accepts every name.
 server_names: list[str] = []
 
 # An unused address in the load balancers' network, such as "192.0.2.10", to point DNS at. One load
@@ -31,18 +31,18 @@ https_port = 443
 # but "off" need server_names.
 tls = "off"
 
-# For "files": PEM files on this machine, the certificate with its chain; or files that exist on
-# every load balancer, as "host:/etc/ssl/…".
+# For tls = "files": the certificate with its chain, and the key, as PEM files on this machine. For
+# files that already exist on every load balancer, write "host:/etc/ssl/…".
 tls_certificate = ""
 tls_key = ""
 
-# For "acme": the CA's directory URL ("" is Let's Encrypt), and an e-mail address for its
+# For tls = "acme": the CA's directory URL ("" is Let's Encrypt), and an e-mail address for its
 # notices (Let's Encrypt no longer sends any).
 acme_directory = ""
 acme_email = ""
 
-# How long browsers must use HTTPS for the site (Strict-Transport-Security), in seconds. Start with
-# 300. 0 cancels it in browsers that visit the site over HTTPS again.
+# How long browsers must use HTTPS for the site (Strict-Transport-Security), in seconds. Try a short
+# time such as 300 first. 0 cancels the policy in browsers that visit the site over HTTPS again.
 hsts_seconds = 0
 
 # The networks of proxies, CDNs and load balancers in front of the site, such as ["203.0.113.0/24"].
@@ -52,8 +52,9 @@ hsts_seconds = 0
 trusted_proxies: list[str] = []
 proxy_protocol = False
 
-# How "sticky" distributes new visitors: by "address", or evenly ("cookie"), even if they share an
-# address. A cookie then keeps each one at the same server.
+# How session_profile "sticky" chooses a new visitor's server. "address": by a hash of the IP
+# address. "cookie": evenly, even if visitors share an address. A cookie then keeps each visitor on
+# the chosen server.
 sticky_by = "address"
 
 # How long the app may pause while it sends a response, in seconds.
@@ -72,12 +73,13 @@ public_endpoints: list[str] = []
 error_pages: dict[str, str] = {}
 
 # How many simultaneous requests one address may have, and how many of them may be uploads (POST,
-# PUT, PATCH). Further ones get 429 with Retry-After. 0 is no limit. All visitors in an office may
-# share one address.
+# PUT, PATCH). Further ones get 429 with Retry-After. 0 is no limit. Leave a margin, because all
+# visitors in an office may share one address.
 connections_per_address = 500
 uploads_per_address = 500
 
 # Maintenance mode: visitors get a 503 page with Retry-After, except from the networks in
-# maintenance_bypass, such as ["203.0.113.0/24"]. The verification must run from one of them.
+# maintenance_bypass, such as ["203.0.113.0/24"]. `session-cluster verify` must then run from one of
+# those networks.
 maintenance = False
 maintenance_bypass: list[str] = []

@@ -67,7 +67,7 @@ class Cluster:
         return next(member for member in self.members if member.name == name)
 
     def roles(self, member: Member) -> list[str]:
-        """Return the groups whose services run on a host."""
+        """Return the groups whose services run on a host, such as ["lb", "app"]."""
         runs = (member in self.lb, member in self.app, self.redis_group.deploys(member))
         return list(compress(GROUPS, runs))
 

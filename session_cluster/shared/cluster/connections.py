@@ -7,7 +7,8 @@ from roles.engine.member import Member
 from roles.system.packet_filter import iptables_for, opening_command
 from session_cluster.shared.cluster.cluster import Cluster
 
-# A function that runs a script as root on a host, and returns the output lines.
+# A function that runs a script as root on a host, and returns the output lines. The arguments are
+# the host, the script's name and the script's variables.
 Ask = Callable[[Member, str, Mapping[str, str]], Sequence[str]]
 
 

@@ -24,7 +24,8 @@ SERVER = re.compile(
 PASSWORD = re.compile(r"(?:password|pwd)=([^&;]+)|//[^/:@]*:([^/]+)@|thin:[^/@]*/(.+)@", re.I)
 LOGIN = re.compile(r"(//[^/=]*|thin:.*)@(//)?")
 NAME_OPTION = re.compile(r"[?&;](?:databaseName|database|dbname|pgdbname)=([^&;]*)", re.I)
-# Matches properties that give the app's main database a separate URL, and so bypass DATASOURCE.
+# Matches properties such as spring.flyway.url, through which the app would connect to its main
+# database without using spring.datasource.url.
 BYPASSING = re.compile(
     r"spring\.(flyway|liquibase|r2dbc"
     r"|datasource\.(hikari|tomcat|dbcp2|druid|[\w.]*(master|primary)))\.(jdbc-?)?url",
@@ -56,7 +57,10 @@ def databases(configuration: Configuration) -> dict[str, str]:
 
 
 def is_jdbc_url(url: str) -> bool:
-    """Return whether a JDBC URL has its driver's syntax. Unknown drivers accept any syntax."""
+    """Return whether a JDBC URL has its driver's syntax.
+
+    For a driver that isn't in AFTER_DRIVER, any text may follow "jdbc:<driver>:".
+    """
     found = JDBC_URL.fullmatch(url)
     if not found:
         return False

@@ -36,13 +36,15 @@ class HostFacts(
     # All facts as unparsed text, which `role_health` evaluates.
     reported: ReportedFacts = facts(ReportedFacts)
     redis_accepts_writes: bool = flag()
-    # The inode and the size of a load balancer's access log.
+    # The inode and the size of a load balancer's access log, such as "1234 56789". Requests that
+    # are logged later can be read from this position.
     log_end: str = text("0 0")
     # The Unix time at which a load balancer last loaded its nginx configuration, by that host's
     # clock.
     last_cutover: int = number(0)
-    # The HTTP statuses of the site's start pages, such as /, that a deploy has recorded on a load
-    # balancer for later comparison (see roles/agent/entrance/start_pages.py).
+    # The HTTP status of each of the site's start pages, such as /. A deploy records the statuses on
+    # the load balancer, so that later checks can detect a change (see
+    # roles/agent/entrance/start_pages.py).
     start_pages: str = text("")
     # These three fields describe the hand-started apps that the kit replaces when it takes over a
     # hand-made site. Each app is identified by its port. The fields hold the running apps, the
@@ -53,6 +55,7 @@ class HostFacts(
     # The Unix time of the last backup, and the error if the last attempt failed.
     backup_time: int = number(0)
     backup_error: str | None = text()
+    # Whether the last backup was made without a test restore.
     backup_untested: bool = flag()
     # The file names of this site's backups.
     backups: tuple[str, ...] = all_of("backup")
@@ -60,8 +63,8 @@ class HostFacts(
     # time.
     site_inventory: str = fact(_path)
     site_inventory_path: str = fact(_path)
-    # The kit's overrides of the app's properties that an earlier plan has already shown to the
-    # user.
+    # The kit overrides some of the app's Spring properties, and a deploy's plan reports each
+    # override only once. This field has a checksum of each override that was already reported.
     named_overrides: tuple[str, ...] = all_of("named_override")
 
 

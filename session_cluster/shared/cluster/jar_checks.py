@@ -105,7 +105,8 @@ def _refuse_another_store(properties: list[Property], settings: Settings, is_boo
 def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
     """Return the Spring profiles that the JAR activates but the kit would not.
 
-    The list is empty if the operator has set spring_profiles.
+    The list is empty if the spring_profiles setting is set, because the operator has then chosen
+    the profiles explicitly.
     """
     if settings.spring_profiles is not None:
         return []

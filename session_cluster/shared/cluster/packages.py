@@ -9,9 +9,8 @@ from roles.engine.member import Member
 from roles.redis.paths import RedisPaths
 from session_cluster.shared.cluster.cluster import Cluster
 
-# A host with a variant such as nginx-full needs no special case, because each variant either
-# depends on the package nginx or satisfies that package's dependencies. curl sends the health
-# checks.
+# Requesting the package nginx is also safe on a host that has a variant such as nginx-full: each
+# variant either depends on nginx or satisfies its dependencies. curl is needed for health checks.
 LB_PACKAGES = ("nginx", "curl", PYTHON_PACKAGE)
 # openssl creates self-signed certificates for load balancers and Redis.
 CERTIFICATE_PACKAGES = ("openssl",)
@@ -27,8 +26,8 @@ ACL_PACKAGES = ("acl",)
 REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools,)
 BASE_PACKAGES = ("iproute2", "procps", "logrotate")
 FIREWALL_PACKAGES = ("nftables",)
-# Any one of these packages synchronizes the clock. The app servers' clocks must agree, because they
-# determine when a session expires.
+# Any one of these packages synchronizes the clock. The app servers' clocks must agree, because the
+# servers use their own clocks to decide when a session expires.
 TIME_PACKAGES = ("systemd-timesyncd", "chrony", "ntpsec", "ntp", "openntpd")
 
 

@@ -34,7 +34,8 @@ class Paths(
     def named_files(self) -> str:
         """The kit's files that are named after the app, and so may collide with existing files.
 
-        entries.sh prints what exists at these paths.
+        The script entries.sh reports what a host already has at these paths, so that the kit can
+        detect a collision.
         """
         return " ".join([self.lock_guard, *app.named_files(self), *lb.named_files(self)])
 

@@ -43,7 +43,8 @@ def services(cluster: Cluster, member: Member) -> list[Service]:
     found = [
         Service(name, f"{port}/tcp", sources[name]) for name, port in cluster.ports(member).items()
     ]
-    # Keep the ports of hand-started apps open, so that their existing clients can still connect.
+    # When the kit takes over a hand-made site, keep the old apps' ports open, so that their
+    # existing clients can still connect.
     found += [Service("adopt_apps", f"{port}/tcp", []) for port in old_ports(cluster, member)]
     if member in cluster.lb:
         own, known = cluster.settings.own_site, {each.port for each in found}

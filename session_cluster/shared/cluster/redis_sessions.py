@@ -15,9 +15,8 @@ from session_cluster.shared.cluster.facts import FactsOf
 def slot_with_redis_sessions(facts: AppFacts) -> SlotFacts | None:
     """Return the server's slot that serves sessions from Redis, even if that slot is down.
 
-    The active slot takes precedence, because a draining slot with sessions in Redis only gets
-    visitors if the active slot doesn't use Redis. Returns None if neither slot stores its sessions
-    in Redis.
+    If both slots use Redis, the active slot is returned, because the draining slot then gets no
+    visitors. Returns None if neither slot stores its sessions in Redis.
     """
     slots = (facts.slot("active"), facts.slot("draining"))
     return next((slot for slot in slots if slot.session_store), None)
@@ -26,8 +25,9 @@ def slot_with_redis_sessions(facts: AppFacts) -> SlotFacts | None:
 def count_redis_sessions(cluster: Cluster, facts: FactsOf) -> int | None:
     """Return the number of sessions in the Redis that the slots use; None if it is unknown.
 
-    The slots' facts determine which Redis to count in. While a slot drains, the inventory may
-    already name a different Redis, which doesn't hold that slot's sessions.
+    That Redis is identified from the slots' own configuration, not from the inventory. The
+    inventory may already name a new Redis while a draining slot still has its sessions in the old
+    Redis.
     """
     slots = filter(None, (slot_with_redis_sessions(facts(server)) for server in cluster.app))
     stores = {slot.session_store for slot in slots if slot.session_store}
@@ -63,7 +63,8 @@ def is_configured_redis(cluster: Cluster, store: SessionStore) -> bool:
 def hosts_of_store(cluster: Cluster, facts: FactsOf, store: SessionStore) -> list[Member]:
     """Return the hosts whose Redis or Sentinel listens at one of the store's addresses.
 
-    Searches all hosts, because a host that has left the group redis may still be in another group.
+    Searches all hosts, because a host that has left the group redis may still run Redis, and still
+    be in the inventory as an app server or load balancer.
     """
     return [member for member in cluster.members if _serves(member, facts(member), store)]
 

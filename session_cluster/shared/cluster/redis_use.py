@@ -85,7 +85,8 @@ def _active_needs(artifact: Artifact, settings: Settings) -> list[RedisNeed]:
 def forced_redis_sessions(artifact: Artifact, settings: Settings) -> list[str]:
     """Return a message for each annotation that forces sessions into Redis unexpectedly.
 
-    Such an annotation takes effect even if the session_profile setting keeps sessions in memory.
+    An annotation such as @EnableRedisHttpSession takes effect even if the session_profile setting
+    keeps sessions in memory.
     """
     if settings.session_profile.in_redis:
         return []
@@ -107,8 +108,9 @@ def data_without_redis(artifact: Artifact, settings: Settings) -> list[str]:
         return []
     needs = _active_needs(artifact, settings)
     users = [need.class_name for need in needs if not need.session_annotation]
-    # Caches count only with an external Redis. The redis_key_prefixes setting is empty at this
-    # point, so the ACL of the kit's own Redis would deny the caches anyway.
+    # Report caches only if an external Redis is configured. The app couldn't cache in the kit's own
+    # Redis anyway: its ACL allows only the caches in the redis_key_prefixes setting, which is empty
+    # whenever `uses_redis` is false.
     if settings.redis_address and _caches_in_redis(artifact, Configuration(artifact, settings, {})):
         users += [f"the cache {name}" for name in sorted(artifact.redis_code.caches)]
     if not users:

@@ -21,11 +21,13 @@ from roles.lb.static_files import StaticFolder
 from session_cluster.shared.cluster.journey import JourneyStep, variables
 from session_cluster.shared.cluster.settings import Settings
 
-# Every value from the app_env_file setting's file is masked in logs if it has at least this many
-# characters. Masking shorter values, such as "prod" or "1", would make a log unreadable.
+# Every value from the app's .env file (the app_env_file setting) is masked in logs if it has at
+# least this many characters. Masking shorter values, such as "prod" or "1", would make a log
+# unreadable.
 MIN_MASKED_LENGTH = 8
-# Matches values that aren't secrets although their name suggests it: booleans, as for
-# "password-policy.enabled", and very short texts, such as the start of a placeholder.
+# Matches values that are unlikely to be secrets, even if the property's name suggests a secret.
+# These values are booleans, as in password-policy.enabled=true, and texts of up to three
+# characters.
 NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
 PRIVATE = ("app_env_file", "nginx_site", "tls_key", "redis_tls_key", "backup_private_key")
 # The files in the app_files setting count as private, except for these file types. The app and the
@@ -89,7 +91,8 @@ def secrets_in_settings(settings: AppSettings) -> list[str]:
     likely = [str(value) for name, value in properties if SECRET_NAME.search(name)]
     likely += [secret for text in texts for secret in secrets_in_text(text)]
     likely = [each for each in likely if not NO_SECRET.fullmatch(each)]
-    # A driver may log a URL's password after decoding it.
+    # Also mask the percent-decoded values, because a database driver may decode the password in a
+    # URL before logging it.
     return [*secrets, *likely, *map(unquote, likely)]
 
 

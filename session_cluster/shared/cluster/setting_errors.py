@@ -54,7 +54,10 @@ def _accepted(key: str, error: Mapping[str, Any]) -> str:
 
 
 def _quoting_hint(key: str, error: Mapping[str, Any]) -> str:
-    """Return how to quote a list or dictionary whose inner quotes the shell has removed."""
+    """Return advice on shell quoting if a list or dictionary arrived as a string; otherwise "".
+
+    For example, the shell turns --data key=["a"] into key=[a], which isn't valid JSON.
+    """
     supplied = error["input"]
     is_collection = error["type"] in ("list_type", "dict_type")
     if not is_collection or not isinstance(supplied, str) or not supplied.startswith(("[", "{")):

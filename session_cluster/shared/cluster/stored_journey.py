@@ -89,8 +89,9 @@ def restored(text: str, today: Sequence[JourneyStep]) -> list[JourneyStep]:
 def _value_from_configured_journey(field: Field, turn: int, known: Sequence[Field]) -> Any:
     """Return the value that the configured journey has for a withheld field.
 
-    Prefers the value from the same request, because a journey may log in as several users. `turn`
-    counts the earlier occurrences of this field in requests with the same method and path.
+    Prefers the value from the same request, because a journey may log in as several users. A
+    journey may also repeat a request. `turn` selects the occurrence: 0 for the first POST /login, 1
+    for the second, and so on.
     """
     named = [each for each in known if each.name.lower() == field.name.lower()]
     in_same_request = [each for each in named if each.request == field.request]

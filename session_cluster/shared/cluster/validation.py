@@ -39,7 +39,7 @@ def is_cluster_setting(key: str) -> bool:
 
 
 def refuse_other_keys(data: Iterable[str]) -> None:
-    """Refuse keys of an inventory's data that are unknown or change how steps run."""
+    """Refuse unknown keys in an inventory's data, and keys that change how pyinfra runs steps."""
     for key in data:
         if key in SMOKE_DEFAULTS:
             continue
@@ -67,7 +67,8 @@ def build_settings(data: dict[str, Any]) -> Settings:
     settings = settings.model_copy(update=implied_settings(settings))
     if reason := contradiction(settings):
         raise RefusedError(reason)
-    # Raises RefusedError if the settings for Actuator don't fit together.
+    # Read the property only to validate it: it raises RefusedError if the Actuator settings
+    # contradict each other.
     _ = settings.actuator
     if not settings.journey:
         return settings.model_copy(update={"journey": default_journey(settings)})

@@ -1,4 +1,5 @@
 """Compares the desired settings with the deployed site.
 
-The plan lists the differences, and guards refuse changes that would destroy the site.
+The plan, which a command prints before it changes a host, lists the differences. guards.py refuses
+changes that would destroy the site.
 """

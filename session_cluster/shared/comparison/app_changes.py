@@ -17,8 +17,8 @@ from roles.app.settings import AppSettings
 from roles.app.spring import canonical, flattened
 from roles.profile import Profile
 
-# Patterns that extract the configurable values from the app's systemd unit, keyed by each value's
-# label in the plan.
+# Patterns that extract the configurable values from the app's systemd unit. Each key is the value's
+# label in the plan (the list of changes that a command prints before it makes them).
 IN_UNIT = {
     "Java": r"^ExecStart=(\S+)",
     "app_heap_percent": r"MaxRAMPercentage=(\d+)",
@@ -31,8 +31,9 @@ LONGEST_VALUE = 40
 # The variables that depend on the session profile. They aren't listed when the profile changes,
 # because the plan reports that change separately.
 PROFILE_DEPENDENT_VARIABLES = re.compile(f"{ANY_REDIS}|{EXCLUDE}")
-# The variables that depend on the cluster's hosts. They aren't listed for a rollback, which sets
-# them to their current values instead of restoring the stored values.
+# The variables that depend on the cluster's hosts, such as Redis's address. A rollback doesn't
+# restore their old values, but uses the values for the current hosts. So the plan of a rollback
+# doesn't list these variables.
 HOST_DEPENDENT_VARIABLES = re.compile(
     r"SPRING_(DATA_)?REDIS_(HOST|PORT|PASSWORD|SENTINEL|SSL)|SPRING_SSL_BUNDLE_PEM_SESSIONCLUSTER"
     f"|SERVER_ADDRESS|{PROXIES}"
@@ -44,7 +45,8 @@ class AppSetup:
     """The app's configuration in one revision (a release plus its settings), parsed for comparison.
 
     `properties` includes the properties that are defined in `files`. `variables`, `properties` and
-    `files` may contain secrets, while `service` is safe to print.
+    `files` may contain secrets. `service` has the values of IN_UNIT and the readiness check, and is
+    safe to print. `static` is the version of the static files that nginx serves.
     """
 
     variables: Mapping[str, str]
@@ -64,7 +66,8 @@ def read_setup(
     # Spring treats a property without a value as an empty string.
     values = {name: None for each in documents for name, value in each.properties if value is None}
     values |= {each.name: each.value for each in active_properties(documents, profiles)}
-    # If a manual edit has made the YAML invalid, all properties of that file are listed as added.
+    # A manual edit on the server may have made the YAML invalid. Treat the file as empty then, so
+    # the plan lists all of its desired properties as added.
     with suppress(yaml.YAMLError):
         if isinstance(own := yaml.safe_load(properties), dict):
             values |= dict(flattened(own))
@@ -88,7 +91,10 @@ def listed_changes(
     after: Mapping[str, object],
     detail: Callable[[str], str] = lambda name: "",
 ) -> Iterator[str]:
-    """Yield a line with the names that change (~), are added (+) and are removed (-), if any."""
+    """Yield a line with the names that change (~), are added (+) and are removed (-), if any.
+
+    An example is "Variables: ~ DB_URL   + MAIL_HOST".
+    """
     names = {
         "~": [name for name in after if name in before and before[name] != after[name]],
         "+": [name for name in after if name not in before],
@@ -148,7 +154,8 @@ class AppChange:
             for name, value in setup.variables.items()
             if canonical(name) not in self.plain_names
             and not PROFILE_DEPENDENT_VARIABLES.match(name)
-            # Also skip the JVM's options, and the aliases that the kit sets for Spring Boot 2.
+            # Also skip the JVM's options, and the variables that only repeat a SERVER_* variable of
+            # the kit under its Spring Boot 2 name.
             if name != "JAVA_OPTS" and not value.startswith("${SERVER_")
         }
 

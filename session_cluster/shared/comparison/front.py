@@ -12,8 +12,8 @@ from roles.lb.syntax import Directive, parse
 from session_cluster.shared.comparison.app_changes import listed_changes
 
 ANY_NAME = "any name"
-# Maps an nginx directive in the kit's site file to the name that the plan prints if the directive
-# changes.
+# The directives to compare in the nginx site file that the kit generates. If a directive changes,
+# the deploy's plan prints the label given here, which is usually the name of a setting.
 SETTINGS = {
     "client_max_body_size": "upload_limit_mb",
     "proxy_read_timeout": "read_timeout",

@@ -23,9 +23,9 @@ def destruction_error(run: Run) -> str:
 def _decided(run: Run, stage: StateStage) -> Once[str]:
     def decide() -> str:
         if _undoes_adoption(run):
-            # This rollback restores the hand-made site that the kit took over. The hand-started app
-            # has no stored settings to compare, and won't get the settings of the app that the kit
-            # deployed. So the configuration always counts as different.
+            # This rollback restores the hand-made site that the kit took over. The old app will run
+            # with its own configuration, which the kit hasn't stored and so can't compare. Assume
+            # that this configuration differs from the deployed configuration.
             return _another_site(run, has_other_configuration=True)
         changes = app_changes(run)
         differs = any(each.has_other_configuration for each in changes)

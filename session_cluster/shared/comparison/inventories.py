@@ -17,7 +17,9 @@ from session_cluster.shared.comparison.front import ANY_NAME, Front
 class Deployed:
     """A deployed site, with the `name` and `path` of the inventory that deployed it.
 
-    Both are empty if a previous kit version deployed the site without recording the inventory.
+    `name` is the inventory's path in its Git repository, and `path` is the full path. Both are
+    empty if a previous kit version deployed the site without recording the inventory. `front` has
+    the site's host names and ports, or is None if the host's nginx lacks the site.
     """
 
     name: str
@@ -59,11 +61,15 @@ def is_another_site(
     running = deployed.front or desired
     loses_all_names = not running.shares_a_name(desired)
     if not deployed.name:
+        # The hosts haven't recorded an inventory. Allow a site without host names to get its first
+        # name, unless another inventory in the same folder could own the site.
         gets_first_name = ANY_NAME in running.names and not inventories_beside(inventory)
         return loses_all_names and not gets_first_name
     if deployed.name == name_of(inventory):
+        # The recorded inventory has the same name, but may be a file in another clone.
         return loses_all_names and _is_another_file(Path(deployed.path), inventory)
     if _is_another_file(_project_of(inventory) / deployed.name, inventory):
+        # The recorded inventory is another file of this project, so apply the strictest rule.
         loses_https = running.has_https and not desired.has_https
         loses_address = not (running.names <= desired.names and running.ports <= desired.ports)
         return loses_address or loses_https or has_other_configuration

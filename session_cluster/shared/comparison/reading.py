@@ -27,8 +27,8 @@ def plain_variables(run: Run) -> frozenset[str]:
 def app_changes(run: Run) -> list[AppChange]:
     """Return the configuration changes of the servers that need an update; raises RefusedError.
 
-    Servers on the same revision (a release plus its settings) share one entry, unless their files
-    were edited.
+    Servers on the same revision (a release plus its settings) share one entry, unless their
+    configuration files have changed since the last successful health check.
     """
     if not run.command.changes_revision:
         return []
@@ -68,9 +68,10 @@ def _stored(run: Run, server: Member, revision: str = "") -> AppSetup:
 
 @cache
 def _read(run: Run, server: Member, revision: str, fingerprint: str | None) -> AppSetup:
-    """Read a stored revision's configuration from a server; "" means the installed files.
+    """Read a revision's configuration from a server.
 
-    `fingerprint` is only a cache key, so that a server is read again after it has changed.
+    If `revision` is "", the currently installed files are read. `fingerprint` is only a cache key,
+    so that a server is read again after it has changed.
     """
     call = call_of(read_settings.main, run.paths.layout, read_settings.SettingsQuery(revision))
     result = run.ask(server, *call, READING_TIMEOUT)

@@ -1,7 +1,8 @@
 """Describes changed settings for the plan, and records on the hosts which inventory deployed them.
 
-The plan also reports the app's Spring properties that the kit overrides. These overrides are
-recorded on the hosts too, so that later plans don't repeat them.
+The plan is the list of changes that a command prints before it makes them. The plan also reports
+the app's Spring properties that the kit overrides. These overrides are recorded on the hosts too,
+so that later plans don't repeat them.
 """
 
 from collections.abc import Iterator
@@ -105,8 +106,8 @@ def _must_record(run: Run, facts: HostFacts, inventory: Path) -> bool:
     if is_renamed or not facts.site_inventory or run.settings.replace_site:
         return True
     # Two inventories may deploy the site alternately, for example from a pipeline and from a
-    # laptop. A different inventory alone must not count as a change in the plan. So the inventory
-    # is recorded only in pyinfra's Execute stage, not while the plan is made.
+    # laptop. The plan shouldn't show a pending change only because the other inventory deployed
+    # last. So return False while pyinfra plans, and True once pyinfra executes the steps.
     return run.stage == StateStage.Execute
 
 

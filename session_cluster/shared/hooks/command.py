@@ -1,6 +1,7 @@
 """Runs a shell command on the control machine.
 
-Waiting for the command doesn't block other greenlets, so the deploy lock is still renewed.
+Waiting for the command doesn't block other greenlets, so the kit keeps renewing its deploy lock on
+the hosts while the command runs.
 """
 
 import os
@@ -68,7 +69,8 @@ def _show(name: str, output: IO[bytes], last: deque[str]) -> None:
 
 
 def _stop_process_group(process: "Popen[bytes]") -> None:
-    # The shell may have exited and left processes running in its group.
+    # Signal the group even if the shell has already exited, because its child processes may still
+    # run.
     for number in (signal.SIGTERM, signal.SIGKILL):
         with suppress(ProcessLookupError):
             os.killpg(process.pid, number)

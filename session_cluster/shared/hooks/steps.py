@@ -1,4 +1,8 @@
-"""Runs the operator's hooks, before_roll and after_deploy, on the control machine."""
+"""Runs the operator's hooks, before_roll and after_deploy, on the control machine.
+
+Both hooks are settings that hold a shell command. before_roll runs before the first app server
+changes. after_deploy runs at the end of a command that changed something or failed.
+"""
 
 import os
 from textwrap import shorten

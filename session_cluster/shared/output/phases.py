@@ -39,7 +39,8 @@ def _spinner() -> "Progress":
 class Phases(RunCallbacks):
     """pyinfra callbacks that print each phase when it ends.
 
-    A phase is a step that changes hosts, or a part of a step that was started with `announce`.
+    A phase is usually one step (a pyinfra operation) that changes hosts. A long step can be divided
+    into parts with `announce`, and each part is then printed as a phase.
     """
 
     def __init__(self) -> None:

@@ -21,7 +21,10 @@ class Topic(StrEnum):
 
 
 class ToDo(str):
-    """A line that asks the user to act. It is printed last, under "To do", whatever its section."""
+    """A line that asks the user to act.
+
+    The line is printed last, under "To do", instead of under its section's topic.
+    """
 
 
 # A topic and its lines. Several sections may share a topic.

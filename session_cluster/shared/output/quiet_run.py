@@ -24,10 +24,10 @@ from session_cluster.shared.output.phases import Phases, on_hosts, step_name
 PACKAGES = Path(pyinfra.__path__[0]).parent
 PYINFRA_INTERNAL_FOLDERS = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
 # pyinfra logs one of these messages after it has read the script for all hosts, and before it asks
-# for confirmation.
+# for confirmation. The kit's plan is complete at that point, and can be printed.
 PREPARED = ("--> Detected changes:", "--> Skipping change detection")
-# Generic error messages that name no cause. STEP_ERROR follows each failed step, and LAST_ERROR
-# ends the output.
+# These patterns match generic error messages, which are hidden because they name no cause.
+# STEP_ERROR matches the line after each failed step, and LAST_ERROR the last line of the output.
 STEP_ERROR = re.compile(r"Error: .*executed \d+ commands")
 LAST_ERROR = re.compile(r"for the reason above\.$")
 

@@ -48,7 +48,7 @@ class Measured:
     after: Mapping[Member, HostFacts]
     logs: Mapping[Member, ClassifiedRequests | None]
     # Phrases that describe the requests that the logs don't cover, such as "while nginx was down on
-    # lb1". The summary prints each phrase after the word "unknown".
+    # lb1". The summary prints that example as "unknown while nginx was down on lb1".
     gaps: Sequence[str] = ()
 
     @property
@@ -75,7 +75,8 @@ def _facts_now(run: Run) -> dict[Member, HostFacts]:
 
 def _read_log(run: Run, lb: Member, began: float) -> tuple[ClassifiedRequests | None, list[str]]:
     """Return a load balancer's requests during the run, and descriptions of gaps in its log."""
-    # Without the log's position at the start of the run, all older requests would be counted too.
+    # The initial facts hold the log's position at the start of the run. Without that position,
+    # older requests would be counted too, so report the requests as unknown.
     if not (first := run.first_facts.get(lb)):
         return None, [f"on {lb.name}"]
     settings, log = run.settings, AccessLog(run, lb, first.log_end)
@@ -116,8 +117,8 @@ def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
             0,
             *(each.process for each in after.slots),
         )
-        # A drained slot hasn't crashed: as soon as the run releases its lock, the host itself stops
-        # a slot that has no sessions left.
+        # A JVM may also be gone because it has finished draining, which is no crash. The host stops
+        # a slot that has no sessions left as soon as the run releases the deploy lock.
         has_drained = any(
             each.name == old.name and each.state == "empty" and not each.lost
             for each in after.slots
@@ -128,6 +129,8 @@ def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
 
 def in_memory(facts: HostFacts) -> int | None:
     """Count the in-memory sessions of a server's current and previous release; None if unknown."""
+    # While sessions move to a new JVM, both slots can serve every session (`is_shared`). Count only
+    # the active slot then, so that no session counts twice.
     slots = [slot for slot in facts.slots if slot.state == "active" or not slot.is_shared]
     counts = [slot.sessions for slot in slots if slot.profile and not slot.profile.in_redis]
     return None if None in counts or facts == HostFacts() else sum(filter(None, counts))
@@ -155,8 +158,8 @@ def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
         slot, active = facts.slot("draining"), facts.slot("active")
         is_replaced = bool(slot.process) and slot.process == earlier.process
         is_old = is_replaced or slot.revision != active.revision
-        # The kit can't count the sessions of an unreadable host, or of an app that was started by
-        # hand.
+        # The kit can't count the sessions of an unreadable host, or of the old app of a hand-made
+        # site that the kit is taking over.
         if facts == HostFacts() or facts.old_apps:
             counts.append(None)
         elif is_old and slot.profile.saves_sessions:
@@ -172,7 +175,8 @@ def _left_in_redis(run: Run, measured: Measured) -> int | None:
 
     def with_latest_count(member: Member) -> HostFacts:
         before, after = measured.before[member], measured.after[member]
-        # If the run has reconfigured Redis, the new count may be for a different namespace.
+        # If the run has reconfigured Redis, the new count may be for a different namespace, so use
+        # the count from before the run.
         if after.sessions_in_redis is None or after.redis_files != before.redis_files:
             return before
         return replace(before, sessions_in_redis=after.sessions_in_redis)

@@ -55,38 +55,44 @@ class RunRecord:
     checks: list[HealthCheckResult] = field(default_factory=list)
     phases: list[Phase] = field(default_factory=list)
     exercises: list[dict[str, object]] = field(default_factory=list)
-    # (Unix time, upstream address, release) for each time that an address began to serve a release.
+    # An entry is added whenever an nginx upstream address begins to serve a release: (Unix time,
+    # address, release).
     releases: list[tuple[float, str, str]] = field(default_factory=list)
     # The number of sessions that each restart, stop or crash has ended; None is an unknown number.
     lost_sessions: list[int | None] = field(default_factory=list)
+    # The number of sessions that each candidate lost at its start. The loss counts only once the
+    # candidate passes its health checks. Otherwise, the previous release loads the saved sessions
+    # again.
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
     # Whether the run has stopped the last slot that served the sessions in Redis.
     has_left_redis: bool = False
-    # The number of sessions that were moved to a new JVM, or into or out of Redis, by server or
-    # draining slot.
+    # The number of sessions that were moved to a new JVM, or into or out of Redis. The key is a
+    # server, such as "app1", or a draining slot, such as "app1 (blue)".
     moved_sessions: dict[str, int] = field(default_factory=dict)
+    # The number of sessions that each candidate loaded at its start. The number goes into
+    # `moved_sessions` once the candidate passes its health checks.
     moved_by_candidate: dict[str, int] = field(default_factory=dict)
     # Whether a JVM exited before it could report how many sessions it had moved.
     has_uncounted_moves: bool = False
-    # (server, PID) of each JVM that the run has stopped permanently. The cached facts still list
-    # these JVMs.
+    # (server, PID) of each JVM that the run has stopped permanently. The hosts' cached facts can't
+    # show this, because they were read before the stop.
     stopped: set[tuple[str, int]] = field(default_factory=set)
     # (server, slot name) of each slot that the run has changed, for example started or stopped.
     changed: set[tuple[str, str]] = field(default_factory=set)
-    # The session cookie's name for each slot that the run has accepted after the health checks, by
-    # slot ID. "" means that the name is unknown.
+    # Maps the ID of each slot that has passed its health checks in this run to the name of the
+    # slot's session cookie. "" means that the name is unknown.
     cookies: dict[str, str] = field(default_factory=dict)
-    # The session cookie names that candidates have reported. Test visitors need the names before
-    # the slots are accepted.
+    # The session cookie names that candidates have reported. Test visitors need the names during
+    # the health checks, before `cookies` has them.
     candidate_cookies: set[str] = field(default_factory=set)
     returning: ReturningResults = field(default_factory=ReturningResults)
     # The findings of the watch (error monitoring after the cutover): whether a JVM crashed, and the
     # pages that began to reject requests.
     has_crashed: bool = False
     refusing: list[str] = field(default_factory=list)
-    # Whether the run has started a release, and the outcome of each database migration, by host and
-    # migration name.
+    # Whether the run has tried to start a JVM, which may have migrated the database.
     started: bool = False
+    # The outcome of each database migration, by host and migration name.
     migrations: dict[tuple[str, str], str] = field(default_factory=dict)
     # Whether real visitors may have reached the kit's slots during an adoption (the takeover of a
     # hand-made site). If so, undoing the adoption counts the slots' sessions as lost.

@@ -10,7 +10,8 @@ from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import ABANDONED, REDIRECTS
 
 MOST_BARS, MOST_PAGES = 120, 10
-# The label that replaces the release name for requests that no app server responded to.
+# The report's chart groups requests by release. Requests that no app server responded to get this
+# label instead.
 NGINX = "nginx alone"
 
 
@@ -45,10 +46,13 @@ def classify_requests(
     """Classify a run's requests as served or failed.
 
     `earlier` has requests from before the run, which show how each page normally responds.
-    `refusing` has the pages that the monitoring after the cutover found to reject requests.
+    `refusing` lists the pages that began to reject requests, according to the error monitoring
+    after the cutover.
     """
     pages, stopped = PageHistories(removed_pages), set(refusing)
     pages.add(earlier)
+    # The pages that were already slow before the run, such as long polls. If a client gives up on
+    # such a page, the request doesn't count as failed.
     waiting = {each.page for each in earlier if each.is_slow and not pages[each.page].is_quick}
     for each in requests:
         pages.add([each])
@@ -66,7 +70,7 @@ def classify_requests(
         )
 
     # If a request began before the run, count only the part of its wait that fell within the run.
-    # The added seconds allow for timestamps that are rounded down to whole seconds.
+    # The two extra seconds allow for timestamps that are rounded down to whole seconds.
     waits = (min(each.longest_wait_seconds, each.time + 2 - began) for each in requests)
     return ClassifiedRequests(
         [each for each in requests if each.status < ABANDONED and not has_failed(each)],
@@ -97,8 +101,8 @@ def timeline(
 ) -> dict[str, Any]:
     """Return each release's served and failed requests per time interval, for the report's chart.
 
-    `releases` has (Unix time, upstream address, release) for each time that an address began to
-    serve a release, oldest first.
+    `releases` records when each upstream address began to serve a release. The entries are (Unix
+    time, address, release), oldest first.
     """
     step = ceil((seconds + 1) / MOST_BARS)
     bars = seconds // step + 1

@@ -1,6 +1,7 @@
 """Decides which revision (a release plus its settings) the app servers should run.
 
-The decision is based on the hosts' facts, and is made once per pyinfra stage.
+The decision is based on the hosts' facts, and is made once per pyinfra stage: first for planning
+the steps, and again for executing them.
 """
 
 from collections.abc import Mapping
@@ -28,8 +29,8 @@ ANY_SERVER = Member("any", "0.0.0.0")
 class Decision:
     """The desired release, session profile and configuration files of the app servers.
 
-    Only a deploy passes an `artifact` and the app's `secrets`. If `stays` is true, each server
-    keeps its current revision.
+    Only the `deploy` command passes an `artifact` (the JAR) and the app's `secrets`. If `stays` is
+    true, each server keeps its current revision, as for the `patch` command.
     """
 
     def __init__(
@@ -112,8 +113,8 @@ class Decision:
     def redis_password(self) -> str | None:
         """Return the app's Redis password; None if there is none yet, or the app uses no Redis.
 
-        During a password rotation, only a deploy gets the new password, because a deploy also adds
-        that password to all Redis hosts.
+        If a password rotation is unfinished, a deploy gets the new password, because a deploy also
+        adds that password to all Redis hosts. Other commands get the old password.
         """
         uses_redis = self.profile.in_redis or self.hosts.settings.uses_redis
         is_deploy = self.artifact is not None
@@ -133,8 +134,8 @@ class Decision:
         servers.
         """
         settings, artifact = self.hosts.settings, self.new_artifact
-        # Leave the password out of the revision's name, so that a new password doesn't change the
-        # name.
+        # The files for ANY_SERVER are hashed into the revision's name. Leave the password out of
+        # those files, so that a new password doesn't change the name.
         password = None if member == ANY_SERVER else self.redis_password()
         peers = app_peers(self.hosts.cluster, password, self.redis_ca())
         return {
@@ -148,7 +149,8 @@ class Decision:
     def java(self, member: Member) -> str:
         """Return the path of the configured Java on a host.
 
-        For ANY_SERVER, return java_command or java_package, which don't depend on the host.
+        For ANY_SERVER, return the setting java_command or java_package instead, which doesn't
+        depend on the host.
         """
         settings = self.hosts.settings
         if member == ANY_SERVER:
@@ -167,8 +169,8 @@ class Decision:
             return slot.revision == self.revision_of(member)
         environment, properties, unit = self.app_files(member).values()
         # The fingerprint is a checksum of the slot's release and configuration. Two fingerprints
-        # are accepted, because a previous kit version (host format 2) included only the unit's
-        # ExecStart line instead of the whole unit.
+        # are accepted, because a previous kit version (format 2 of the state on the hosts) hashed
+        # only the unit's ExecStart line instead of the whole unit.
         command = "".join(line for line in unit.splitlines(True) if line.startswith("ExecStart="))
         return slot.fingerprint in (
             app_fingerprint(environment, properties, text, self.release) for text in (unit, command)

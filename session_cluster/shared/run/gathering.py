@@ -24,7 +24,8 @@ TRY_IPV6_SOCKET = "LC_ALL=C bash --norc -c ': </dev/udp/::1/9' 2>&1"
 OPENS_IPV6_SOCKET = f"! {TRY_IPV6_SOCKET} | grep -q ': socket: '"
 # Path templates for finding other apps' files. facts.sh replaces ANOTHER with an app's name.
 ANOTHER = Paths("ANOTHER")
-# Actuator's number of sessions in a server's memory, if the app exposes its metrics.
+# The Actuator metric that counts the sessions in a server's memory. It is available only if the app
+# exposes its metrics.
 SESSIONS_METRIC = "/metrics/tomcat.sessions.active.current"
 # The folders that the app's systemd unit hides (ProtectHome) or replaces with private folders.
 HIDDEN_FOLDERS = ("/home", "/root", "/run/user", "/tmp", "/var/tmp")
@@ -35,7 +36,8 @@ GROWING_FOLDERS = ("/opt", "/var", "/etc")
 def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> HostFacts:
     """Read a host's facts.
 
-    Raises RefusedError if root can't read the host, UnreachableError if there is no connection.
+    Raises RefusedError if facts.sh fails, for example for lack of sudo rights. Raises
+    UnreachableError if there is no connection.
     """
     host = hosts.host(member)
     if ADVICE in host.connector_data:

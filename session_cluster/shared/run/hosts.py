@@ -1,4 +1,8 @@
-"""Reads the facts of an inventory's hosts concurrently, and caches them for each pyinfra stage."""
+"""Reads the facts of an inventory's hosts concurrently, and caches them for each pyinfra stage.
+
+The facts are the state that facts.sh reports about a host. They are read once for planning the
+steps, and again for executing them.
+"""
 
 from collections.abc import Iterable
 from functools import cache
@@ -60,7 +64,8 @@ class ClusterHosts(Hosts):
         # Each host's facts as they were first read in the latest pyinfra stage. They show the state
         # before the command changed the host.
         self.first_facts: dict[Member, HostFacts] = {}
-        # The Redis keys that may belong to test visitors. The count of sessions leaves them out.
+        # The Redis keys that may hold sessions of the kit's own test requests. These keys are
+        # excluded when sessions are counted.
         self.test_sessions = set[str]()
 
     @property
@@ -116,7 +121,7 @@ class ClusterHosts(Hosts):
         return facts.with_inspection(facts_in(result.lines))
 
     def used_redis(self) -> set[str]:
-        """Return the Redis hosts in which running apps store sessions without using Sentinel."""
+        """Return the Redis hosts that running apps use for sessions directly, without Sentinel."""
         running = (app for app in map(self.facts, self.cluster.app) if app.answers)
         stores = filter(None, (app.slot("active").session_store for app in running))
         return {

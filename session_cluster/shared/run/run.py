@@ -31,7 +31,7 @@ from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.decision import Decision
 from session_cluster.shared.run.hosts import ClusterHosts
 
-# The timeout for reading any facts that are still missing when the audit log entry is written.
+# How long `audit` waits for the facts of app servers that haven't been read yet.
 AUDIT_SECONDS = 20
 
 
@@ -80,7 +80,10 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
 
     @property
     def description(self) -> str:
-        """Describe the run without the hosts' facts, which may still change."""
+        """A description of the run, such as "rollback of shop to what ran before".
+
+        The description doesn't use the hosts' facts, because they may still change.
+        """
         settings = self.settings
         if self.command.installs_jar:
             return f"deploy of {settings.app_name} {self.decision.release}, {self.decision.profile}"
@@ -93,9 +96,10 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
     def _sets_up_redis(self, is_last: bool) -> bool:
         """Return whether any app server may send CONFIG commands to Redis when the app starts.
 
-        Apps that a previous kit version deployed send such commands. After the rollout (`is_last`)
-        those apps have been replaced, so the result depends only on the JAR, the settings, and
-        whether the run skipped any server.
+        The app's Redis user needs extra rights for these commands. Spring Session may send CONFIG
+        to enable keyspace events, and previous kit versions deployed apps without disabling that
+        behaviour. After the rollout (`is_last`) those apps have been replaced, so the result
+        depends only on the JAR, the settings, and whether the run skipped any server.
         """
         artifact, servers = self.decision.artifact, self.cluster.app
         if (artifact and artifact.sets_up_redis) or servers != self.cluster.every_app:

@@ -50,8 +50,8 @@ from session_cluster.shared.startup.operator_files import (
     stray_settings,
 )
 
-# The settings found in an inventory file, where they have no effect. Maps each name to (file,
-# value).
+# The settings that the user has put into an inventory file instead of group_data/. They have no
+# effect in an inventory, which `validate_cluster` reports. Maps each name to (file, value).
 _stray: dict[str, tuple[str, Any]] = {}
 DEFAULTS = KIT / "group_data"
 
@@ -62,7 +62,7 @@ TEXTS = {name for name, field in Settings.model_fields.items() if field.annotati
 
 
 def _folder() -> Path:
-    """Return the inventory's folder, where its relative paths are looked up first."""
+    """Return the inventory's folder, in which relative paths from settings are looked up."""
     return Path(click.get_current_context().params["inventory"]).absolute().parent
 
 
@@ -93,8 +93,8 @@ def validate_cluster(inventory: Inventory) -> None:
 def _group_data(folder: str) -> dict[str, dict[str, Any]]:
     """Return the user's settings for each group.
 
-    In a checkout of the kit, the same folder also holds the files with the defaults, which are
-    skipped.
+    In a checkout of the kit, `folder` also holds the kit's defaults (all.py, app.py and so on).
+    Those files are skipped, because `_add_defaults` loads them later.
     """
     has_defaults = Path(folder).resolve() == DEFAULTS.resolve()
     return {

@@ -30,9 +30,10 @@ UNCONFIRMED = (
     "Nothing was changed: the run needs a confirmation, but there is no terminal. Add -y, or --dry "
     "for a dry run."
 )
-# The reasons why the current command line would be refused for a deploy. They are reported if a
-# user's own deploy file turns out to include the kit's deploy. They are saved at start-up, because
-# click's options are no longer available while that file runs.
+# The errors that the current command line would cause for a deploy, such as the use of --serial.
+# `refuse_unsafe_inclusion` reports them if a user's own pyinfra script calls the kit's deploy. The
+# errors are saved at start-up, because click's options are no longer available while that script
+# runs.
 _errors_of_a_deploy: list[str] = []
 _inventory = ["INVENTORY"]
 
@@ -41,14 +42,17 @@ DETAILS = (*("verbosity", "debug", "debug_all", "debug_facts", "debug_operations
 
 
 def _commands() -> list[Command | None]:
-    """Return the kit's command for each operation on the command line, or None if it has none."""
+    """Return the kit's command for each operation (such as deploy.py) on the command line.
+
+    The entry is None for an operation that isn't one of the kit's scripts.
+    """
     parameters = click.get_current_context().params
     operations, folder = parameters["operations"], parameters["chdir"]
     # The arguments of `exec` are a shell command, even if they look like the names of scripts.
     if operations[0] == "exec":
         return [None]
-    # pyinfra has already changed to the --chdir folder, but accepts paths that begin with that
-    # folder.
+    # pyinfra has already changed to the --chdir folder, but still accepts paths that begin with
+    # that folder, as in `--chdir kit kit/deploy.py`. Remove the folder from such paths.
     paths = (each if exists(each) or not folder else relpath(each, folder) for each in operations)
     return list(map(command_of, paths))
 
@@ -68,7 +72,7 @@ def only_reads() -> bool:
 
 
 def only_retires() -> bool:
-    """Return whether the command line is only about hosts that have left their cluster."""
+    """Return whether the command line only runs `retire`, which cleans up removed hosts."""
     return all(each and each.hosts == "retired" for each in _commands())
 
 
@@ -143,7 +147,7 @@ def must_ask() -> bool:
 def refuse_unsafe_invocation() -> None:
     """Raise RefusedError for a command line that is invalid or would break the rollout.
 
-    pyinfra itself would print a traceback, or continue and exit with 0.
+    For such a command line, pyinfra itself would print a traceback, or continue and exit with 0.
     """
     parameters = click.get_current_context().params
     _refuse(list(_option_errors(parameters)))

@@ -19,11 +19,10 @@ KNOWN_HOSTS = "ssh_known_hosts_file"
 
 @short_refusals()
 def prepared(data: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the data with its paths and the `without` setting (hosts to skip) as strings.
+    """Convert the paths and the `without` setting (hosts to skip) in `data` to strings.
 
-    Raises RefusedError for invalid data.
-
-    pyinfra and the host selection use these values before the settings are validated.
+    The conversion can't wait for the validation of the settings, because pyinfra and the host
+    selection use these values earlier. Raises RefusedError for invalid data.
     """
     if error := data_error(data):
         raise RefusedError(error)

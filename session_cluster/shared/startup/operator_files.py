@@ -79,7 +79,10 @@ def settings_of(names: dict[str, Any]) -> dict[str, Any]:
 
 
 def _is_helper(name: str) -> bool:
-    """Return whether a name is private (_name), and doesn't resemble a pyinfra key like _sudo."""
+    """Return whether a name is private (_name), and doesn't resemble a pyinfra key like _sudo.
+
+    A misspelt key such as _sudoo isn't treated as private, so that validation can report it.
+    """
     if not name.startswith("_"):
         return False
     return name.startswith("__") or not get_close_matches(name, PYINFRA_KEYS, cutoff=0.8)
@@ -111,7 +114,7 @@ def _imported(tree: ast.Module) -> Iterator[str]:
 
 
 def misnamed_file(folder: Path, groups: set[str]) -> str | None:
-    """Return an error message if a group_data file would be ignored for its case or extension."""
+    """Return an error message if a group_data file would be ignored, like App.py or app.yml."""
     known = {group.lower(): group for group in groups}
     files = sorted(folder.iterdir()) if folder.is_dir() else []
     for file in files:

@@ -2,7 +2,8 @@
 
 pyinfra adds the current folder to sys.path. A file in that folder could then be executed in place
 of a library's optional dependency, such as brotli or gssapi. This module is loaded while the folder
-is still in sys.path, so it imports only modules that Python has already loaded at start-up.
+is still in sys.path, so its own imports could be shadowed too. It therefore imports only modules
+that Python has already loaded at start-up.
 """
 
 import os

@@ -46,7 +46,8 @@ def admit_own_functions() -> None:
     """Let the command line name a function in the operator's `roles` package.
 
     pyinfra imports such a function before it reads config.py, and without an import statement, so
-    the redirection doesn't apply. If the kit has a module of the same name, the kit's module wins.
+    `admit_own_roles` can't redirect the import. Instead, ./roles is appended to the search path of
+    the kit's `roles` package. If the kit has a module of the same name, the kit's module wins.
     """
     sys.modules["roles"].__path__.append("roles")
 
@@ -59,8 +60,8 @@ def _is_kits_file(names: Mapping[str, Any]) -> bool:
 def _has_module(folder: Path, path: Sequence[str]) -> bool:
     """Return whether the operator's `roles` folder contains the module.
 
-    Other imports aren't redirected, so a copy of the kit's group_data/all.py can still import from
-    the kit's `roles`.
+    The import of a module that the folder lacks isn't redirected. So the operator's copy of the
+    kit's group_data/all.py can still import from the kit's `roles`.
     """
     return not path or bool(PathFinder.find_spec(path[-1], [str(folder.joinpath(*path[:-1]))]))
 

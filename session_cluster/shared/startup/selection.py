@@ -1,4 +1,7 @@
-"""Selects the hosts to run on: the hosts that match --limit, minus the `without` setting."""
+"""Selects the hosts to run on.
+
+A host is selected if it matches --limit, and the `without` setting doesn't name it.
+"""
 
 from collections.abc import Sequence
 from fnmatch import fnmatch

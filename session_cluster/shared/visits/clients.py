@@ -20,7 +20,7 @@ AS_TEST = {TEST_HEADER: "1"}
 
 
 def trusting(certificate: bytes | None) -> ssl.SSLContext:
-    """Return a TLS context that trusts a certificate and its chain, whoever issued it.
+    """Return a TLS context that trusts the given PEM certificates, even without their root CA.
 
     Without a certificate, the context trusts nothing, which is enough for plain HTTP. The system's
     CA certificates are never loaded, because that would take longer than all of a visitor's
@@ -125,7 +125,8 @@ def lb_client(
 ) -> httpx.Client:
     """Return a client that connects to a load balancer from a source address of this machine.
 
-    `address` is written as in a URL. Over HTTPS, the client trusts `certificate` and its chain.
+    `address` is the load balancer's address, in brackets if it is IPv6. Over HTTPS, the client
+    trusts `certificate` and its chain.
     """
     context = trusting(certificate)
     # Skip the host name check for a certificate that the operator manages on the hosts, because it
@@ -140,6 +141,6 @@ def lb_client(
 
 
 def load_balancer(settings: Settings, address: str) -> LoadBalancer:
-    """Return the network backend for the load balancer at an address, written as in a URL."""
+    """Return the network backend for a load balancer. An IPv6 `address` may be in brackets."""
     begins_with = PROXY_PROTOCOL if settings.proxy_protocol else b""
     return LoadBalancer(address.strip("[]"), settings.visitor_port, begins_with)

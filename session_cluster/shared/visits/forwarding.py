@@ -13,8 +13,8 @@ from paramiko import Channel, ChannelException, SSHException, Transport
 NOWHERE = ("127.0.0.1", 0)
 # sshd's error code if its configuration forbids forwarding (RFC 4254, 5.1).
 PROHIBITED = 1
-# A marker context that makes `start_tls` skip TLS. Passing a context also keeps httpx from loading
-# the system's CA certificates, which takes longer than all of a test visitor's requests.
+# A dummy SSLContext that makes `start_tls` skip TLS. Passing a context also keeps httpx from
+# loading the system's CA certificates, which takes longer than all of a test visitor's requests.
 NO_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
 

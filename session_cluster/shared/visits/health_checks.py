@@ -45,7 +45,8 @@ from session_cluster.shared.visits.sessions import expects_session, session_cook
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 
-# The names of this module's checks. The checks "start" and "readiness" run on the host itself.
+# The names of this module's checks. Two other health checks, "start" and "readiness", run on the
+# app server instead.
 SESSIONS, SMOKE = "sessions", "smoke"
 # A new JVM is slow, so a test visitor warms it up before real visitors arrive. The warm-up ends
 # when the last WARM_UP_WINDOW requests were hardly faster than the earlier requests, or after
@@ -80,8 +81,9 @@ class SharedUser:
 
     # The number of journeys that test visitors have started. Each journey may have logged in.
     logins: int = 0
-    # A callback that logs out the test visitors who keep a session across the rollout's steps. It
-    # returns whether there were any such visitors.
+    # Some test visitors stay logged in during a rollout, to check that their sessions survive it.
+    # This callback logs them out, so that the app accepts another login. It returns whether there
+    # were any such visitors.
     free_sessions: Callable[[], bool] = lambda: False
 
 
@@ -93,11 +95,12 @@ def shared_user_of(run: Run) -> SharedUser:
 class Visits:
     """Runs the test visitors of one slot, and collects their messages for the user in `said`.
 
-    With `is_plain`, the visitors use the site's http:// URL. An app that the kit didn't start may
-    ignore the forwarded headers, and redirect to that URL.
+    With `is_plain`, the visitors use the site's http:// URL even if the site has HTTPS. This is for
+    an app that the kit didn't start. Such an app may ignore X-Forwarded-Proto and redirect to
+    http://, which would otherwise count as leaving the site.
 
-    `revision` (a release plus its settings) selects the journey. The default is the revision that
-    the server should run after this command.
+    `revision` (a release plus its settings) selects the journey, because the hosts store a journey
+    with each revision. The default is the revision that the server should run after this command.
     """
 
     def __init__(
@@ -116,6 +119,7 @@ class Visits:
         # Each visitor who may have to log out, with the port to send the logout to.
         self._visitors: list[tuple[Visitor, int]] = []
         self._session_keys = set[str]()
+        # The visitor whose session was created by the previous release, for the "sessions" check.
         self._probe: Visitor | None = None
         self._probe_cookies = dict[str, str]()
 
@@ -128,7 +132,10 @@ class Visits:
         return expects_session(settings, visitor.cookies)
 
     def session_cookies(self, cookies: Mapping[str, str]) -> dict[str, str]:
-        """Return the session cookies in `cookies`, including names that the JVMs have reported."""
+        """Return the entries of `cookies` that are session cookies.
+
+        A session cookie has a default name, a configured name, or a name that a JVM has reported.
+        """
         reported = reported_cookie_names(self.run)
         named = {name: value for name, value in cookies.items() if name in reported}
         return named | session_cookies(self.settings, cookies)
@@ -153,9 +160,9 @@ class Visits:
     def failed_check(self, keeps_in_redis: bool, warms_up: bool = True) -> str | None:
         """Run the health checks; return the failed check's name and error, or None if all pass.
 
-        The old session is checked and ended first, because an app may allow only one session per
-        user. If both checks fail, the smoke check's error is returned, because it means that no
-        visitor can use the server.
+        The test session from the previous release is checked and logged out before the smoke check,
+        because an app may allow only one session per user. If both checks fail, the smoke check's
+        error is returned, because a failed smoke check means that no visitor can use the server.
         """
         unread = self._session_check()
         self._log_out()
@@ -219,7 +226,7 @@ class Visits:
         visitor.journey = visitor.walk.journey = journey
 
     def visitor(self, port: int, seconds: int, journey: Sequence[JourneyStep]) -> Visitor:
-        """Return a new visitor, whom `forget` logs out."""
+        """Return a new visitor, and register it so that `forget` later logs it out."""
         visitor = Visitor(self.client(port, seconds), journey, self._secrets)
         self.set_journey(visitor, journey)
         self._visitors.append((visitor, port))
@@ -291,6 +298,7 @@ class Visits:
         except StepFailedError as error:
             self._log_out(visitor)
             # The app may have refused the login because another test visitor is still logged in.
+            # Log out such visitors, and retry.
             may_be_refused = not error.is_retryable and error.status != httpx.codes.NOT_FOUND
             if may_be_refused and visitor.walk.login_url and user.free_sessions():
                 return self._complete_journey(journey, arrive, seconds, port)
@@ -303,7 +311,7 @@ class Visits:
         if self._probe is None:
             return None
         seconds, probe = self.settings.session_gate_timeout, self._probe
-        # The new release may use another port.
+        # Reconnect the visitor, because the new release may listen on another port.
         self.receive(probe, seconds)
         began = monotonic()
         check = f"{SESSIONS}: {OLD_SESSION}"

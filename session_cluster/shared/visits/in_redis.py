@@ -22,8 +22,8 @@ from session_cluster.shared.visits.sessions import INDEX_SECONDS
 FORGET_TIMEOUT = 10
 CLEAR_TIMEOUT = 60
 ASK_TIMEOUT = 10
-# How many of the 128 entries in Redis's ACL log to read. The entries that test visitors caused are
-# among the newest.
+# How many of the newest entries to read from Redis's ACL log, which keeps 128. The kit only looks
+# for denials that its test requests have just caused.
 ACL_LOG_ENTRIES = 32
 SESSIONS = ":sessions:"
 
@@ -37,7 +37,10 @@ class SessionDeletionResult:
 
 
 def _as_app(run: Run, script: str, own: Mapping[str, str], seconds: int) -> ScriptResult:
-    """Run a script with the app's login for the Redis primary. A failure returns one error line."""
+    """Run a script that logs in to the Redis primary as the app's user.
+
+    If the script fails, the result has a single line with the error message.
+    """
     access = redis_access(run.redis.group)
     login = {
         "redis_password": run.decision.redis_password() or "",
@@ -62,8 +65,9 @@ def forget(run: Run, keys: Collection[str]) -> SessionDeletionResult:
     """Delete sessions from the Redis that the app uses. If it uses none, no host is contacted."""
     if not keys:
         return SessionDeletionResult()
-    # Exclude these keys from session counts, because the deletion may fail, and sessions of
-    # Spring's indexed repository remain for another INDEX_SECONDS.
+    # Exclude these keys from later session counts, because the keys may still exist. The deletion
+    # may fail. Also, a session of Spring Session's indexed repository isn't deleted at once, but
+    # expires after INDEX_SECONDS.
     run.test_sessions.update(keys)
     by_id = {key.rpartition(":")[2]: key for key in keys}
     in_redis = run.decision.profile.in_redis
@@ -84,8 +88,8 @@ def _to_delete(keys: Iterable[str]) -> dict[str, str]:
 def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[ScriptResult]:
     """Delete sessions from the Redis that the slots (the app's JVM instances) actually use.
 
-    The hosts' facts identify that Redis, because with the `sticky` profile the settings may name a
-    different Redis, or none.
+    That Redis is identified from the slots' own configuration. After a change to the `sticky`
+    profile (sessions in memory), a slot may still use a Redis that the settings no longer name.
     """
 
     def facts(member: Member) -> HostFacts:
@@ -107,13 +111,14 @@ def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[Scrip
 def clear_caches(run: Run) -> list[str]:
     """Delete the app's cache entries, and return messages for the user.
 
-    The entries may contain serialized classes of another release.
+    The entries may contain objects that another release has serialized, and that this release can't
+    deserialize.
     """
     settings = run.settings
     if not (caches := settings.cache_prefixes):
         return []
-    # Keep the keys of other prefixes that begin with a cache prefix, such as "cache:locks:" under
-    # "cache:".
+    # Don't delete other data whose prefix begins with a cache's prefix. For example, clearing
+    # "cache:" must keep "cache:locks:".
     others = [
         prefix
         for prefix in (settings.session_keys, *settings.redis_key_prefixes)

@@ -49,11 +49,12 @@ class Journeys:
         )
 
     def may_have_wrong_journey(self, member: Member, revision: str) -> bool:
-        """Return whether the configured journey comes first, although it may not fit the revision.
+        """Return whether the revision is tested first with a journey that may not fit it.
 
-        That is the case if the revision has no usable stored journey, or if only the configured
-        journey can detect a lost session. The second case is common, because users often write a
-        journey only after their first deploy.
+        The configured journey may have been written for a newer release. It is still tried first if
+        the revision has no usable stored journey, or if only the configured journey can detect a
+        lost session. The second case is common, because users often write a journey only after
+        their first deploy.
         """
         own = self._own_journey(member, revision)
         return own is None or (proves_sessions(self.today) and not proves_sessions(own))
@@ -70,7 +71,7 @@ class Journeys:
         self._settled[revision] = self.today
 
     def use_stored_journey(self, member: Member, revision: str) -> None:
-        """From now on, test the revision only with its stored journey, or else its start page."""
+        """From now on, test the revision only with its stored journey, or else the start page."""
         start_page = StartPageStep.model_validate({"get": f"{self._run.settings.actuator.site}/"})
         self._settled[revision] = self._own_journey(member, revision) or [start_page]
 
@@ -112,8 +113,9 @@ class Journeys:
 
     def _usable(self, text: str) -> list[JourneyStep]:
         journey = restored(text, self.today)
-        # Allow only the configured journey's variables. Otherwise a host could use a stored journey
-        # to obtain any environment variable of the control machine.
+        # Allow only the {env:NAME} placeholders that the configured journey also uses. Otherwise a
+        # compromised host could edit its stored journey, so that the test requests send it any
+        # environment variable of the control machine.
         allowed = variables(self.today)
         if others := [name for name in variables(journey) if name not in allowed]:
             raise UnusableJourneyError(

@@ -61,12 +61,18 @@ class LoginSearch:
         return None
 
     def page_without_form(self) -> httpx.URL | None:
-        """Return a `login` URL that responded with a 2xx, where JavaScript may render the form."""
+        """Return a visited URL that ends in /login and returned a 2xx; None if there is none.
+
+        Such a page may render its login form with JavaScript, which the search can't detect.
+        """
         found = [url for url in self._named_login() if url in self.seen]
         return next((url for url in reversed(found) if self.seen[url].is_success), None)
 
     def _folders(self) -> list[httpx.URL]:
-        """Return the parent folders of `start`, up to the root. One of them is the context path."""
+        """Return the parent folders of `start`, such as /shop/ and / for /shop/cart.
+
+        The app's context path is unknown, but must be one of these folders.
+        """
         path = self.start.raw_path.decode().partition("?")[0]
         parents = PurePosixPath(f"{path}page").parents
         paths = (f"{str(each).rstrip('/')}/" for each in parents)

@@ -20,12 +20,13 @@ from session_cluster.shared.visits.walk import CSRF_FIELD
 SECONDS = 10
 # Orders are retried, because they often follow a restart or reload, which closes idle connections.
 ATTEMPTS = 3
-# The start of the library's response if the session has ended, but Spring Security's registry in
-# another JVM may still list it. The rest of the response identifies the responding JVM.
+# With sessions in Redis, any JVM can end a session. But only one JVM lists the login in Spring
+# Security's in-memory SessionRegistry, and can remove that entry. Every other JVM responds to the
+# "end" order with this prefix, followed by a name that identifies the JVM.
 NOT_LISTED = "end unlisted "
 # The "end" order is repeated until round robin reaches the JVM that lists the session, or until one
-# JVM has responded this often. One round isn't enough, because other visitors' requests also
-# advance the round robin.
+# JVM has responded this often. One request per JVM isn't enough, because other visitors' requests
+# also advance the round robin.
 MOST_ANSWERS_PER_JVM = 10
 
 
@@ -98,7 +99,8 @@ def _use_logout_of_app(visitor: Visitor, login: httpx.URL) -> None:
     if page and (path := logout_path(page)) and _post(visitor, path, hidden_fields(page, path)):
         return
     link = logout_link(page) if page else ""
-    # A session cookie's path is the app's context path.
+    # Guess the app's context path from the cookies, because a session cookie's path is usually the
+    # context path.
     defaults = [f"{cookie.path.rstrip('/')}/logout" for cookie in visitor.client.cookies.jar]
     for path in dict.fromkeys(filter(None, [link, *defaults, login.join("logout").path])):
         response = _send(visitor, visitor.walk.extra_request("GET", path))
@@ -106,7 +108,7 @@ def _use_logout_of_app(visitor: Visitor, login: httpx.URL) -> None:
             has_worked = _post(visitor, confirmation, hidden_fields(response, confirmation))
         elif response.status_code == httpx.codes.OK or response.is_error:
             # Status 200 doesn't confirm a logout: a single-page app returns its start page for
-            # every GET.
+            # every GET. So send a POST as well.
             has_worked = _post(visitor, path, _csrf_field(visitor, login))
         else:
             has_worked = True
@@ -128,7 +130,10 @@ def _post(visitor: Visitor, path: str, fields: dict[str, str]) -> bool:
 
 
 def _send(visitor: Visitor, request: httpx.Request, mark: str = "1") -> httpx.Response:
-    """Send a request without following redirects, because a login page would begin a session."""
+    """Send a request without following redirects.
+
+    A logout usually redirects to the login page, which could create a new session.
+    """
     request.headers[TEST_HEADER] = mark
     request.extensions["timeout"] = httpx.Timeout(SECONDS).as_dict()
     keep_cookies(visitor.client, request)

@@ -56,9 +56,10 @@ def is_error_page(response: httpx.Response, missing: httpx.Response) -> bool:
     """Return whether `response` is the app's error page.
 
     `missing` is the app's response for a nonexistent path, and serves as a sample of the error
-    page. Only the two pages' HTML tags and headings must be equal, because the other text may name
-    the exception. The pages must also share an error phrase, because some apps return their start
-    page for every path.
+    page. The two pages must have the same HTML tags and headings. Their other text may differ,
+    because it may name the exception. The pages must also share an error phrase such as "went
+    wrong". Otherwise, if an app returns its start page for every path, the start page would count
+    as an error page.
     """
     page, other = _read(response), _read(missing)
     # A static file, recognized by its Accept-Ranges header, never counts as an error page. A
@@ -84,7 +85,8 @@ def _texts(page: BeautifulSoup) -> set[str]:
 def hidden_fields(response: httpx.Response, path: str) -> dict[str, str]:
     """Return the hidden fields of the form that posts to `path`, or else of the first POST form.
 
-    The fallback is useful because all forms on a page have the same CSRF token.
+    The fallback is useful because the CSRF token of one form is normally valid for the other forms
+    too.
     """
     forms = _posted_forms(response, path)
     hidden = forms[0].find_all("input", type="hidden") if forms else []
@@ -127,7 +129,7 @@ def form_paths(response: httpx.Response) -> list[str]:
 
 
 def _posted_forms(response: httpx.Response, path: str) -> list[Tag]:
-    """Return the POST forms; the one for `path` comes first."""
+    """Return the POST forms; a form that posts to `path` comes first."""
     page = _read(response)
     forms = page.select('form[method="post" i]') if page else []
     return sorted(forms, key=lambda form: _action(form, response) != urlsplit(path).path)

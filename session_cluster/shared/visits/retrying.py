@@ -20,8 +20,8 @@ RETRY_SECONDS = 0.5
 # The minimum number of attempts, even after the timeout. On a small, busy host, the first request
 # to a new JVM may use up the whole timeout.
 LEAST_ATTEMPTS = 3
-# The retry interval while the app may still be starting. It is longer, because failed logins are
-# then retried too, and an app may lock a user after many of them.
+# The retry interval while the app may still be starting. It is longer than RETRY_SECONDS, because
+# failed logins are then retried too, and an app may lock a user's account after many failed logins.
 STARTING_RETRY_SECONDS = 3
 
 
@@ -89,8 +89,9 @@ def keep_trying(
 def within(seconds: int, attempt: Callable[[], None]) -> None:
     """Run `attempt` with an overall timeout of twice `seconds`.
 
-    httpx's timeouts apply to each read, so a response that trickles in would never time out. httpx
-    reports the TimeoutError from this function like one of its own timeouts.
+    httpx's timeouts apply to each read, so a response that trickles in would never time out. When
+    the overall timeout interrupts a request, httpx converts the TimeoutError into its own timeout
+    exception, so callers need no separate handling.
     """
     with Timeout(2 * seconds, TimeoutError(f"not complete after {2 * seconds} s")):
         attempt()

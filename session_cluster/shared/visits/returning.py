@@ -20,8 +20,8 @@ from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
 # The names of the checks in a run's report.
 MOVED, SHARED, RETURNING = "moved session", "shared session", "returning visitor"
-# This header makes the kit's Java library move the test session to the new JVM. The library doesn't
-# move ordinary test sessions.
+# When a new JVM takes over the in-memory sessions, the kit's Java code inside the app normally
+# skips test sessions. A test session that was created with this header is moved too.
 AS_MOVING = {TEST_HEADER: "moving"}
 
 
@@ -35,7 +35,8 @@ def get_session(visits: Visits, seconds: int) -> Visitor | None:
 
     def arrive(visitor: Visitor) -> None:
         visitor.client.headers.update(AS_MOVING)
-        # An open connection would delay the slot's stop.
+        # Close the connection afterwards, because the kit waits for open connections before it
+        # stops a slot.
         with closing(visitor.client):
             visitor.arrive()
 
@@ -72,7 +73,8 @@ def _use_with_either_journey(visitor: Visitor, visits: Visits, cookies: Mapping[
     try:
         use_session(visitor, visits, cookies)
     except StepFailedError as error:
-        # The page may have a different path or text in this release, so try this release's journey.
+        # The visitor may have used the journey of another release. The last page may have a
+        # different path or text in the release under test, so retry with that release's journey.
         journey = visits.journeys[0]
         if (
             error.is_retryable
@@ -101,8 +103,8 @@ def failed_return(visitor: Visitor, visits: Visits, check: str) -> str | None:
 def _server_error(visitor: Visitor, seconds: int) -> str | None:
     """Repeat the journey's earlier GET steps, and return the first 5xx error.
 
-    Other failures are ignored, because a page may rightly differ now, as a login page does after
-    the login.
+    Other failures are ignored, because a page may legitimately differ now that the visitor has a
+    session. For example, the login page may redirect a logged-in user.
     """
     for number, step in enumerate(visitor.journey[:-1], 1):
         if step.method == "GET" and not step.login and visitor.walk.can_take(step):
@@ -115,10 +117,11 @@ def _server_error(visitor: Visitor, seconds: int) -> str | None:
 
 
 def cookies_after_loss(visitor: Visitor, visits: Visits, seconds: int) -> dict[str, str] | None:
-    """Simulate a lost session: send the last step without cookies, and return new session cookies.
+    """Return the session cookies that the app would set for a visitor who has lost its session.
 
-    Returns None if the step fails or if the journey sends a token from an earlier response in a
-    header, because a lost session is then detectable without comparing cookies.
+    The loss is simulated by sending the journey's last step without cookies. Returns None if a loss
+    can be detected without comparing cookies. That applies if the step fails, or if the journey
+    sends a token from an earlier response in a header.
     """
     if visitor.walk.has_token:
         return None

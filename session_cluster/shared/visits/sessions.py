@@ -15,14 +15,14 @@ from session_cluster.shared.cluster.settings import Settings
 SESSION_COOKIES = ("SESSION", "JSESSIONID")
 # The characters accepted in a session ID. They cover Spring's IDs, and are safe in a shell command.
 SESSION = re.compile(r"[0-9A-Za-z._-]+")
-# Matches a Tomcat session ID followed by the ID of its slot (the blue or green JVM). The visitor
-# keeps this cookie after the session moves into Redis. If kit version 0.4.0 started the JVM, the
-# session's ID in Redis is a hash of the cookie (SessionIds.derivedFrom in the kit's Java library).
-# `_decodings` computes the same hash.
+# Matches a cookie value that consists of a Tomcat session ID, a dot, and the ID of its slot (the
+# blue or green JVM). The visitor keeps this cookie after the session moves into Redis. If kit
+# version 0.4.0 started the JVM, the session's ID in Redis is a hash of the cookie
+# (SessionIds.derivedFrom in the kit's Java library). `_decodings` computes the same hash.
 SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
 # The TTL that the kit sets on a test session of Spring's indexed repository, instead of deleting
-# the session. The app must still read the session to remove it from the index of sessions by user
-# name.
+# the session. The delay lets the app read the session once more, which the app must do to remove
+# the session from its index of sessions by user name.
 INDEX_SECONDS = 2
 
 
@@ -55,7 +55,8 @@ def session_keys(settings: Settings, cookies: Mapping[str, str]) -> dict[str, st
 def session_ids(settings: Settings, cookies: Mapping[str, str]) -> dict[str, str]:
     """Return the session IDs that cookies may hold, each with its cookie's name.
 
-    Spring Session encodes the session ID in base64, unless the app disables that.
+    Spring Session encodes the session ID in base64, unless the app disables that. So the result has
+    both the raw and the decoded value of a cookie.
     """
     return {
         session: name

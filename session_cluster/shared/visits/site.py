@@ -58,8 +58,8 @@ def status_of(request: ProbeRequest, seconds: int) -> int | OSError | HTTPExcept
     entrance = request.entrance
     headers = {
         "Host": entrance.origin.partition("://")[2],
-        # Without this header, Spring Security creates a session to resume the request after a
-        # login.
+        # Without this header, Spring Security would create a session for a protected page, to save
+        # the request until after the login.
         "X-Requested-With": "XMLHttpRequest",
         TEST_HEADER: PROBE,
     }

@@ -32,8 +32,9 @@ class VisitsThroughNginx(Visits):
     def client(self, port: int, seconds: int) -> httpx.Client:
         client = nginx_client(self.run.cluster, transport_of(self.run.host(self.lb)), seconds)
         if self._slot_id:
-            # A simulated response stores the affinity cookie under the site's domain. A later
-            # Set-Cookie from nginx then replaces it, instead of adding a second cookie.
+            # Set the affinity cookie through a simulated response, so that httpx stores the cookie
+            # under the site's domain. A later Set-Cookie from nginx then replaces it, instead of
+            # adding a second cookie.
             cookie = f"{variable_name(self.settings)}_server={self._slot_id}; Path=/"
             request = client.build_request("GET", "/")
             response = httpx.Response(200, headers={"Set-Cookie": cookie}, request=request)

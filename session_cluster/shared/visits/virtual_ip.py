@@ -41,7 +41,7 @@ def unanswered(run: Run) -> str | None:
 
 
 def _health_check(run: Run) -> ProbeRequest:
-    """Return the request that nginx itself answers with 204."""
+    """Return a health check request, to which nginx responds with 204 without calling the app."""
     settings, address = run.settings, url_address(run.settings.virtual_ip)
     entrance = Entrance(
         run.paths.check_name,

@@ -15,13 +15,18 @@ REQUEST_ID = "X-Request-ID"
 def cookie_jar() -> CookieJar:
     """Return a cookie jar that also sends Secure cookies over plain HTTP.
 
-    TLS may end in front of the load balancers, which then receive plain HTTP.
+    A CDN or proxy may terminate TLS in front of the load balancers. The app then sets Secure
+    cookies, although the test visitor connects to a load balancer with plain HTTP.
     """
     return CookieJar(DefaultCookiePolicy(secure_protocols=("http", "https")))
 
 
 def keep_cookies(client: httpx.Client | httpx.AsyncClient, request: httpx.Request) -> None:
-    """Set a request's Cookie header by the policy of the client's jar, which httpx would ignore."""
+    """Rebuild a request's Cookie header from the client's own cookie jar.
+
+    httpx ignores the jar's policy when it builds a request, and so would omit Secure cookies over
+    plain HTTP (see `cookie_jar`).
+    """
     request.headers.pop("Cookie", None)
     client.cookies.set_cookie_header(request)
 
@@ -48,7 +53,7 @@ class Visitor:
         self._send_steps(self.walk.arrive())
 
     def arrive_and_reject_error_pages(self) -> None:
-        """Like arrive, but also fail on error pages with status 200."""
+        """Like `arrive`, but also fail on error pages with status 200."""
         self.arrive()
         self.rule_out_error_page()
 
@@ -57,7 +62,7 @@ class Visitor:
         self._send_steps(self.walk.rule_out_error_page())
 
     def look(self) -> None:
-        """Repeat the last request; raises StepFailedError."""
+        """Repeat the journey's last step; raises StepFailedError."""
         self._send_steps(self.walk.look())
 
     def repeat(self, number: int) -> None:

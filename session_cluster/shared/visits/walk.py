@@ -63,13 +63,16 @@ def new_picture(size: int = 0) -> bytes:
         "RGB", (PICTURE_SIDE_PIXELS, PICTURE_SIDE_PIXELS), token_bytes(3 * PICTURE_SIDE_PIXELS**2)
     ).save(stream, "PNG")
     png = stream.getvalue()
-    # Decoders ignore bytes after a PNG's end, and the site stores them unchanged.
+    # The padded picture is still valid, because decoders ignore bytes after a PNG's end.
     return png + token_bytes(max(0, size - len(png)))
 
 
 @dataclass(frozen=True)
 class Unique:
-    """A visitor's unique text and picture, which identify its session."""
+    """A visitor's random text and picture, the values of a journey's {unique} placeholder.
+
+    The journey stores one of them in the session, to recognize the session later.
+    """
 
     text: str = field(default_factory=lambda: f"smoke{token_hex(8)}")
     picture: bytes = field(default_factory=new_picture)
@@ -79,7 +82,8 @@ class StepFailedError(Exception):
     """An unexpected response to a step.
 
     `is_retryable` is true if the error may be temporary: there was no response, or a server error.
-    `status` is the HTTP status of the unexpected response, or 0 if there is none.
+    `status` is the HTTP status of the unexpected response, or 0 if there was no response or the
+    status is irrelevant.
     """
 
     def __init__(
@@ -123,9 +127,9 @@ def _leaves_site(answer: httpx.Response) -> bool:
 
 @dataclass
 class Walk:
-    """One visitor's progress through a journey; `secrets` has the values for {env:NAME}.
+    """One visitor's progress through a journey; `secrets` fills {env:NAME} placeholders.
 
-    The steps raise StepFailedError at the first unexpected response.
+    The methods that run steps raise StepFailedError at the first unexpected response.
     """
 
     client: httpx.Client | httpx.AsyncClient
@@ -137,17 +141,18 @@ class Walk:
     # The URL that the login was sent to, and the last HTML page since then. The logout needs both.
     login_url: httpx.URL | None = None
     last_html: httpx.Response | None = None
-    # The responses with status 200 that contained the text that their step expects (its `shows`
-    # field), by step number.
+    # Maps a step's number to its response, if the response had status 200 and contained the text in
+    # the step's `shows` field. `rule_out_error_page` examines these responses.
     _shown: dict[int, httpx.Response] = field(default_factory=dict)
+    # The values that steps have extracted from responses with their `takes` field, by name.
     _taken: dict[str, str] = field(default_factory=dict)
     _page: httpx.Response | None = None
     _redirected: bool = False
-    # The error for a login that appears to have been refused. It is raised only if a step then
-    # fails.
+    # The error for a login that appears to have been refused. The refusal is only a guess, so this
+    # error is raised only if a step then fails.
     _refusal: StepFailedError | None = None
-    # A note for the error of a later step, set if the login was posted without finding a login
-    # form.
+    # If the login was posted although no login form was found, this text says so. The text is
+    # appended to the error message of any step that then fails.
     _login_doubt: str = ""
 
     def arrive(self) -> Steps:
@@ -196,9 +201,9 @@ class Walk:
     def last_path(self) -> str:
         """The path and query of the journey's last page. The result may contain a secret.
 
-        Downloads (steps whose `gives` field specifies the exact response body) are skipped. Callers
-        need a request that makes the app load the session, and for a download an app may not load
-        the session until the request reaches the controller.
+        Callers need a request that makes the app load the session even if no controller runs, as
+        with OPTIONS. So downloads (steps whose `gives` field specifies the exact response body) are
+        skipped: for a download, an app may load the session only in the controller.
         """
         steps = list(filter(self.can_take, self.journey))
         pages = [step for step in steps if step.method == "GET" and step.gives is None]
@@ -213,7 +218,10 @@ class Walk:
     def extra_request(
         self, method: str, path: str = "", form: Mapping[str, str] | None = None
     ) -> httpx.Request:
-        """Return a request with the journey's headers, by default for its last page."""
+        """Build a request that isn't a step of the journey, such as a logout.
+
+        The request has the headers of the journey's steps. `path` defaults to `last_path`.
+        """
         headers = self._headers(method, self._known_headers, form or {})
         return self.client.build_request(method, path or self.last_path, headers=headers, data=form)
 

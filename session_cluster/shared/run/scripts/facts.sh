@@ -39,7 +39,8 @@ print_free_space() {
     }
 }
 
-# Warns of nearly full disks. A disk that is 90% full gets no warning about space while it still has 10 GB free.
+# Warns of nearly full disks. A disk is nearly full if it has less than 50 MB free, if it is 90% full and has less than
+# 10 GB free, or if 90% of its inodes are used.
 print_full_disks() {
     df -B1M --output=avail,pcent,ipcent,target / /opt /var /var/log "$redis_data_folder" "$app_state" 2>/dev/null | awk '
         NR == 1 || seen[$4]++ { next }
@@ -76,7 +77,8 @@ print_system() {
     [ ! -e "$baseline_mark" ] || print_sum baseline "$sshd_baseline" "$kernel_baseline"
 }
 
-# List the UDP sockets now, so that print_sockets can later tell long-lived sockets from short-lived ones.
+# List the UDP sockets now, so that print_sockets can compare this list with a later list, and tell long-lived sockets
+# from short-lived sockets.
 earlier=$(ss -Hlunp)
 export earlier
 print_system
