@@ -21,9 +21,9 @@ def contradiction(settings: Settings) -> str | None:
     """Return an error message for the first contradiction; None if there is none."""
     return (
         properties_error(settings.spring_properties)
-        or _owned_property(settings)
+        or _reserved_property_error(settings)
         or _duplicate_variable(settings)
-        or _other_user(settings)
+        or _app_user_error(settings)
         or shutdown_error(*settings.given_properties)
         or _overlapping_keys(settings)
         or external_redis_error(settings)
@@ -33,7 +33,7 @@ def contradiction(settings: Settings) -> str | None:
     )
 
 
-def _owned_property(settings: Settings) -> str | None:
+def _reserved_property_error(settings: Settings) -> str | None:
     supplied = {
         "spring_properties": settings.spring_properties,
         "app_environment": settings.app_environment,
@@ -59,7 +59,7 @@ def _duplicate_variable(settings: Settings) -> str | None:
     return None
 
 
-def _other_user(settings: Settings) -> str | None:
+def _app_user_error(settings: Settings) -> str | None:
     if not settings.app_user:
         if settings.app_working_directory:
             return "app_working_directory needs app_user: set that too, or remove it."

@@ -42,7 +42,7 @@ class UnusableJourneyError(Exception):
 
 
 def stored_text(journey: Sequence[JourneyStep]) -> str:
-    steps = list(map(_written, journey))
+    steps = list(map(_in_settings_notation, journey))
     secrets = [field.value for field in _fields(steps) if field.value and _is_secret(field)]
 
     def withhold(field: Field) -> Any:
@@ -61,7 +61,7 @@ def restored(text: str, today: Sequence[JourneyStep]) -> list[JourneyStep]:
 
     Raises UnusableJourneyError.
     """
-    known = _fields(list(map(_written, today)))
+    known = _fields(list(map(_in_settings_notation, today)))
     seen: list[tuple[str, str]] = []
 
     def fill(field: Field) -> Any:
@@ -114,7 +114,7 @@ def _is_secret(field: Field) -> bool:
     return not is_flag and bool(SECRET_NAME.search(field.name) or LOGIN_NAME.search(field.name))
 
 
-def _written(step: JourneyStep) -> StepNotation:
+def _in_settings_notation(step: JourneyStep) -> StepNotation:
     rest = step.model_dump(by_alias=True, exclude_defaults=True, exclude={"method", "path"})
     return {step.method.lower(): step.path, **rest}
 

@@ -47,7 +47,7 @@ def announced_changes(run: Run, routing: lb.Routing) -> list[str]:
             for each in run.cluster.lb
             for sentence in _nginx_change_sentences(run, each, routing)
         ),
-        *_doubtful_secrets(run, changes),
+        *_secret_warnings(run, changes),
         *_new_overrides(run),
     ]
     return list(dict.fromkeys(sentences))
@@ -75,7 +75,7 @@ def _nginx_change_sentences(run: Run, member: Member, routing: lb.Routing) -> It
         yield "The kit's server blocks replace those of nginx_site."
 
 
-def _doubtful_secrets(run: Run, changes: list[AppChange]) -> Iterator[str]:
+def _secret_warnings(run: Run, changes: list[AppChange]) -> Iterator[str]:
     """Yield warnings about new or changed secrets that are empty or may have been misparsed."""
     is_first = not any(run.facts(server).healthy for server in run.cluster.app)
     doubts = read_env_file(run.settings.app_env_file).doubts

@@ -140,7 +140,7 @@ def in_redis(run: Run, all_facts: Mapping[Member, HostFacts]) -> int | None:
     return count_redis_sessions(run.cluster, lambda member: all_facts[member])
 
 
-def _sum(counts: Sequence[int | None]) -> str:
+def _format_total(counts: Sequence[int | None]) -> str:
     known = sum(filter(None, counts))
     if None not in counts:
         return str(known)
@@ -190,15 +190,15 @@ def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
     profiles = {slot.profile for each in (*before, *after) for slot in each.slots if slot.profile}
     counts = []
     if any(slot.profile.in_redis for each in after for slot in each.slots):
-        counts.append(f"{_sum([in_redis(run, measured.after)])} in Redis")
+        counts.append(f"{_format_total([in_redis(run, measured.after)])} in Redis")
     if profiles != {Profile.CLUSTERED} or any(each.old_apps for each in after):
         record = record_of(run)
         moved = None if record.has_uncounted_moves else sum(record.moved_sessions.values())
-        counts.append(f"{_sum([moved])} moved")
-        counts.append(f"{_sum(_on_old_release(run, measured))} still on the old release")
+        counts.append(f"{_format_total([moved])} moved")
+        counts.append(f"{_format_total(_on_old_release(run, measured))} still on the old release")
     if record_of(run).has_left_redis:
         ended = [*ended, _left_in_redis(run, measured)]
-    return ", ".join([*counts, f"{_sum(ended)} ended"])
+    return ", ".join([*counts, f"{_format_total(ended)} ended"])
 
 
 def _requests(visited: ClassifiedRequests, gaps: Iterable[str]) -> str:

@@ -92,7 +92,7 @@ class Forwarding(httpcore.NetworkBackend):
                 "direct-tcpip", self._destination, NOWHERE, timeout=timeout
             )
         except ChannelException as error:
-            raise httpcore.ConnectError(_why(error)) from None
+            raise httpcore.ConnectError(_channel_error_message(error)) from None
         except (OSError, EOFError, SSHException) as error:
             raise httpcore.ConnectError(str(error)) from None
         stream = ForwardedStream(channel)
@@ -106,11 +106,11 @@ def forwarding_refusal(transport: Transport, address: str, port: int) -> str | N
     try:
         transport.open_channel("direct-tcpip", (address, port), NOWHERE).close()
     except ChannelException as error:
-        return _why(error) if error.code == PROHIBITED else None
+        return _channel_error_message(error) if error.code == PROHIBITED else None
     return None
 
 
-def _why(error: ChannelException) -> str:
+def _channel_error_message(error: ChannelException) -> str:
     if error.code == PROHIBITED:
         return (
             "sshd forbids port forwarding to it: set AllowTcpForwarding local for this user, and "

@@ -74,14 +74,14 @@ def forget(run: Run, keys: Collection[str]) -> SessionDeletionResult:
     is_configured = in_redis and run.settings.uses_redis
     results = [] if is_configured else _forget_in_store_of_slots(run, by_id)
     if in_redis and not results:
-        results = [_as_app(run, "redis_forget", _to_delete(keys), FORGET_TIMEOUT)]
+        results = [_as_app(run, "redis_forget", _deletion_variables(keys), FORGET_TIMEOUT)]
     if results and not any(result.succeeded for result in results):
         return SessionDeletionResult(trouble=results[0].lines[0])
     deleted = {line.rpartition(":")[2] for result in results for line in result.lines}
     return SessionDeletionResult(frozenset(by_id[session] for session in deleted & by_id.keys()))
 
 
-def _to_delete(keys: Iterable[str]) -> dict[str, str]:
+def _deletion_variables(keys: Iterable[str]) -> dict[str, str]:
     return {"keys": " ".join(sorted(keys)), "index_seconds": str(INDEX_SECONDS)}
 
 
@@ -99,7 +99,7 @@ def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[Scrip
         slot = slot_with_redis_sessions(facts(server))
         if not slot or not (store := slot.session_store):
             continue
-        keys = _to_delete(f"{store.namespace}{SESSIONS}{session}" for session in sessions)
+        keys = _deletion_variables(f"{store.namespace}{SESSIONS}{session}" for session in sessions)
         if hosts := hosts_of_store(run.cluster, facts, store):
             own = {**keys, "port": str(facts(hosts[0]).redis_listens)}
             return [_on_host(run, each, "redis_forget_here", own, FORGET_TIMEOUT) for each in hosts]
@@ -167,7 +167,7 @@ def refused_sessions(run: Run, seconds: float) -> str | None:
         namespace
         for result in results
         if result.succeeded
-        for namespace in _namespaces(result.lines, settings.app_name, seconds)
+        for namespace in _denied_namespaces(result.lines, settings.app_name, seconds)
     ]
     if not found:
         return None
@@ -188,7 +188,7 @@ def _advice_to_accept(run: Run, namespace: str) -> str:
     return advice
 
 
-def _namespaces(lines: list[str], user: str, seconds: float) -> list[str]:
+def _denied_namespaces(lines: list[str], user: str, seconds: float) -> list[str]:
     try:
         refusals: list[dict[str, Any]] = json.loads("\n".join(lines))
     except ValueError:

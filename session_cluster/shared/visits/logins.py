@@ -44,7 +44,7 @@ class LoginSearch:
         /shop/cart, the search continues with /shop/login and /login, and then with /shop/ and /.
         Whenever a page has a login link, that link is tried next.
         """
-        waiting = [self.start, *self._named_login(), *self._folders()]
+        waiting = [self.start, *self._guessed_login_urls(), *self._folders()]
         while waiting and len(self.seen) < MOST_PAGES:
             url = waiting.pop(0)
             if url in self.seen:
@@ -65,7 +65,7 @@ class LoginSearch:
 
         Such a page may render its login form with JavaScript, which the search can't detect.
         """
-        found = [url for url in self._named_login() if url in self.seen]
+        found = [url for url in self._guessed_login_urls() if url in self.seen]
         return next((url for url in reversed(found) if self.seen[url].is_success), None)
 
     def _folders(self) -> list[httpx.URL]:
@@ -78,7 +78,7 @@ class LoginSearch:
         paths = (f"{str(each).rstrip('/')}/" for each in parents)
         return [self.start.copy_with(raw_path=each.encode()) for each in paths]
 
-    def _named_login(self) -> list[httpx.URL]:
+    def _guessed_login_urls(self) -> list[httpx.URL]:
         return [folder.join("login") for folder in self._folders()]
 
 

@@ -153,13 +153,13 @@ class Walk:
     _refusal: StepFailedError | None = None
     # If the login was posted although no login form was found, this text says so. The text is
     # appended to the error message of any step that then fails.
-    _login_doubt: str = ""
+    _missing_form_note: str = ""
 
     def arrive(self) -> Steps:
         """Run all steps of the journey."""
         for number in range(1, len(self.journey) + 1):
             yield from self.take(number)
-        self._refusal, self._login_doubt = None, ""
+        self._refusal, self._missing_form_note = None, ""
 
     def look(self) -> Steps:
         """Repeat the last step, to check that the session still exists."""
@@ -285,7 +285,7 @@ class Walk:
             return self._request(posting)
         if url := search.page_without_form():
             self._page = search.seen[url]
-            self._login_doubt = f"; {NO_FORM}, so the login was posted to {url.path}"
+            self._missing_form_note = f"; {NO_FORM}, so the login was posted to {url.path}"
             return self._request(posting, url.raw_path.decode())
         status = search.seen[search.start].status_code
         if status >= SERVER_FAULT:
@@ -362,5 +362,5 @@ class Walk:
         step = self.journey[number - 1]
         status = answer.status_code
         is_retryable = status >= SERVER_FAULT
-        found = f"{found}{via}{where}{self._login_doubt}"
+        found = f"{found}{via}{where}{self._missing_form_note}"
         raise StepFailedError(number, step, expected, found, is_retryable, status)
