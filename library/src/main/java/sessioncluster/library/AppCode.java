@@ -45,8 +45,9 @@ final class AppCode {
     }
 
     /**
-     * Returns the package prefix of the app's classes, such as "com.acme." for com.acme.web.Main. Only the package
-     * identifies the app's other modules, because they are JARs like any third-party dependency.
+     * Returns the package prefix of the app's classes, such as "com.acme." for com.acme.web.Main. In a multi-module
+     * app, the other modules are packaged as JARs, just like third-party dependencies. So `isOwn` can recognize their
+     * classes only by this prefix.
      */
     private static String rootPackage(Class<?> main) {
         String own = main.getPackageName();

@@ -5,7 +5,7 @@ import org.springframework.boot.origin.Origin;
 import org.springframework.boot.origin.OriginLookup;
 import org.springframework.core.env.ConfigurableEnvironment;
 
-/** The app's properties that the library respects. */
+/** Reads the app's Spring properties that change how this library behaves. */
 final class AppProperties {
 
     private static final String PERSISTENT = "server.servlet.session.persistent";
@@ -27,8 +27,9 @@ final class AppProperties {
     }
 
     /**
-     * Returns whether the app explicitly sets the save mode ON_SET_ATTRIBUTE. The repository doesn't show that choice,
-     * because this mode is also its default. Boot 4 has renamed the property.
+     * Returns whether the app's properties explicitly set Spring Session's save mode to ON_SET_ATTRIBUTE. That mode is
+     * also the default, so reading the mode from the session repository would not show whether the app chose it. The
+     * second property name is the name in Boot 4.
      */
     boolean savesOnlyOnSet() {
         return Stream.of("spring.session.redis.save-mode", "spring.session.data.redis.save-mode")

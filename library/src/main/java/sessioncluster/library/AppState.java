@@ -37,7 +37,8 @@ final class AppState {
     private static final int FREE_BYTES_PER_OBJECT = 256;
 
     private final AppCode code;
-    // Maps each object to a description of the first field or cache on the path to that object; "" for a bean.
+    // Maps each object to a description of where the app holds it, such as "the field com.acme.Shop.carts" or "a cache
+    // of Spring". The description is "" for a bean or an attribute of the servlet context.
     private final Map<Object, String> holders = new IdentityHashMap<>();
     private final Map<Class<?>, List<Field>> fields = new HashMap<>();
     private final Deque<Object> waiting = new ArrayDeque<>();

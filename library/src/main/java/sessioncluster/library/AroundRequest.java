@@ -31,8 +31,9 @@ final class AroundRequest extends ValveBase {
     }
 
     /**
-     * Inserts this valve first in the pipeline, by reflection because Tomcat can only append. A request must be
-     * forwarded to the other JVM as nginx has sent it, before RemoteIpValve rewrites it.
+     * Inserts this valve first in the pipeline, by reflection because Tomcat can only append. While sessions move
+     * between the server's two JVMs, this valve forwards some requests to the other JVM. Those requests must arrive as
+     * nginx sent them, so this valve has to run before RemoteIpValve rewrites them.
      */
     void putFirstIn(Container engine) {
         Pipeline pipeline = engine.getPipeline();
@@ -45,7 +46,7 @@ final class AroundRequest extends ValveBase {
 
     @Override
     public void invoke(Request request, Response response) throws IOException {
-        // An asynchronous request passes this valve again on each dispatch, and then already has the note.
+        // An asynchronous request passes this valve on each dispatch. NOTE holds the state from the first dispatch.
         OpenRequests.Open open = (OpenRequests.Open) request.getNote(NOTE);
         if (open == null && slot.id().isPresent()) {
             SessionIds.resolve(request);
@@ -103,7 +104,8 @@ final class AroundRequest extends ValveBase {
         SharedSessions sessions = shared.get();
         if (sessions == null) {
             OpenRequests.Open open = slot.swap == null ? slot.requests.begin(request) : slot.swap.admit(request);
-            // A handover of sessions may have begun meanwhile. A handover that begins later sees this open request.
+            // Check again, because a handover (a move of the sessions to another JVM) may have just begun. A handover
+            // that begins after this check will find the request among the open requests.
             sessions = shared.get();
             if (sessions == null || open == null) {
                 return open;

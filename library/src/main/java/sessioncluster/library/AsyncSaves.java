@@ -13,9 +13,10 @@ import org.springframework.util.ReflectionUtils;
  * filter again, so its last changes would be lost.
  */
 final class AsyncSaves implements InvocationHandler {
-    // The filter names its request attributes after this type.
+    // The request attribute in which Spring Session's filter stores the repository. The same text is the name of the
+    // repository's interface, and the prefix of the attribute with the current session.
     private static final String REPOSITORY = "org.springframework.session.SessionRepository";
-    // The package of AsyncListener differs between Boot 2 and 3.
+    // AsyncContext.addListener, found by reflection because AsyncListener's package differs between Boot 2 and 3.
     private static final Method ADD_LISTENER = Arrays.stream(AsyncContextImpl.class.getMethods())
             .filter(each -> each.getName().equals("addListener") && each.getParameterCount() == 1).findFirst().orElseThrow();
 

@@ -19,7 +19,8 @@ import org.springframework.util.ReflectionUtils;
 final class AttributeChanges {
     static final String TASK = "find changed attributes with this version of Spring Session";
     private static final String FIELD_PREFIX = "sessionAttr:";
-    // The failures that have been logged, by class. Attribute names would let this set grow without limit.
+    // The failures that have been logged, identified by the value's class and the reason. The attribute's name is left
+    // out, because an app that generates names would make this set grow without limit.
     private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
 
     private final Object session;
@@ -63,7 +64,10 @@ final class AttributeChanges {
         written.forEach((each, checksum) -> each.stored = checksum);
     }
 
-    /** Returns the hash fields that the next save writes. The indexed repository replaces this map after each save. */
+    /**
+     * Returns Spring Session's map of the Redis hash fields that the next save writes. The result must not be cached,
+     * because RedisIndexedSessionRepository replaces the map after each save.
+     */
     @SuppressWarnings("unchecked")
     private Map<String, Object> delta() {
         Field delta = ReflectionUtils.findField(session.getClass(), "delta");
@@ -121,7 +125,8 @@ final class AttributeChanges {
                 return work.get();
             } catch (RuntimeException | LinkageError | StackOverflowError failure) {
                 Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
-                // Another thread of an asynchronous request is changing the value, and a later save sees the result.
+                // A ConcurrentModificationException isn't logged. It means that another thread of an asynchronous
+                // request is changing the value, and a later save will pick up that change.
                 if (!(cause instanceof ConcurrentModificationException)) {
                     log(cause);
                 }
@@ -130,7 +135,7 @@ final class AttributeChanges {
         }
 
         private void log(Throwable cause) {
-            // The messages of other exceptions may quote the session's content.
+            // Log the message only for a NotSerializableException. Other messages may quote the session's content.
             String reason = cause instanceof NotSerializableException ? cause.toString() : cause.getClass().getName();
             String type = value.getClass().getName();
             if (LOGGED.add(type + reason)) {

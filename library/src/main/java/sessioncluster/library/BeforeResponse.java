@@ -40,7 +40,8 @@ final class BeforeResponse implements ActionHook {
         if (isFirst || code == ActionCode.CLOSE) {
             task.run();
         }
-        // Remove the hook now, because the library detects the end of an asynchronous request only later.
+        // Remove this hook as soon as the response is closed. The library detects the end of an asynchronous request
+        // with a delay, by which time Tomcat may have reused the response object.
         if (code == ActionCode.CLOSE || code == ActionCode.CLOSE_NOW) {
             remove();
         }

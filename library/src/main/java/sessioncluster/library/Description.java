@@ -41,8 +41,9 @@ final class Description {
     }
 
     /**
-     * Records the name of the servlet container's session cookie. Only the first call counts, because Tomcat reports
-     * the name earlier and more reliably than the Servlet API.
+     * Records the name of the servlet container's session cookie, unless a name is already known. With Tomcat, the
+     * first call passes the name from Tomcat's configuration, which is more reliable than the name that a later call
+     * gets from the Servlet API.
      */
     synchronized void setContainerCookie(String name) {
         if (containerCookie.isEmpty()) {

@@ -10,8 +10,8 @@ import org.apache.catalina.core.AsyncContextImpl;
 
 /**
  * Ends idle streams of server-sent events when the JVM is about to stop; browsers then reconnect. Otherwise Spring's
- * graceful shutdown would wait for the streams until its timeout, while nginx delays all new requests. Other requests
- * may finish, however slow they are.
+ * graceful shutdown would wait for the streams until its timeout, and prolong a restart during which nginx delays all
+ * new requests. This class never ends any other kind of request, however slow.
  */
 final class EventStreams {
 

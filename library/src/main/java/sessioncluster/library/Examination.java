@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Writes a report on the threads every second while the kit suspects that the JVM hangs. A counter in the report shows
- * that the JVM is still running.
+ * Writes a report on the JVM's threads every second while the file `question` exists. The kit creates that file when it
+ * suspects that the JVM hangs. The counter `looks` grows with each report, and so shows that the JVM still runs.
  */
 final class Examination {
 
@@ -29,7 +29,7 @@ final class Examination {
         }
         StringBuilder lines = new StringBuilder("looks " + ++looks + "\n");
         if (isReady) {
-            // A small runtime may lack the module java.management.
+            // The analysis fails on a Java runtime without the module java.management. The counter is still written.
             Tasks.attempt(TASK, () -> {
                 threads = threads == null ? new Threads() : threads;
                 lines.append(threads.look());

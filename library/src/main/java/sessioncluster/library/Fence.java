@@ -3,9 +3,10 @@ package sessioncluster.library;
 import sessioncluster.library.MoveReceiver.Question;
 
 /**
- * Rejects changes to Redis that arrive out of order from the JVM with in-memory sessions. A request that has timed out
- * may still arrive. A late SAVE would undo a logout, and a late DELETE would end a session that has moved into Redis
- * since.
+ * Rejects changes to Redis that arrive out of order. While sessions move into or out of Redis, the JVM with in-memory
+ * sessions sends control requests, such as SAVE and DELETE, to this JVM. A request may still arrive after its sender
+ * has timed out. A late SAVE would undo a logout, and a late DELETE would end a session that has since moved into
+ * Redis.
  */
 final class Fence {
 
@@ -13,8 +14,9 @@ final class Fence {
     static final String HEADER = "Session-Cluster-Sequence";
 
     private long latest = Long.MIN_VALUE;
-    // Whether the last change since the last PING was a DELETE. Kit version 0.4.0 sends no token, but it sends no SAVE
-    // between a DELETE and the next PING, so such a SAVE must be late.
+    // True from a DELETE until the next PING or change. This flag is the fallback for a sender of kit version 0.4.0,
+    // which sends no token. After a DELETE, that version always sends a PING before its next SAVE. So a SAVE that
+    // arrives while this flag is set must be late.
     private volatile boolean hasRoundEnded;
 
     /** Returns a new token. On Linux, nanoTime counts from the boot, so tokens keep growing across a JVM restart. */

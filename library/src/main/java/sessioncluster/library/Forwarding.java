@@ -26,7 +26,7 @@ import org.apache.tomcat.util.http.MimeHeaders;
  */
 final class Forwarding {
 
-    // A request has this note once its response has turned out to be a stream of server-sent events.
+    // The name of the Tomcat request note that marks a forwarded request whose response is a server-sent event stream.
     static final String EVENT_STREAM_NOTE = "session-cluster.event-stream";
 
     private static final Set<String> HOP_BY_HOP_HEADERS = Set.of("connection", "keep-alive", "transfer-encoding", "expect");
@@ -71,8 +71,9 @@ final class Forwarding {
         try {
             send(mark);
         } catch (IOException cutOff) {
-            // Still read the response, because the app may have responded without reading the body. If the visitor has
-            // disconnected instead, closing the output signals that to the app.
+            // Sending has failed for one of two reasons. The other JVM may have responded without reading the body, so
+            // its response is still read below. Or the visitor has disconnected, and shutting down the output tells the
+            // other JVM not to wait for the rest of the body.
             Tasks.attempt("end a forwarded request", () -> {
                 if (!socket.isClosed()) {
                     socket.shutdownOutput();
@@ -163,8 +164,8 @@ final class Forwarding {
 
     private void openTunnel() throws IOException {
         response.setHeader("Connection", "upgrade");
-        // The flush fails if the visitor has disconnected. Tomcat would then never start the tunnel, and nothing would
-        // close the socket.
+        // Flush before opening the tunnel, so that this method throws if the visitor has disconnected. Tomcat would
+        // never start a tunnel for that visitor, and nothing would close the socket to the other JVM.
         flushToVisitor();
         WebSocketTunnel.open(request, socket, in);
         isTunnel = true;
@@ -193,8 +194,8 @@ final class Forwarding {
     }
 
     /**
-     * Returns whether the visitor has disconnected. Tomcat reports a closed connection as available input, and nginx
-     * sends no real input between a request and its response.
+     * Returns whether the visitor has disconnected. Tomcat reports a closed connection as available input. nginx sends
+     * nothing between the end of a request and its response, so available input can only mean a disconnect.
      */
     private boolean hasVisitorLeft() {
         if (!hasReadWholeRequest) {

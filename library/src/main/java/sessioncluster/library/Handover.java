@@ -14,9 +14,9 @@ import org.apache.catalina.connector.Connector;
 import org.apache.catalina.session.StandardManager;
 
 /**
- * Runs this JVM's side of a handover, which moves in-memory sessions between the server's two JVMs (slots). It polls a
- * file for the kit's order, carries out the ordered phase, and writes the result to another file. library/README.md
- * describes the phases.
+ * Runs this JVM's side of a handover, which moves in-memory sessions between the server's two JVMs (slots). The kit
+ * controls the handover through an order: a one-line command in a file, which names the phase to run. This class polls
+ * that file, runs the phase, and writes the result to another file. library/README.md describes the phases.
  */
 final class Handover {
 
@@ -56,8 +56,8 @@ final class Handover {
     }
 
     /**
-     * Returns the order's words: the phase, the folder's name, and the slot IDs, starting with the receiving slot. The
-     * list is empty if no order names this slot.
+     * Returns the words of the order "PHASE FOLDER RECEIVING_SLOT_ID [OTHER_SLOT_ID]". FOLDER is the name of the folder
+     * with the session files. The list is empty if no order names this slot.
      */
     private List<String> order() throws IOException {
         Path file = slot.orderFile().orElseThrow();

@@ -21,7 +21,7 @@ final class Heap {
         return jvm.maxMemory() - jvm.totalMemory() + jvm.freeMemory();
     }
 
-    /** Throws unless long-lived objects of this size would leave a fifth of the heap free for the app. */
+    /** Throws unless a fifth of the heap would still be free for the app after allocating `bytes`. */
     void requireBesidesReserve(long bytes) throws Obstacle {
         require(bytes + Runtime.getRuntime().maxMemory() / 5);
     }

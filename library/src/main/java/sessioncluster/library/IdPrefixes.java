@@ -15,7 +15,8 @@ import java.util.stream.Collectors;
  * visitor to a JVM that may no longer use Redis.
  */
 final class IdPrefixes {
-    // Even if the server has only one of the 16 prefixes, the chance that all attempts fail is below 10^-14.
+    // IDs start with a random hex digit. Even if only one of the 16 digits is assigned to this server, the chance that
+    // all attempts fail is below 10^-14.
     private static final int MOST_ATTEMPTS = 500;
     private static final int MOST_REMEMBERED = 10_000;
 
@@ -39,7 +40,10 @@ final class IdPrefixes {
         remember(id);
     }
 
-    /** Returns the newest IDs with this server's prefixes, which the kit's list of the sessions in Redis may lack. */
+    /**
+     * Returns the most recently issued IDs that have one of this server's prefixes. These sessions must leave Redis
+     * too, but may have been created after the kit listed the sessions to move.
+     */
     synchronized List<String> recentIds() {
         String prefixes = assigned();
         return recent.stream().filter(id -> prefixes.indexOf(id.charAt(0)) >= 0).collect(Collectors.toList());

@@ -27,7 +27,8 @@ final class Inspector {
         // Ignore a request that already exists, because it was meant for the previous JVM.
         answered = question();
         Tasks.every(Tasks.IDLE_POLL_INTERVAL, "inspect the sessions", () -> {
-            // This thread also polls for Swap, because a second polling thread would double the cost for an idle app.
+            // This thread also checks whether the kit has begun to move sessions into or out of Redis (see Swap). A
+            // separate polling thread for that check would double the wake-ups in an idle app.
             if (slot.swap != null) {
                 slot.swap.wakeIfOrdered();
             }

@@ -32,7 +32,8 @@ final class MoveGiver {
     private static final Duration RESERVATION = OtherSlot.PATIENCE.multipliedBy(2);
     // The delay before retrying sessions that could not move.
     private static final Duration RETRY = Duration.ofSeconds(30);
-    // The time limit for moving test sessions. Anybody can create them, and could otherwise stall the move.
+    // The time limit for moving the sessions of the kit's test visitors. Anybody can create such sessions by sending a
+    // header, so without a limit a flood of them could stall the move.
     private static final Duration TEST_MOVE_TIMEOUT = Duration.ofSeconds(3);
     private final StandardManager manager;
     private final Slot slot;
@@ -67,14 +68,17 @@ final class MoveGiver {
         return inDoubt;
     }
 
-    /** Forgets an unconfirmed save when the kit's order is gone, because no slot is left to delete the Redis copy. */
+    /**
+     * Forgets an unconfirmed save. Called once the kit has ended the move by removing its MoveOrder, because the other
+     * slot can then no longer be told to delete the copy in Redis.
+     */
     void endMove() {
         inDoubt = null;
     }
 
     /**
-     * Carries out the kit's order. Call this repeatedly in every phase, because an unconfirmed save must be undone even
-     * after the phase `move`.
+     * Runs the phase that the kit's MoveOrder names: `try` tests a sample of the sessions, and `move` saves all
+     * sessions in Redis. Call this repeatedly in the other phases too, so that an unconfirmed save is still undone.
      */
     void follow(MoveOrder current, boolean isNew) throws IOException {
         if (isNew) {
@@ -165,15 +169,15 @@ final class MoveGiver {
         try {
             slot.requests.runIfIdle(session, reservedUntil, () -> answer[0] = offer(current, question, session, appState, reservedUntil));
         } catch (Packing.PostponedException changing) {
-            // The session is being modified. The next round retries it.
+            // The session is being modified, or may have changed. A later call of `follow` can retry it.
         }
         return answer[0];
     }
 
     private synchronized String offer(MoveOrder current, Question question, StandardSession session, AppState appState, long reservedUntil)
             throws IOException {
-        // End a session that maximumSessions has expired. Only this JVM's registry records that, so moving the session
-        // would revive the login.
+        // End a session that Spring Security has marked as expired because of maximumSessions. The mark exists only in
+        // this JVM's session registry, so moving the session would revive the login.
         if (slot.logins.isExpired(session.getIdInternal())) {
             session.expire();
         }
@@ -192,13 +196,14 @@ final class MoveGiver {
     }
 
     /**
-     * Has the receiver save the session, and returns the reply. `inDoubt` is set before sending, because a stall of
-     * either JVM can outlast `reservedUntil`, after which the session's requests no longer wait.
+     * Sends the session to the receiver to be saved, and returns the reply. The session's requests wait only until
+     * `reservedUntil`, and either JVM may stall for longer. So `inDoubt` is set before sending: requests then get
+     * status 503 instead of changing a session that Redis may already have.
      */
     private String save(MoveOrder current, StandardSession session, byte[] packed, long reservedUntil) throws Packing.PostponedException {
         inDoubt = session;
         if (System.nanoTime() - reservedUntil >= 0) {
-            // A request may have changed the session since it was packed.
+            // Requests are no longer blocked, so one may have changed the session since it was serialized.
             inDoubt = null;
             throw new Packing.PostponedException();
         }
@@ -223,7 +228,8 @@ final class MoveGiver {
         whenMoved.accept(session.getIdInternal());
         manager.remove(session, true);
         slot.visitors.forget(session);
-        // This JVM won't see the session's logout, so maximumSessions might otherwise refuse the user's next login.
+        // Remove the session from Spring Security's registry. This JVM won't see the logout, so the entry would keep
+        // counting towards maximumSessions, and could block the user's next login.
         slot.logins.forget(session.getIdInternal());
     }
 

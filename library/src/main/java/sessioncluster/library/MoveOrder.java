@@ -10,15 +10,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The kit's order to move sessions into or out of Redis, parsed from a file. The server's two JVMs (slots) authenticate
- * each other's requests with the order's secret, which only they and root can read.
+ * The kit's order (command) to move sessions into or out of Redis. The order is a file with the single line "PHASE
+ * ATTEMPT SLOT_ID PORT SECRET [COOKIE]". Requests between the server's two JVMs (slots) are authenticated with the
+ * secret, which only those JVMs and root can read.
  */
 final class MoveOrder {
     // The header that carries a control request to MoveReceiver, and the reply.
     static final String HEADER = "Session-Cluster-Move";
     static final String WITHDRAWN = "another run has taken the order back";
     final String phase;
-    // A unique name for this attempt, which the result file repeats.
+    // A unique name for this attempt. The result file repeats the name, so that the kit can match result and order.
     final String attempt;
     // The slot that carries the order out, and the port of the slot with Spring Session.
     final String slotId;

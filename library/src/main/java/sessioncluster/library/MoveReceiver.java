@@ -34,8 +34,8 @@ final class MoveReceiver {
     static final String NO = "no";
     // The prefix of a reply that reports a Redis failure. The requested change may or may not have happened.
     static final String REDIS_FAILS = "Redis ";
-    // A file in the slots' shared folder. It has the ID of the slot that copied saved sessions into Redis, followed by
-    // the IDs of those sessions.
+    // The name of the file that lists the sessions copied from disk into Redis, so that the copies can be deleted if
+    // the move fails. The first line is the ID of the slot that made the copies, and each further line is a session ID.
     private static final String COPIES = "copies";
     private final Slot slot;
     private final RedisSessions sessions;
@@ -84,8 +84,8 @@ final class MoveReceiver {
             String[] words = String.valueOf(question).split(" ");
             if (words.length == 2 && order.hasSecret(words[0])) {
                 ByteArrayOutputStream body = new ByteArrayOutputStream();
-                // After a restart, appear unreachable until this JVM has passed its health checks, so that the other
-                // slot forwards no visitors to it.
+                // Until this JVM has passed the kit's health checks, reply as if it were unreachable, so that the other
+                // slot forwards no visitors to it. The trial phase `try` is exempt.
                 boolean mustWait = !order.phase.equals("try") && slot.isUnchecked();
                 String answer = mustWait ? OtherSlot.NO_ANSWER : answerTo(Question.valueOf(words[1]), request, body);
                 request.getResponse().setHeader(MoveOrder.HEADER, answer.replaceAll("[^ -~]", "?"));
@@ -144,7 +144,8 @@ final class MoveReceiver {
     private String release(String id, Request request) {
         AtomicBoolean hasExisted = new AtomicBoolean();
         String answer = changeRedis(Question.RELEASE, request, () -> hasExisted.set(sessions.remove(id)));
-        // This JVM won't see the session's logout, so maximumSessions might otherwise refuse the user's next login.
+        // Remove the session from Spring Security's registry. This JVM won't see the logout, so the entry would keep
+        // counting towards maximumSessions, and could block the user's next login.
         slot.logins.forget(id);
         return answer.equals(DONE) && !hasExisted.get() ? NO : answer;
     }
@@ -216,8 +217,8 @@ final class MoveReceiver {
     }
 
     /**
-     * Saves the sessions in Redis, and throws if the kit times out and withdraws the order. Visitors then use their
-     * sessions again, so a late copy could undo a logout.
+     * Saves the sessions in Redis, and throws as soon as the kit has withdrawn its MoveOrder, as it does after a
+     * timeout. The kit then rolls back to in-memory sessions, and a copy left in Redis could later undo a logout.
      */
     private void saveWhileOrdered(List<MovingSession> all, MoveOrder order) throws IOException {
         for (MovingSession session : all) {

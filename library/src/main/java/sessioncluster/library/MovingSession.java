@@ -53,7 +53,8 @@ final class MovingSession {
         Snapshot snapshot = Snapshot.read(data);
         Map<String, Object> attributes = new TreeMap<>();
         for (Part part : snapshot.parts) {
-            // Check the skipped fields at once, because Spring Session calls no activation listener to restore them.
+            // Fail if a field that serialization skips, such as a transient field, has lost its value. An activation
+            // listener can't be relied on to restore the value later, because Spring Session calls no such listener.
             SessionInput.requireRestored(part.unpack(slot, classes, attributes));
         }
         return new MovingSession(id, snapshot.created, lastUsed, snapshot.timeout, attributes);
@@ -67,7 +68,8 @@ final class MovingSession {
         StandardSession session = (StandardSession) manager.createEmptySession();
         session.setValid(true);
         session.setCreationTime(created);
-        // Tomcat's setId would add the session to the manager, and it has no setter for the time of the last access.
+        // Set the fields directly. Tomcat's setId would add the session to the manager, and StandardSession has no
+        // setter for the time of the last access.
         DirectFieldAccessor fields = new DirectFieldAccessor(session);
         fields.setPropertyValue("id", id);
         fields.setPropertyValue("thisAccessedTime", lastUsed);

@@ -13,9 +13,9 @@ import org.springframework.util.ReflectionUtils;
  * Lets Spring Session find a session that has moved into Redis by the visitor's old Tomcat cookie. It wraps the app's
  * HttpSessionIdResolver, so it works with the cookie names and formats that the app has configured.
  *
- * <p>The visitor keeps the old cookie. A new cookie could be set on any response, and a shared cache that stores the
- * response would give the login to other visitors. The app's Cache-Control can't rule that out, because nginx or a CDN
- * may override it.
+ * <p>The old cookie is deliberately not replaced. The Set-Cookie header would go out with whichever response comes
+ * next, and a shared cache that stored that response would give the login to other visitors. Checking the app's
+ * Cache-Control header would not be enough, because nginx or a CDN may override it.
  */
 final class OldCookies implements InvocationHandler {
     private static final String RESOLVER = "org.springframework.session.web.http.HttpSessionIdResolver";
@@ -77,9 +77,10 @@ final class OldCookies implements InvocationHandler {
         }
 
         /**
-         * Returns the IDs that Spring Session should look up. A live session from Spring Session's cookie (`own`) takes
-         * precedence, because it is newer. A moved ID is returned alone, because Spring Session may set its cookie if
-         * the session that it finds is not the first one listed.
+         * Returns the IDs that Spring Session should look up. `own` has the IDs from Spring Session's cookie. If one of
+         * those sessions exists, `own` is returned, because that session is newer than the moved session. Otherwise
+         * only the moved session's ID is returned, if Redis has that session. Appending the ID to `own` would not work,
+         * because Spring Session may set a new cookie if the first ID in the list isn't the one that it finds.
          */
         synchronized List<String> idsInPlaceOf(List<String> own) {
             if (chosen == null) {

@@ -116,8 +116,8 @@ final class OpenRequests {
         }
 
         /**
-         * Returns the request's state in a handover of sessions, or null if the request has ended. The state is created
-         * on demand, because the handover may have begun after the request.
+         * Returns the request's state in a handover (a move of the sessions to another JVM), or null if the request has
+         * ended. The state is created on demand, because the handover may have begun while the request was open.
          */
         synchronized SharedRequest in(SharedSessions sessions) {
             if (!hasEnded && (shared == null || shared.sessions != sessions)) {

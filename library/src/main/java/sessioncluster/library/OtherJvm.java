@@ -98,8 +98,8 @@ final class OtherJvm {
     }
 
     /**
-     * Repeats a test visitor's order `end` to the other JVM. That JVM then drops its copy of the session, so the same
-     * user can log in again at once.
+     * Passes on the request with which one of the kit's test visitors has ended its session (see TestOrders). The other
+     * JVM then drops its copy of the session at once, so that the copy can't block the same user's next login.
      */
     void repeatEnd(Request request) {
         try {
@@ -115,7 +115,7 @@ final class OtherJvm {
             connection.getResponseCode();
             connection.disconnect();
         } catch (IOException | URISyntaxException unreachable) {
-            // The other JVM's next `Sharing.sweep` detects that the session has ended.
+            // No retry is needed. The other JVM's periodic `Sharing.sweep` will detect that the session has ended.
         }
     }
 

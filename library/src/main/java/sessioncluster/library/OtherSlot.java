@@ -24,9 +24,9 @@ import org.apache.catalina.connector.Request;
 import sessioncluster.library.MoveReceiver.Question;
 
 /**
- * The client with which a JVM with in-memory sessions reaches the other slot, the server's JVM with Spring Session. It
- * sends control requests to MoveReceiver, and forwards visitors' requests. The other slot listens on the same address
- * as this JVM, at the port in the MoveOrder.
+ * An HTTP client that is used while sessions move into or out of Redis. It runs in the JVM with in-memory sessions, and
+ * connects to the other slot, the server's JVM with Spring Session. It sends control requests to MoveReceiver, and
+ * forwards visitors' requests. The other slot listens on the same address as this JVM, at the port in the MoveOrder.
  */
 final class OtherSlot {
     /** The reply to a control request. Only the reply to EXPORT has a body. */
@@ -42,7 +42,8 @@ final class OtherSlot {
 
     static final String NO_ANSWER = "the slot that uses Redis does not answer. Deploy again when it does";
     static final Duration PATIENCE = Duration.ofSeconds(15);
-    // How long to wait for the other slot to restart. By default, nginx delays requests equally long in a restart.
+    // How long to wait for the other slot to restart. This matches how long nginx delays requests during a restart by
+    // default.
     private static final Duration RESTART_WAIT_TIMEOUT = Duration.ofMinutes(2);
     private static final String END_OF_HEAD = "\r\n\r\n";
     private static final Pattern ANSWER = Pattern.compile("(?im)^" + MoveOrder.HEADER + ": (.*)");
@@ -128,9 +129,9 @@ final class OtherSlot {
     }
 
     /**
-     * Sends a control request from a loopback address, which the JDK's HTTP clients can't bind to. The kit stops a
-     * draining slot once only loopback connections reach it, and lookups of expired cookies must not keep that slot
-     * running.
+     * Sends a control request from a loopback source address. The kit keeps a draining slot running while that slot has
+     * connections from other addresses, and mere lookups of expired cookies must not have that effect. A raw socket is
+     * used because the JDK's HTTP clients can't choose the source address.
      */
     private Reply send(MoveOrder order, Question question, byte[] body, String cookies) {
         String head = String.join("\r\n",

@@ -44,7 +44,8 @@ final class Packing {
 
     interface Limit {
         Limit NONE = shape -> true;
-        // For use during a concurrent request, which could deadlock by taking the same locks in another order.
+        // Refuses objects whose serialization may take a lock. Used while another request is using the session, because
+        // that request could take the same locks in a different order and cause a deadlock.
         Limit NO_LOCKS = shape -> !shape.mayLock;
 
         /** Returns whether serialization may continue with an object of this shape. */
@@ -54,8 +55,9 @@ final class Packing {
     private static final Predicate<Object> IS_LISTENER = isA("javax.servlet.http.HttpSessionActivationListener")
             .or(isA("jakarta.servlet.http.HttpSessionActivationListener"));
     private static final Predicate<Object> IS_AUTHORITY = isA("org.springframework.security.core.GrantedAuthority");
-    // The free heap required per serialized object and byte. The streams keep a reference to each object, and a buffer
-    // grows by doubling. These factors limit both to about a quarter of the free heap.
+    // How much heap must be free for each object and each byte serialized so far. Serialization needs heap because
+    // ObjectOutputStream keeps a table of all objects, and the output buffer grows by doubling. These factors stop the
+    // serialization once it uses about a quarter of the free heap.
     private static final int FREE_BYTES_PER_OBJECT = 512;
     private static final int FREE_BYTES_PER_BYTE = 8;
     private static final int OBJECTS_BETWEEN_CHECKS = 1024;
@@ -64,9 +66,10 @@ final class Packing {
 
     // The serialized attributes, except those whose copy would be incomplete. Each part's stamp is its checksum.
     final List<Part> parts = new ArrayList<>();
-    // The obstacles found, keyed by the names of the affected attributes.
+    // The reasons why a copy would not work like the original, keyed by the names of the affected attributes.
     final Map<List<String>, Obstacle> obstacles = new LinkedHashMap<>();
-    // The mutable objects, which no other session may share, each with the Field or attribute name that holds it.
+    // The session's mutable objects, each paired with the Field or attribute name that holds it. SharedObjects uses
+    // this list to detect objects that several sessions share.
     final List<Map.Entry<Object, Object>> state = new ArrayList<>();
 
     private final Slot slot;
@@ -171,8 +174,9 @@ final class Packing {
     }
 
     /**
-     * Returns whether sessions may share the container although each will get a copy. This is true for an empty array,
-     * and for a collection of authorities, which many apps share among all users with the same role.
+     * Returns whether it is harmless that sessions which share this array or collection will each get a separate copy.
+     * That holds for an empty array, and for a collection of Spring Security authorities, which many apps share among
+     * all users with the same role.
      */
     private static boolean isSafeToCopy(Object container) {
         if (container instanceof Object[]) {
@@ -202,7 +206,7 @@ final class Packing {
             try {
                 write();
             } catch (IOException | RuntimeException | LinkageError | StackOverflowError failure) {
-                // The app's writeObject may have wrapped the exception.
+                // Also check the cause and `stop`, because the app's writeObject may have wrapped the exception.
                 boolean isChanging = failure instanceof ConcurrentModificationException
                         || failure.getCause() instanceof ConcurrentModificationException;
                 if (isChanging || stop instanceof PostponedException) {
@@ -226,7 +230,8 @@ final class Packing {
                 stream.writeObject(values.get(name));
             }
             stream.flush();
-            // Take the checksum before the skipped fields, so that filling a transient cache doesn't count as a change.
+            // Take the checksum before appending the list of skipped fields, such as transient fields that have a
+            // value. Otherwise filling a cache in a transient field would count as a change to the session.
             long stamp = checksum.getValue();
             expected = stream.writeSkipped().stream().filter(each -> each.singleton == null).collect(Collectors.toList());
             if (stop != null) {
@@ -296,8 +301,8 @@ final class Packing {
         }
 
         /**
-         * Records an obstacle if the app also holds the object outside the session. The security context is exempt: its
-         * user is loaded from a user store, so apps expect a copy even if that store is in memory.
+         * Records an obstacle if the app also holds the object outside the session. Spring Security's context is
+         * exempt. An in-memory user store may hold the same user object, but apps expect a loaded user to be a copy.
          */
         private void noteIfHeldByApp(Object object, Object place) {
             String holder = appState.holderOf(object);

@@ -22,7 +22,10 @@ final class Part {
         this.stamp = stamp;
     }
 
-    /** Deserializes the attributes into `values`. Returns the unserialized fields that the app must restore. */
+    /**
+     * Deserializes the attributes into `values`. Returns the fields whose values serialization has skipped, such as
+     * transient fields, so that the caller can check whether the app has restored them.
+     */
     List<SessionOutput.Skipped> unpack(Slot slot, ClassLoader classes, Map<String, Object> values) throws IOException {
         SessionInput stream = new SessionInput(new ByteArrayInputStream(bytes), slot, classes);
         try {

@@ -30,8 +30,8 @@ final class RedisExport {
     private final Slot slot;
     private final RedisSessions sessions;
     private final Manager manager;
-    // A backup of the exported sessions. If the next JVM fails, the kit rolls back, and `restore` writes the backup to
-    // Redis. Otherwise the kit deletes the file.
+    // A backup of the exported sessions. If the JVM that replaces this JVM fails, the kit rolls back, and `restore`
+    // writes the backup to Redis. If the replacement succeeds, the kit deletes the file.
     private final Path undoFile;
     private volatile boolean isRestoring;
 
@@ -130,7 +130,8 @@ final class RedisExport {
         }
         Path unfinished = slot.savedForRedis().resolveSibling("SESSIONS.ser.new");
         Files.copy(undoFile, unfinished, StandardCopyOption.REPLACE_EXISTING);
-        // Delete the sessions from Redis before publishing the file, because a leftover copy could undo a logout.
+        // Delete the sessions from Redis before the file gets the name under which the next JVM loads it. If a session
+        // existed both in memory and in Redis, the copy in Redis could undo a logout.
         Stream.concat(real.stream(), tests.stream()).forEach(session -> sessions.remove(session.getIdInternal()));
         Files.move(unfinished, unfinished.resolveSibling("SESSIONS.ser"), StandardCopyOption.ATOMIC_MOVE);
         return "saved " + (real.size() + obstacles.size()) + "\n" + (obstacles.isEmpty() ? "" : "stays " + obstacles.get(0) + "\n");

@@ -14,7 +14,10 @@ final class RedisFit {
         this.code = code;
     }
 
-    /** Measures and checks a session for Redis. The session must be idle, and `packing` must have no obstacle. */
+    /**
+     * Adds the session's serialized size to the total, and checks that Redis could store the session intact. No request
+     * may be using the session, and `packing` (the serialized session) must have found no Obstacle.
+     */
     void add(StandardSession session, Packing packing) {
         sessions++;
         packing.parts.forEach(part -> bytes += part.bytes.length);
@@ -26,8 +29,8 @@ final class RedisFit {
     }
 
     /**
-     * Returns the result lines that library/README.md describes. `ofAnyMove` is an obstacle to leaving this JVM at all,
-     * which also rules out Redis.
+     * Returns the result lines "kilobytes N", extrapolated to `all` sessions, and "unfit REASON" if a session can't
+     * move into Redis. `ofAnyMove` is a reason why a session can't leave this JVM at all, and takes precedence.
      */
     String lines(int all, Optional<Obstacle> ofAnyMove) {
         return "kilobytes " + (sessions == 0 ? 0 : bytes * all / sessions / 1024) + "\n"

@@ -21,9 +21,9 @@ import sessioncluster.library.MoveReceiver.Question;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * Moves sessions from Redis into this JVM's memory through the other slot, the server's JVM with Spring Session. nginx
- * already sends the sessions' requests to this JVM, and Swap forwards them until the session has moved. So this JVM
- * knows when a session is idle.
+ * Moves sessions from Redis into this JVM's memory. It fetches them from the other slot, the server's JVM with Spring
+ * Session. nginx already sends the sessions' requests to this JVM, which forwards them to the other slot until the
+ * session has moved (see Swap). This JVM therefore sees every request, and can move a session while it is idle.
  *
  * <p>A session is added to Tomcat only after Redis has confirmed its deletion. Otherwise the copy in Redis could undo a
  * logout.
@@ -41,7 +41,8 @@ final class RedisImport {
     private final Slot slot;
     private final OtherSlot exporter;
     private final Set<Visit> visits = ConcurrentHashMap.newKeySet();
-    // The IDs of the imported sessions. If Redis crashes and loses its last deletions, these keys count as stale.
+    // The IDs of the imported sessions. If Redis crashes and loses its last deletions, their keys reappear. This set
+    // keeps such stale copies from being served or imported again.
     private final Set<String> taken = ConcurrentHashMap.newKeySet();
     // The ID of the session whose requests are waiting for its move.
     private volatile String reserved = "";
@@ -65,7 +66,10 @@ final class RedisImport {
         hasStopped = true;
     }
 
-    /** Waits while the request's session is moving, and keeps it from moving until the visit ends. */
+    /**
+     * Waits while the request's session is moving. The session then can't move until the caller ends the returned
+     * Visit.
+     */
     Visit begin(Request request) {
         Visit visit = new Visit(request);
         // A request joins `visits` before it reads `reserved`, and takeIfIdle does the reverse, so one of the two
@@ -93,15 +97,18 @@ final class RedisImport {
         taken.remove(id);
     }
 
-    /** Resets the import when the kit's order is gone, because no slot is left that could confirm a deletion. */
+    /**
+     * Resets the import. Called once the kit has ended the move by removing its MoveOrder, because the other slot can
+     * then no longer confirm a deletion.
+     */
     void endMove() {
         inDoubt = null;
         taken.clear();
     }
 
     /**
-     * Carries out the kit's order. Call this repeatedly in every phase, because an unconfirmed deletion must be retried
-     * even after the phase `take`.
+     * Imports the sessions that the kit has listed, if the kit's MoveOrder names the phase `take`. Call this repeatedly
+     * in the other phases too, so that an unconfirmed deletion is still retried.
      */
     void follow(MoveOrder order, boolean isNewAttempt) throws IOException {
         retryUnconfirmedDeletion(order);
@@ -110,7 +117,8 @@ final class RedisImport {
         }
         if (isNewAttempt) {
             pending = MoveOrder.readSessionIds(slot);
-            // Requests that are open now may still create a session that the kit's list lacks.
+            // Requests that are open now may still create a session that the kit's list lacks. So the move is reported
+            // as unfinished until these requests have ended.
             visitsBeforeList = new HashSet<>(visits);
             moved = 0;
             retryAt = System.nanoTime();

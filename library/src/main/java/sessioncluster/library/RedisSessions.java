@@ -102,8 +102,9 @@ final class RedisSessions {
     }
 
     /**
-     * Deletes the session's `expires` key after renaming it. Every server's repository is notified when an `expires`
-     * key is deleted, and would log the ID of a session that is still live.
+     * Deletes the `expires` key that the indexed repository keeps for each session. The key is renamed first, because
+     * Redis notifies every server's repository when an `expires` key is deleted. The repositories would then log the
+     * session's ID, which is still valid for the session in memory.
      */
     private void deleteExpiresKey(String id) {
         Object redis = Types.call(repository, "getSessionRedisOperations");

@@ -12,8 +12,9 @@ import org.apache.catalina.session.StandardSession;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * This JVM's instance of a session that two JVMs share through a file, with the state at the last read or write of that
- * file. Changes are detected by checksums, because apps modify attributes without calling setAttribute.
+ * This JVM's instance of a session that two JVMs share through a file. A replica remembers the session's state at the
+ * last read or write of that file, in order to detect changes. It compares checksums, because apps modify attributes
+ * without calling setAttribute.
  */
 final class Replica {
 
@@ -32,8 +33,9 @@ final class Replica {
 
     private final Slot slot;
     private volatile long version;
-    // Each part's stamp in the file and its checksum in this JVM, keyed by the part's attribute names. Each JVM
-    // computes its own checksums, because a copy may serialize to other bytes than the original.
+    // Both maps have one entry per Part (a group of attributes that are serialized together), keyed by the attribute
+    // names. `stamps` has the part's version in the file, and reveals the other JVM's changes. `checksums` reveals this
+    // JVM's changes. The JVMs can't share checksums, because a copy may serialize to other bytes than the original.
     private Map<List<String>, Long> stamps = Map.of();
     private Map<List<String>, Long> checksums = Map.of();
     private int timeout;
@@ -77,8 +79,8 @@ final class Replica {
 
     /**
      * Loads the attributes that the other JVM has changed, and returns whether the session is complete. If an attribute
-     * fails to load, it throws and leaves the session unchanged. With `salvages`, it continues with the remaining
-     * attributes instead.
+     * fails to load, this method throws and leaves the session unchanged. If `salvages` is true, it loads the remaining
+     * attributes instead, and returns false.
      */
     boolean load(Snapshot stored, boolean salvages) throws IOException {
         ClassLoader classes = session.getManager().getContext().getLoader().getClassLoader();

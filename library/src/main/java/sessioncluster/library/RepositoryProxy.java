@@ -13,9 +13,9 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Wraps the Redis repository in Spring Session's filter, so that the filter gets each session in a SessionProxy.
  *
- * <p>A session that a probe (a one-off test request from the kit) creates is not saved in Redis. Deleting the session
- * afterwards would not be enough, because the kit counts sessions while it probes. An existing session is read and
- * saved as usual.
+ * <p>If a probe (a one-off test request from the kit) creates a session, that session is not saved in Redis. Saving and
+ * then deleting it would not do, because the kit counts the sessions in Redis at the same time, and would count it as a
+ * visitor. If a probe uses an existing session, that session is read and saved as usual.
  */
 final class RepositoryProxy implements InvocationHandler {
     // The value of the Session-Cluster-Test header that marks a probe.
@@ -32,8 +32,8 @@ final class RepositoryProxy implements InvocationHandler {
 
     private final Object repository;
     private final IdPrefixes prefixes;
-    // The serializer for detecting changed attributes; null if the app has chosen a save mode. The command `check`
-    // reads this field by name, in Store.java.
+    // The serializer for detecting changed attributes; null if the app has set Spring Session's `save-mode` itself.
+    // Don't rename this field: session_cluster/commands/check/probe/Store.java reads it by reflection.
     private final AttributeSerializer serializer;
     private final ThreadLocal<WeakReference<Object>> lastSaved = ThreadLocal.withInitial(() -> new WeakReference<>(null));
     // The class of a probe's session. The Redis repositories use other classes, so this class identifies a probe.
@@ -115,8 +115,9 @@ final class RepositoryProxy implements InvocationHandler {
     }
 
     /**
-     * Wraps the session in a SessionProxy, but only for the filter. The app can reach this proxy through a request
-     * attribute, and may pass the session to the repository bean, which accepts only its own session class.
+     * Wraps the session in a SessionProxy if the caller is Spring Session's filter. The app can also call this
+     * RepositoryProxy, through a request attribute. The app gets the plain session, because it may pass the session on
+     * to the repository bean, which would reject a SessionProxy.
      */
     private Object wrapped(Object session) {
         return session != null && isCalledByFilter(anyMethod -> true) ? SessionProxy.around(session, serializer, prefixes) : session;
@@ -129,17 +130,17 @@ final class RepositoryProxy implements InvocationHandler {
 
     private void save(Object session) {
         if (inMemory.isInstance(session)) {
-            // There is nothing to delete, but the probe must fail like a visitor's request if the app can't reach
-            // Redis.
+            // A probe's session is not saved. This deletion only serves to contact Redis, so that the probe fails like
+            // a visitor's request if Redis is unreachable.
             ReflectionUtils.invokeMethod(delete, repository, Types.call(session, "getId"));
             return;
         }
         try {
             ReflectionUtils.invokeMethod(save, repository, session);
         } catch (IllegalStateException failure) {
-            // Spring Session saves once more after the response, when a quick logout may already have ended the
-            // session. An exception would make Tomcat close nginx's persistent connection, and the next visitor on it
-            // would get status 502.
+            // Ignore the failure if the session has ended. Spring Session saves once more after sending the response,
+            // and the visitor may have logged out by then. An exception would make Tomcat close the keep-alive
+            // connection from nginx, and the next request on that connection would get status 502.
             if (!HAS_ENDED.equals(failure.getMessage())) {
                 throw failure;
             }

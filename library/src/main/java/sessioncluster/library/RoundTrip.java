@@ -22,8 +22,9 @@ import org.springframework.core.ConfigurableObjectInputStream;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Tests whether session attributes would survive being stored in Redis. Unlike SessionOutput, Spring Session serializes
- * each attribute separately, and doesn't replace beans with their names.
+ * Tests whether session attributes would survive being stored in Redis. A session that can move between JVMs may still
+ * fail this test. Spring Session serializes each attribute separately, and tries to serialize any beans that the
+ * attribute refers to, whereas the library's SessionOutput writes only the beans' names.
  */
 final class RoundTrip {
     /** Serializes a value, and reads it again. */
@@ -42,8 +43,8 @@ final class RoundTrip {
     }
 
     /**
-     * Returns a test that uses Java serialization, Spring Session's default. The old JVM can't know whether the new JVM
-     * will use another serializer.
+     * Returns a test that assumes Java serialization, Spring Session's default. This test is for a JVM that still has
+     * in-memory sessions, and so can't know which serializer the app will use with Redis.
      */
     static RoundTrip byJava(AppCode code, ClassLoader classes) {
         return new RoundTrip(code, value -> {

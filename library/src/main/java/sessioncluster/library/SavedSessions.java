@@ -24,11 +24,12 @@ import sessioncluster.library.Visitors.Travel;
 
 /**
  * Saves the sessions in SESSIONS.ser at shutdown, with their number in SESSIONS.count, and loads them at the next
- * start. As in Tomcat's format, all sessions are in one stream. Separate streams would duplicate shared objects, which
- * could fill the heap.
+ * start. As in Tomcat's format, all real visitors' sessions are in one stream. Separate streams would duplicate shared
+ * objects, which could fill the heap.
  *
- * <p>Test sessions that the kit wants kept follow the real sessions, where kit version 0.4.0 stops reading. Each test
- * session is a nested stream of the same format, so that its failure affects no other session.
+ * <p>The kit's test visitors can request that their sessions are saved too. These test sessions come last in the file,
+ * so kit version 0.4.0, which reads only the real sessions, can still load it. Each test session is a nested stream of
+ * the same format, so that a failure to load it affects no other session.
  */
 final class SavedSessions {
 
@@ -116,7 +117,9 @@ final class SavedSessions {
         slot.singletons.update();
         SessionInput stream = new SessionInput(content, slot, manager.getContext().getLoader().getClassLoader());
         try {
-            // Under a previous kit version, Tomcat wrote the file, with an Integer count and no skipped fields.
+            // The count's type identifies the format. This class writes a Long, and after each session a list of the
+            // fields that serialization has skipped. Tomcat, which wrote the file under a previous kit version, writes
+            // an Integer and no such lists.
             Number count = (Number) stream.readObject();
             for (long left = count.longValue(); left > 0; left--) {
                 StandardSession session = (StandardSession) manager.createEmptySession();
@@ -161,12 +164,13 @@ final class SavedSessions {
     private void save() throws IOException {
         List<StandardSession> sessions = new ArrayList<>();
         for (Session each : manager.findSessions()) {
-            // Skip a session that maximumSessions has expired. Only this JVM's registry records that, so saving the
-            // session would revive the login.
+            // Skip a session that Spring Security has marked as expired because of maximumSessions. The mark exists
+            // only in this JVM's session registry, so saving the session would revive the login.
             if (!slot.logins.isExpired(each.getIdInternal())) {
                 sessions.add((StandardSession) each);
             }
-            // Otherwise Tomcat would expire the session as it stops, and notify the app's listeners.
+            // Remove every session from the manager, or Tomcat would expire it at shutdown and notify the app's
+            // listeners.
             manager.remove(each);
         }
         sessions.forEach(StandardSession::passivate);
@@ -185,8 +189,8 @@ final class SavedSessions {
     }
 
     /**
-     * Removes the attributes whose copy would be incomplete, and returns the damaged sessions. An app recreates a
-     * missing attribute, but would fail on an incomplete attribute.
+     * Removes the attributes that would lose data in serialization, because apps usually recreate a missing attribute
+     * but fail on an incomplete one. Returns the damaged sessions (those that won't work as before), with the reasons.
      */
     private Map<StandardSession, Obstacle> dropIncompleteAttributes(List<StandardSession> sessions, AppState appState) {
         Map<StandardSession, Obstacle> damaged = new HashMap<>();
@@ -199,7 +203,8 @@ final class SavedSessions {
                     if (obstacle.kind == Obstacle.Kind.INCOMPLETE) {
                         names.forEach(name -> session.removeAttribute(name, false));
                     }
-                    // Too little heap for this check doesn't count as damage, because writing the file needs less.
+                    // NO_ROOM means that the heap was too small for this check. The session doesn't count as damaged,
+                    // because writing it to the file needs less heap than the check.
                     if (obstacle.kind != Obstacle.Kind.NO_ROOM) {
                         damaged.put(session, obstacle);
                     }

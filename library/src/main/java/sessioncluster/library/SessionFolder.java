@@ -24,10 +24,11 @@ import java.util.stream.Stream;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * The folder through which two JVMs share sessions during a handover, with one file per session. A file's modification
- * time is the session's last access. Empty marker files record other states of a session.
+ * The folder through which two JVMs share sessions during a handover (the move of in-memory sessions to a new JVM).
+ * Each session has one file, whose modification time is the session's last access. Empty marker files with a suffix,
+ * such as ".ended", record other states of a session.
  *
- * <p>This class uses the streams of java.io, because channels fail in a thread that the app has interrupted.
+ * <p>This class uses the streams of java.io, because NIO channels fail in a thread that the app has interrupted.
  */
 final class SessionFolder {
 
@@ -51,7 +52,10 @@ final class SessionFolder {
         return id != null && !id.isEmpty() && id.length() <= LONGEST_ID;
     }
 
-    /** Removes session file names from a log message. They encode session IDs, with which a reader could log in. */
+    /**
+     * Removes session file names from a log message. The names encode session IDs, so anybody who reads the log could
+     * otherwise hijack the sessions.
+     */
     static String withoutIds(String message) {
         return message.replaceAll("/[\\w-]{40,}", "/...");
     }
@@ -64,7 +68,7 @@ final class SessionFolder {
         return Files.isDirectory(folder);
     }
 
-    /** Renames the folder, so that no JVM loads its files, which will soon be outdated. */
+    /** Renames the folder at the end of the handover, so that no JVM loads files that are no longer updated. */
     void retire() throws IOException {
         Files.move(folder, folder.resolveSibling(folder.getFileName() + ENDED));
     }
@@ -116,8 +120,8 @@ final class SessionFolder {
     }
 
     /**
-     * Marks a test session that moves like a real session. The marker is a separate file, so that a JVM sees it even if
-     * the session fails to load.
+     * Marks a session as a kept test session: one that belongs to a test visitor of the kit, but moves like a real
+     * session. The marker is a separate file, so that a JVM sees it even if the session fails to load.
      */
     void markKept(String id, Travel travel) throws IOException {
         file(id, "." + travel).createNewFile();
@@ -131,7 +135,10 @@ final class SessionFolder {
         return keptAs(id).isPresent();
     }
 
-    /** Marks the file as lacking changes. If this JVM then crashes, the other JVM counts the session as damaged. */
+    /**
+     * Records that the session has changes that are not yet in its file. If this JVM crashes before writing them, the
+     * other JVM finds the marker, and counts the session as damaged.
+     */
     void markOutdated(String id) throws IOException {
         file(id, OUTDATED).createNewFile();
     }

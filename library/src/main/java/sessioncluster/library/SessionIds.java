@@ -54,7 +54,10 @@ final class SessionIds {
         return Stream.concat(ofSpring(request), movedIntoRedis(request)).collect(Collectors.toSet());
     }
 
-    /** Lets Tomcat find a session that has come out of Redis, unless Tomcat's own cookie names a live session. */
+    /**
+     * If the request's cookies name a session that has moved from Redis into memory, sets that session's ID as the
+     * requested session ID, so that Tomcat finds it. Does nothing if Tomcat's cookie already names a live session.
+     */
     static void resolve(Request request) throws IOException {
         Manager manager = request.getContext() == null ? null : request.getContext().getManager();
         if (manager == null || manager.getClass() != StandardManager.class || manager.findSession(request.getRequestedSessionId()) != null) {

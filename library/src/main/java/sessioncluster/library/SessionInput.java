@@ -15,7 +15,10 @@ import java.util.Set;
 import org.springframework.core.ConfigurableObjectInputStream;
 import org.springframework.util.ReflectionUtils;
 
-/** Deserializes what SessionOutput has written, and replaces the names of singletons with this JVM's instances. */
+/**
+ * Deserializes what SessionOutput has written. The stream has only a name for each singleton, such as a Spring bean,
+ * and this class replaces the name with this JVM's instance.
+ */
 final class SessionInput extends ConfigurableObjectInputStream {
 
     private static final Set<String> INJECTS = Set.of("Autowired", "Inject", "Resource", "Value", "PersistenceContext");
@@ -32,8 +35,8 @@ final class SessionInput extends ConfigurableObjectInputStream {
     }
 
     /**
-     * Reads the list of fields that serialization has skipped, and sets those that referred to a singleton. Returns the
-     * remaining fields, which the app must restore.
+     * Reads the list of fields whose values serialization has skipped, such as transient fields. A field that referred
+     * to a singleton is set to this JVM's instance. Returns the remaining fields, which the app must restore itself.
      */
     List<SessionOutput.Skipped> readSkipped() throws IOException, ClassNotFoundException {
         List<SessionOutput.Skipped> others = new ArrayList<>();
@@ -42,7 +45,8 @@ final class SessionInput extends ConfigurableObjectInputStream {
             String type = readUTF();
             String name = readUTF();
             Object singleton = readObject();
-            // The release may have removed the field, and readResolve may have replaced the owner.
+            // The loop may find no matching field: this release may have removed the field, or readResolve may have
+            // replaced `owner` with null or with an object of another class.
             for (Field field : owner == null ? List.<Field>of() : slot.code.shapeOf(owner.getClass()).skipped) {
                 if (!field.getName().equals(name) || !field.getDeclaringClass().getName().equals(type)) {
                     continue;

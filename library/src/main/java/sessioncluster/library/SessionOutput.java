@@ -9,14 +9,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Serializes session objects for SessionInput. Singletons, such as beans, are written as names and not copied. */
+/**
+ * Serializes a session's objects, to be read by SessionInput in another JVM. It adds two things to Java serialization.
+ *
+ * <p>A singleton, such as a Spring bean, is written as a name, so that the other JVM uses its own instance and not a
+ * copy. The stream also lists fields whose values Java leaves out, so that the other JVM can detect lost data.
+ */
 class SessionOutput extends ObjectOutputStream {
 
-    /** A field that serialization leaves out, although it has a value. */
+    /**
+     * A field of the object `owner` that has a value, but that Java doesn't serialize. The field is either transient,
+     * or declared in a superclass that isn't Serializable.
+     */
     static final class Skipped {
         final Object owner;
         final Field field;
-        // The name of the field's value if that value is a singleton; otherwise null.
+        // If the field refers to a singleton, the name by which the other JVM looks that singleton up; otherwise null.
         final Singletons.Name singleton;
 
         Skipped(Object owner, Field field, Singletons.Name singleton) {
@@ -37,7 +45,10 @@ class SessionOutput extends ObjectOutputStream {
         enableReplaceObject(true);
     }
 
-    /** Writes and returns the fields skipped since the last call, so that SessionInput can set or check them. */
+    /**
+     * Appends the list of the Skipped fields found since the last call, and returns that list. SessionInput uses the
+     * list to restore references to singletons, and to check that the app has restored the other fields.
+     */
     List<Skipped> writeSkipped() throws IOException {
         List<Skipped> written = skipped;
         skipped = new ArrayList<>();
@@ -52,7 +63,7 @@ class SessionOutput extends ObjectOutputStream {
         return written;
     }
 
-    /** A hook that is called for each object that is about to be serialized, except strings and singletons. */
+    /** Lets a subclass inspect each object just before it is serialized. Not called for strings and singletons. */
     void meet(Object object, Shape shape) throws IOException {
     }
 
@@ -74,8 +85,8 @@ class SessionOutput extends ObjectOutputStream {
     }
 
     /**
-     * Writes all field names of an app class, so that the next release can tell which fields are new. Java's class
-     * descriptor lists only the serialized fields.
+     * Writes the names of all fields of an app class, so that the release that reads the stream can tell which fields
+     * it has added. Java's class descriptor isn't enough, because it omits transient fields.
      */
     @Override
     protected void annotateClass(Class<?> type) throws IOException {
@@ -90,7 +101,8 @@ class SessionOutput extends ObjectOutputStream {
             return;
         }
         Singletons.Name name = singletons.nameOf(value, code.shapeOf(value.getClass()));
-        // Only the app's fields need a check, because third-party classes restore their transient fields on demand.
+        // Record a reference to a singleton in any class, because SessionInput can restore it. Record other values only
+        // for the app's classes. Third-party classes are assumed to restore their skipped fields themselves.
         boolean isApps = Modifier.isTransient(field.getModifiers()) ? code.isOwn(field.getDeclaringClass()) : shape.isOwn;
         if (name != null || isApps) {
             skipped.add(new Skipped(owner, field, name));

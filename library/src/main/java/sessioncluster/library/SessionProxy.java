@@ -26,7 +26,7 @@ final class SessionProxy implements InvocationHandler {
 
     private final Object session;
     private final IdPrefixes prefixes;
-    // Tracks changed attributes; null if the app has chosen a save mode.
+    // Detects attributes that change without setAttribute; null if the app has set Spring Session's `save-mode` itself.
     private final AttributeChanges changes;
     // Keeps two threads of an asynchronous request from saving at once, since a save clears the pending changes.
     private final Lock saving = new ReentrantLock();

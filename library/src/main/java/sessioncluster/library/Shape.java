@@ -24,7 +24,8 @@ final class Shape {
     final boolean isMutable;
     // Whether the class is an object array, or a mutable JDK collection, string builder or counter.
     final boolean isContainer;
-    // Whether a copy is interchangeable with the original. Cloneable classes, such as Date, count as mutable.
+    // Whether instances are treated as immutable values, for which a copy is as good as the original. This covers enums
+    // and JDK classes, except containers and Cloneable classes such as Date.
     final boolean isValue;
     // Whether serializing an instance may take a lock that the app also uses.
     final boolean mayLock;
@@ -63,9 +64,11 @@ final class Shape {
     }
 
     /**
-     * Returns whether Hibernate would load the object lazily through `enable_lazy_load_no_trans`. That works only in
-     * this JVM, because Hibernate finds its session factory by a random ID. Without the setting, loading fails in every
-     * JVM, so a copy loses nothing.
+     * Returns whether the object is a lazy Hibernate proxy or collection that isn't loaded yet, and that could still be
+     * loaded outside a transaction. Hibernate allows that with the setting `hibernate.enable_lazy_load_no_trans`. A
+     * copy in another JVM could not be loaded, because it refers to this JVM's SessionFactory by a random ID.
+     *
+     * <p>Without that setting, this method returns false: the original can't be loaded either, so a copy loses nothing.
      */
     boolean isLoadedLater(Object object) {
         return loadsWithoutTransaction != null && Boolean.TRUE.equals(read(loadsWithoutTransaction, object))
@@ -94,7 +97,10 @@ final class Shape {
         return fields;
     }
 
-    /** Sorts the class's fields into the three lists. Returns whether a serialized field of the app is non-final. */
+    /**
+     * Adds the class's fields to `constants`, `skipped` or `references`. Returns whether the class belongs to the app
+     * and has a serialized field that isn't final.
+     */
     private boolean addFieldsOf(Class<?> type, boolean isApps) {
         boolean mutable = false;
         for (Field field : declaredFields(type)) {

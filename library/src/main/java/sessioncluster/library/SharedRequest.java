@@ -6,8 +6,9 @@ import java.util.Set;
 import org.apache.catalina.Session;
 
 /**
- * A request during a handover, while two JVMs share their sessions through files. The request holds its session's turn
- * (a lock between the JVMs) until it ends, and writes the session's file before the response is sent.
+ * A request during a handover, in which the old and the new JVM share their sessions through files. Only the JVM with a
+ * session's turn (a lock between the JVMs) may use that session. The request holds the turn for its whole duration, and
+ * writes the session's file before the response is sent.
  */
 final class SharedRequest {
 

@@ -18,8 +18,9 @@ import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Lets the old and the new JVM serve the same sessions during a handover, through one file per session. Only the JVM
- * with a session's turn (a lock, see Turns) uses the session, so changes never need merging.
+ * Lets the old and the new JVM serve the same sessions during a handover (the move of in-memory sessions to the new
+ * JVM). The JVMs exchange each session through a file. Only the JVM with a session's turn (a lock, see Turns) uses the
+ * session, so changes never need merging.
  *
  * <p>A JVM holds the turn while it has an open request for the session, and while the session's file is incomplete or
  * outdated. A JVM that gets the turn loads the file. A JVM that can't get the turn or load the file forwards the
@@ -40,10 +41,11 @@ final class SharedSessions {
         }
     }
 
-    // How long a request waits for the turn before it is forwarded. Most turns end sooner, so the visitor usually gets
-    // the release that nginx has chosen.
+    // How long a request waits for the turn before it is forwarded. The other JVM usually releases the turn sooner, so
+    // most requests are served by the JVM that nginx has chosen.
     private static final Duration BEFORE_FORWARDING = Duration.ofMillis(100);
-    // How many times a request may be forwarded. The turn may pass to the other JVM while the request is in transit.
+    // How many times a request may be forwarded. Once isn't always enough, because the turn may pass back to the
+    // forwarding JVM while the request is in transit.
     private static final int MAX_FORWARDING_HOPS = 3;
     // How long a request waits at most while its session is being written or loaded.
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
@@ -65,7 +67,8 @@ final class SharedSessions {
     final Set<String> damaged = ConcurrentHashMap.newKeySet();
     // The objects that the app holds outside its sessions, as of the last `Sharing.writeAll`.
     volatile AppState appState = AppState.UNKNOWN;
-    // Whether this JVM also serves the other JVM's sessions. False in the trial phases `copy` and `rehearse`.
+    // Whether this JVM also serves the other JVM's sessions. False in the handover's first two phases, `copy` and
+    // `rehearse`, which only test whether the sessions can move.
     volatile boolean takesOthers;
     volatile boolean isClosed;
 
@@ -116,8 +119,9 @@ final class SharedSessions {
     }
 
     /**
-     * Loads as much of a session as possible, when the other JVM can no longer serve it. A kept test session (see
-     * Visitors) is loaded completely or not at all.
+     * Loads a session even if some of its attributes fail to load. This is the fallback when the other JVM can no
+     * longer serve the session. The exception is a session that one of the kit's test visitors has requested to keep
+     * (see Visitors): such a session is dropped unless it loads completely.
      */
     void salvage(String id) throws IOException {
         exclusively(id, () -> {
@@ -132,7 +136,10 @@ final class SharedSessions {
         });
     }
 
-    /** Writes a session's changes to its file, or marks it as ended. The request `own` must hold the turn. */
+    /**
+     * Writes a session's changes to its file, or records in the folder that the session has ended. `own` is the calling
+     * request, and must hold the session's turn.
+     */
     void push(String id, OpenRequests.Open own, Moment moment) throws IOException {
         exclusively(id, () -> {
             Replica replica = toWrite(id);
@@ -141,7 +148,8 @@ final class SharedSessions {
             }
             StandardSession session = replica.session;
             Map<String, Object> values = Packing.attributesOf(session);
-            // An activation listener must not be passivated while the app is using it.
+            // An attribute that is an HttpSessionActivationListener must be passivated before it is serialized, which
+            // isn't safe while the app uses it. So such a session is written only after its last open request.
             boolean hasListener = Packing.hasListener(values.values());
             try {
                 boolean isWritten = (moment == Moment.AFTER_REQUEST || !hasListener) && slot.requests.runIfAlone(own, session, deadline(),
@@ -200,7 +208,9 @@ final class SharedSessions {
             refresh(id, false);
             noteIfOutdated(id);
         }));
-        // The trial phases forward nothing, so a request whose test session can't be loaded proceeds without waiting.
+        // Serve the request in this JVM unless the session's file has failed to load. While `takesOthers` is false,
+        // ignore that failure for a session of the kit's test visitors. Requests aren't forwarded in those phases, so
+        // the test visitor's request would otherwise keep waiting.
         if (!refused.containsKey(id) || (!takesOthers && folder.isKeptTest(id))) {
             return true;
         } else if (!isLastResort && other.isRunning()) {
@@ -217,7 +227,10 @@ final class SharedSessions {
         }
     }
 
-    /** Returns the replica to write, or null if there is none. A session that has ended is marked in the folder. */
+    /**
+     * Returns the Replica (this JVM's instance of the session) to write, or null if the session must not be written. If
+     * the session has ended in this JVM, this method also records the end in the folder.
+     */
     private Replica toWrite(String id) throws IOException {
         if (endIfEndedHere(id)) {
             return null;
@@ -283,7 +296,8 @@ final class SharedSessions {
         } else {
             pin(id, obstacle);
         }
-        // With maximumSessions, a login may have expired the user's other sessions.
+        // With Spring Security's maximumSessions, a login may have expired the user's other sessions. Record their end
+        // in the folder, so that the other JVM stops serving them too.
         for (String displaced : slot.logins.expiredOfSameUser(id)) {
             folder.end(displaced);
             replicas.remove(displaced);

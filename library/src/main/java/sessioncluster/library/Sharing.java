@@ -36,7 +36,7 @@ final class Sharing {
     private final Slot slot;
     private final SessionFolder folder;
     private final int expiryFrequency;
-    // In the phase `leave`, the IDs of the sessions that this JVM has yet to take over.
+    // The IDs of the sessions that this JVM has yet to take over while the other JVM prepares to stop (phase `leave`).
     private Set<String> awaited = Set.of();
     private boolean hasWrittenAll;
 
@@ -88,7 +88,10 @@ final class Sharing {
         sweep();
     }
 
-    /** Catches up on the sessions that have begun, ended or timed out without a request to this JVM. */
+    /**
+     * Synchronizes this JVM with the shared folder: writes pending changes, loads new sessions, drops ended sessions,
+     * and expires sessions that have timed out. Called periodically, to cover sessions that get no request in this JVM.
+     */
     void sweep() throws IOException {
         writePostponed();
         Set<String> stored = folder.scan();
@@ -136,7 +139,10 @@ final class Sharing {
         return staying(awaited, awaited.stream().map(sessions.refused::get).filter(Objects::nonNull).map(refusal -> refusal.reason));
     }
 
-    /** Loads the other JVM's last changes, and retires the folder. Returns the result lines `kept` and `lost`. */
+    /**
+     * Ends the handover: loads the other JVM's last changes, and renames the folder so that no JVM reads it again.
+     * Returns the lines "kept N" (sessions that arrived intact) and "lost N" (damaged or lost sessions) for the kit.
+     */
     String takeAll() throws IOException {
         Set<String> ids = folder.scan();
         ids.addAll(sessions.replicas.keySet());
@@ -188,7 +194,7 @@ final class Sharing {
             if (!sessions.takesOthers && !folder.hasRoom()) {
                 throw Obstacle.fullDisk();
             }
-            // Take the turn for requests that began before the handover.
+            // Requests that began before the handover don't hold their session's turn yet, so take it on their behalf.
             slot.requests.of(session).stream().map(open -> open.in(sessions)).filter(Objects::nonNull).forEach(open -> open.hold(id));
             Tasks.attempt("write a session", () -> sessions.pushIfIdle(id, packing -> {
                 if (!slot.visitors.isTest(session)) {
@@ -217,7 +223,10 @@ final class Sharing {
         });
     }
 
-    /** Returns the map's values except those of kept test sessions, which must never fail a handover. */
+    /**
+     * Returns the map's values, except those for sessions that the kit's test visitors have requested to keep. A
+     * problem with such a session must never make the handover fail.
+     */
     private <T> Stream<T> withoutKeptTests(Map<String, T> byId) {
         return byId.entrySet().stream().filter(each -> !folder.isKeptTest(each.getKey())).map(Map.Entry::getValue);
     }

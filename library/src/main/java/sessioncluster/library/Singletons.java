@@ -25,11 +25,14 @@ import org.springframework.util.ReflectionUtils;
  */
 final class Singletons {
 
-    /** Stands for a singleton in a stream. Saved sessions contain this class. */
+    /**
+     * The placeholder that is serialized instead of a singleton. Saved sessions contain instances of this class, so it
+     * must remain compatible with the files of previous kit versions.
+     */
     static final class Name implements Serializable {
         private static final long serialVersionUID = 1;
 
-        // The lookup key, which also appears in messages.
+        // The lookup key, such as "the bean cartService". It also appears in messages.
         final String text;
         // The lazy bean to create, or the class to initialize, if the singleton doesn't exist yet. One of the two
         // fields is null.
@@ -179,7 +182,8 @@ final class Singletons {
     private void addConstantsOf(Class<?> type, Map<Object, Name> found) {
         for (Field field : code.shapeOf(type).constants) {
             Object value = Shape.read(field, null);
-            // Include constants of the declaring class's type, because apps compare them by identity, like enums.
+            // Also name a constant that is an instance of its own class, such as `static final Role ADMIN` in Role.
+            // Apps compare such constants with ==, which would fail for a copy.
             if (value != null && !(value instanceof Enum) && (isState(value) || field.getDeclaringClass().isInstance(value))) {
                 put(value, new Name("the field " + Obstacle.nameOf(field), null, field.getDeclaringClass().getName()), found);
             }

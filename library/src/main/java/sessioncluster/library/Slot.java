@@ -23,8 +23,8 @@ final class Slot {
     final Logins logins = new Logins();
     final TestOrders testOrders = new TestOrders(this);
     final Examination examination = new Examination();
-    // These two move sessions into or out of Redis. At most one is set: `swap` with in-memory sessions, or `receiver`
-    // with Spring Session.
+    // The objects that move sessions into or out of Redis. At most one is set: `swap` if this JVM keeps its sessions in
+    // memory, or `receiver` if it uses Spring Session.
     volatile Swap swap;
     volatile MoveReceiver receiver;
     // Why no session can move to another JVM, if the app keeps visitors' state outside the sessions.

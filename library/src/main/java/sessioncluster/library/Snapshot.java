@@ -11,7 +11,8 @@ import java.util.List;
 /** A serialized session with its metadata, as one JVM passes it to another in a file or a request. */
 final class Snapshot {
 
-    // The format marker, written after `version`. A restarted JVM may find files from a previous kit version.
+    // Identifies the file format, because a restarted JVM may find files that a previous kit version has written. The
+    // field `version` is unrelated, and identifies the session's content.
     private static final int FORMAT = 0x5343_0002;
 
     final long version;

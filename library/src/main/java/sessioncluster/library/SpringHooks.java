@@ -62,7 +62,8 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             slot.testOrders.springSessionFilter = bean;
             // Read the cookie's name first, because MoveReceiver replaces the filter's resolver of session IDs.
             describeLibraryCookie(() -> SessionCookies.ofSpringSession(bean));
-            // `slot.id()` is set in the profile `sticky`, which needs no receiver even if the app uses Spring Session.
+            // Only a JVM that uses the kit's Redis needs a MoveReceiver. `slot.id()` is set if the kit is configured
+            // for in-memory sessions (the profile `sticky`), even if the app uses Spring Session on its own.
             if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
                 Tasks.attempt("watch this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
             }
@@ -101,8 +102,8 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
     }
 
     /**
-     * Returns whether the event is the start of this context's web server, which reveals a server whose factory is not
-     * a bean. The event's class is matched by name, because it has moved in Boot 4.
+     * Returns whether the event is the start of this context's web server. This is the fallback for detecting a web
+     * server whose factory is not a bean. The event's class is matched by name, because it has moved in Boot 4.
      */
     private boolean isOwnWebServerStart(ApplicationEvent event) {
         return event.getClass().getName().endsWith("WebServerInitializedEvent")

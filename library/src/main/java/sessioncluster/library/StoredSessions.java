@@ -30,8 +30,8 @@ final class StoredSessions {
     static Object find(Object repository, String id) {
         Instant start = Instant.now();
         Object session = unlessHalfWritten(() -> ReflectionUtils.invokeMethod(FIND, repository, id));
-        // In Spring Session 2, the indexed repository doesn't throw on a half-written session. It uses the current time
-        // for the missing creation time.
+        // In Spring Session 2, the indexed repository doesn't throw on a half-written session, but fills in the current
+        // time as the creation time. So if the session seems to have been created during this call, check the hash.
         boolean isSuspect = session != null && !((Instant) ReflectionUtils.invokeMethod(CREATION_TIME, session)).isBefore(start);
         return isSuspect && !hasCreationTime(targetOf(repository), id) ? null : session;
     }

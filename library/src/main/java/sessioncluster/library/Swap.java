@@ -14,9 +14,10 @@ import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardManager;
 
 /**
- * Runs a swap (a change between in-memory and Redis sessions) in the JVM with in-memory sessions. It polls the kit's
- * MoveOrder, and forwards requests whose session is in Redis to the other slot, the server's JVM with Spring Session.
- * MoveGiver moves sessions into Redis, and RedisImport moves them out.
+ * Runs a swap (a change between in-memory and Redis sessions) in the JVM with in-memory sessions. It polls the file
+ * with the kit's order, the command that names the swap's current phase (see MoveOrder). It also forwards requests
+ * whose session is in Redis to the other slot, the server's JVM with Spring Session. MoveGiver moves sessions into
+ * Redis, and RedisImport moves them out.
  */
 final class Swap {
     private final StandardManager manager;
@@ -48,7 +49,8 @@ final class Swap {
                 importer.stop();
             }
         });
-        // An app that keeps its sessions outside Tomcat would never see the imported ones.
+        // Tell the kit that this JVM can import sessions from Redis, but only if the app uses Tomcat's sessions. An app
+        // with another session store would never see the imported sessions.
         if (slot.report.hidden().isEmpty()) {
             slot.description.addFlag("imports");
         }
@@ -99,8 +101,9 @@ final class Swap {
     }
 
     private Place placeOfSession(OpenRequests.Open open, MoveOrder current) throws IOException {
-        // Read this before findSession, because MoveGiver removes a moved session from Tomcat before it clears
-        // sessionInDoubt.
+        // A session is in doubt while its save in Redis is unconfirmed. MoveGiver first removes a saved session from
+        // Tomcat, and then clears sessionInDoubt. Reading the two in the opposite sequence ensures that a session that
+        // has just moved is never served from memory.
         Session doubtful = giver.sessionInDoubt();
         Session own = manager.findSession(open.requestedId);
         if (own != null) {
@@ -112,8 +115,8 @@ final class Swap {
         if (importer.hasTaken(open.request)) {
             return Place.HERE;
         }
-        // During an outage, wait or fail rather than treat the session as ended. The app would create a new session,
-        // whose cookie would replace the visitor's valid cookie.
+        // If Redis or the other slot is down, wait or fail rather than treat the session as ended. The app would
+        // otherwise create a new session, whose cookie would replace the visitor's valid cookie.
         BooleanSupplier needsAnswer = () -> order != null && !current.phase.equals("try") && hasCookieOfRedis(open.request, current);
         String answer = otherSlot.findSession(open.request, current, needsAnswer);
         if (OtherSlot.isFailure(answer) && needsAnswer.getAsBoolean()) {

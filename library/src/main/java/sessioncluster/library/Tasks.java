@@ -13,7 +13,8 @@ final class Tasks {
         void run() throws Exception;
     }
 
-    // The interval for polling the kit's order files. These wake-ups are most of the library's cost in an idle app.
+    // How often the library checks the files through which the kit sends it commands, such as to move the sessions. A
+    // shorter interval would cost CPU time: in an idle app, this polling is most of the library's work.
     static final Duration IDLE_POLL_INTERVAL = Duration.ofMillis(250);
 
     private static final Set<String> ALREADY_LOGGED = ConcurrentHashMap.newKeySet();
@@ -22,8 +23,9 @@ final class Tasks {
     }
 
     /**
-     * Runs the task, and returns whether it succeeded. Only the first failure for each `what` is logged. A LinkageError
-     * means an unsupported version of Spring or Tomcat.
+     * Runs the task, and returns whether it succeeded. `what` completes the log message "cannot ...", and only the
+     * first failure for each `what` is logged. LinkageError is caught because an unsupported version of Spring or
+     * Tomcat may lack a class or method.
      */
     static boolean attempt(String what, Task task) {
         try {
@@ -37,7 +39,10 @@ final class Tasks {
         }
     }
 
-    /** Like `attempt`, but logs nothing. Used for test sessions, whose failures need no action from the operator. */
+    /**
+     * Like `attempt`, but logs nothing. Used for work on the sessions of the kit's test visitors, where a failure needs
+     * no action from the operator.
+     */
     static boolean attemptSilently(Task task) {
         try {
             task.run();

@@ -14,9 +14,11 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Handles orders: OPTIONS requests with which the kit's test visitors keep or end their sessions (see
- * library/README.md). Anybody can send an order, so it affects only the session that the app itself would find for the
- * request.
+ * Handles orders: OPTIONS requests with which the kit's test visitors (scripted HTTP clients) control their sessions.
+ * The header Session-Cluster-Test names the order. `keep` and `move-first` make a test session survive restarts and
+ * moves like a real session, and `end` ends the session. library/README.md has the details.
+ *
+ * <p>Orders aren't authenticated, so an order affects only the session that the app itself would find for the request.
  */
 final class TestOrders {
 
@@ -24,7 +26,8 @@ final class TestOrders {
     private static final String KEEP = "keep";
     private static final Set<String> ORDERS = Set.of(KEEP, "move-first", END);
     private static final String SPRING = "org.springframework.session.";
-    // Lets the sender tell the JVMs behind a load balancer apart.
+    // Identifies this JVM in the reply "end unlisted", which means that the login is not in this JVM's Spring Security
+    // registry. The sender then repeats the order, and uses this ID to tell the JVMs behind the load balancer apart.
     private static final String THIS_JVM = UUID.randomUUID().toString();
     private static final int NO_CONTENT = 204;
     // Limits the deletions for one request.
@@ -119,7 +122,8 @@ final class TestOrders {
         if (springSessionFilter != null) {
             return endInSpringSession(request);
         }
-        // Don't acknowledge if another framework may store the login, which only the app's logout can end.
+        // Don't acknowledge the order if another framework, such as Shiro, may store the sessions. Only the app's own
+        // logout can end such a session.
         return slot.report.hidden().isPresent() ? "" : END;
     }
 

@@ -22,23 +22,25 @@ final class Threads {
                     + "|HttpServerOperations\\.onInboundNext)$");
     // Frames of forwarded requests. They wait for the other JVM, so they don't show whether this JVM hangs.
     private static final Pattern FORWARDS = Pattern.compile("^sessioncluster\\.library\\.(Forwarding|WebSocketTunnel)\\.");
-    // Frames that wait for another server, a process or a pool. They exclude accept and select, where idle web servers
-    // and event loops wait.
+    // Frames that wait for another server, a child process or a connection pool. The pattern omits the socket calls
+    // `accept` and `select`, because idle web servers and event loops always wait in those calls.
     private static final Pattern WAITS_OUTSIDE = Pattern.compile(
             "^java\\.net\\.(Socket[.$].*(read|write|connect)|Socket(In|Out)putStream|InetAddress\\.get)"
                     + "|^sun\\.nio\\.ch\\.SocketChannelImpl\\.|^java\\.lang\\.Process\\w*\\.waitFor"
                     + "|\\.(getConnection|borrowObject|awaitOrCancel)$");
-    // Frames that wait for a Future. They count as waiting for another server, because the threads of asynchronous
-    // clients, such as the JDK's HttpClient, don't show what the caller waits for.
+    // Frames that wait for a Future. Such a thread is assumed to be waiting for another server, because with an
+    // asynchronous client, such as the JDK's HttpClient, no stack trace shows the pending network call.
     private static final Pattern AWAITS_RESULT = Pattern.compile(
             "(Future|Promise)\\w*\\.(get|join|await\\w*|sync\\w*)$|\\.blockingGet$");
-    // Spring keeps a reactive app alive with a thread that awaits the end of its web server.
+    // The frame of the thread with which Spring keeps a reactive app alive. That thread waits for the web server's
+    // shutdown the whole time, so it must not count as waiting for another server.
     private static final Pattern AWAITS_SHUTDOWN = Pattern.compile("\\.NettyWebServer\\$");
     // Frames of network clients, Tomcat's socket I/O and retries. Idle threads have these frames too, so they count
     // only in request threads, and in threads whose lock a request waits for.
     private static final Pattern IN_CLIENT = Pattern.compile(
             "\\.(lettuce|redisson|mongodb|grpc|kafka)\\.|\\.NioEndpoint\\$NioSocketWrapper\\.|\\.retry\\.");
-    // The CPU time between two dumps above which a thread counts as busy. The requests may be waiting for its result.
+    // The CPU time between two dumps above which a thread counts as busy. Any busy thread counts as progress, because
+    // the requests may be waiting for that thread's result.
     private static final long BUSY_NANOSECONDS = 50_000_000;
 
     private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
@@ -66,16 +68,16 @@ final class Threads {
         Arrays.stream(all).forEach(thread -> now.put(thread.getThreadId(), threads.getThreadCpuTime(thread.getThreadId())));
         now.remove(Thread.currentThread().getId());
         processorTimes = now;
-        // Measure a request's progress by its wait count. A thread that is blocked on a monitor wakes up now and then,
-        // so a little CPU time doesn't show progress.
+        // A request has progressed if its thread has blocked or waited again since the last dump. A little CPU time
+        // would not prove progress, because even a thread that remains blocked on a monitor wakes up now and then.
         Map<Long, Long> waits = Arrays.stream(all).collect(Collectors.toMap(ThreadInfo::getThreadId, Threads::waits));
         return requests.stream().anyMatch(thread -> waits.getOrDefault(thread.getThreadId(), -1L) != waits(thread))
                 || now.keySet().stream().anyMatch(id -> now.get(id) - before.getOrDefault(id, 0L) > BUSY_NANOSECONDS);
     }
 
     /**
-     * Returns whether a deadlock blocks most requests. An old, unrelated deadlock must not trigger a restart while the
-     * requests are only waiting for a server that is down.
+     * Returns whether a deadlock blocks most requests. The kit restarts a deadlocked JVM, so a deadlock among unrelated
+     * threads must not count. The requests may only be waiting for a server that is down.
      */
     private boolean isDeadlocked() {
         long[] found = threads.findDeadlockedThreads();

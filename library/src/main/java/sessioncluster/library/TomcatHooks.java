@@ -117,8 +117,8 @@ final class TomcatHooks implements LifecycleListener {
         if (saves) {
             slot.requests.trackSessionsOf(manager);
         }
-        // Start Handover before SavedSessions. Its shutdown listener must run first, to remove the sessions that
-        // continue in the other JVM before the rest are saved.
+        // Start Handover, which moves sessions to the server's other JVM, before SavedSessions. At shutdown, Handover's
+        // listener then runs first and removes the sessions that have moved, so that they aren't also saved to disk.
         if (saves && slot.orderFile().isPresent()) {
             handover = new Handover(manager, slot, streams);
             handover.start();
@@ -141,8 +141,8 @@ final class TomcatHooks implements LifecycleListener {
     }
 
     /**
-     * Returns the report's lines, from counters only. Returns empty once Tomcat stops, because saving removes the
-     * sessions from the manager and would falsify the counts.
+     * Returns the lines of the file from which the kit reads the session counts. Returns empty once Tomcat stops,
+     * because saving removes the sessions from the manager and would falsify the counts.
      */
     private Optional<String> reportLines(StandardManager manager, boolean saves) {
         String lines = "loaded " + loaded + "\nlive " + manager.getActiveSessions() + "\nexpired " + manager.getExpiredSessions()

@@ -13,8 +13,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Lets one JVM at a time use a session, with any number of requests. The right to use a session is called its turn. A
- * turn is a lock on one byte of a file, so the kernel releases the turns of a JVM that crashes.
+ * Ensures that only one of the server's two JVMs uses a session at a time. The right to use a session is called its
+ * turn, and all requests in the same JVM share it. A turn is a lock on one byte of a file, so the kernel releases the
+ * turns of a JVM that crashes.
  */
 final class Turns implements Closeable {
 

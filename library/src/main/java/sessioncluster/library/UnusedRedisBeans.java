@@ -32,13 +32,13 @@ final class UnusedRedisBeans {
             if (type.startsWith(REDIS + "core.")) {
                 definition.setLazyInit(true);
             }
-            // @EnableRedisRepositories adds this lifecycle bean, and Spring starts such singletons even if they are
-            // lazy.
+            // @EnableRedisRepositories adds this lifecycle bean, and Spring starts a lifecycle singleton even if it is
+            // lazy. Making the bean a prototype keeps Spring from creating it.
             if (type.equals(REDIS + "core.RedisKeyValueAdapter") && !hasRepositories(beans)) {
                 definition.setScope(BeanDefinition.SCOPE_PROTOTYPE);
             }
-            // A configuration class that injects the connection factory can't be created, and neither can its
-            // serializers.
+            // Without Redis, Spring can't create a configuration class that injects the connection factory. So make
+            // that class lazy, along with the Redis and Spring Session beans that it declares, such as serializers.
             boolean isForRedis = type.startsWith(REDIS) || type.startsWith("org.springframework.session.");
             if (isForRedis && configuration != null && hasField(typeOf(configuration, beans), connectionFactory)) {
                 definition.setLazyInit(true);
@@ -58,8 +58,9 @@ final class UnusedRedisBeans {
     }
 
     /**
-     * Returns whether the configuration class has a field of the type. Spring Session's configuration classes are
-     * excluded, because an app that enables Spring Session must not start half configured.
+     * Returns whether the configuration class has a field of the type. Always returns false for Spring Session's own
+     * configuration classes, so that they never become lazy. An app that enables Spring Session without Redis must fail
+     * at start-up.
      */
     private static boolean hasField(Class<?> configuration, Class<?> type) {
         return !configuration.getName().startsWith("org.springframework.session.")

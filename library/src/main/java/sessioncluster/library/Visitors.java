@@ -9,12 +9,16 @@ import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Tracks the sessions of the kit's test visitors, so that they aren't counted as real visitors. A test session is
- * "kept" if its visitor has requested, through TestOrders, that it is saved and moved like a real session.
+ * Tracks the sessions of the kit's test visitors (scripted HTTP clients), so that they aren't counted as real visitors.
+ * By default, a test session is neither saved at shutdown nor moved to another JVM. A test visitor can change that with
+ * a special request, called an order (see TestOrders). Its session is then "kept" like a real session.
  */
 final class Visitors {
 
-    /** When a test session moves to another JVM with the real sessions. These names are stored in files. */
+    /**
+     * Whether and when a test session moves to another JVM. Don't rename the constants, because files store their
+     * names.
+     */
     enum Travel {
         NEVER,
         NEXT_HANDOVER,

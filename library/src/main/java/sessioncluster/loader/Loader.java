@@ -12,10 +12,11 @@ import java.util.Set;
 import java.util.jar.JarFile;
 
 /**
- * A Java agent that adds library.jar, from the agent's folder, to the class loader that loads Spring Boot. It
- * transforms no class.
+ * A Java agent that adds library.jar, from the folder of this class's JAR, to the class loader that loads Spring Boot.
+ * It registers as a transformer only to find that class loader, and changes no class.
  *
- * <p>The library can't be the agent itself, because in a fat JAR the system class loader doesn't see Spring.
+ * <p>library.jar can't be the Java agent itself. Agents are loaded by the system class loader, which can't see the
+ * Spring classes inside a fat JAR.
  */
 public final class Loader implements ClassFileTransformer {
 
