@@ -15,7 +15,7 @@ import org.springframework.util.ReflectionUtils;
 /** The serializer with which the app's repository writes attributes to Redis. */
 final class AttributeSerializer {
     private static final String TYPE = "org.springframework.data.redis.serializer.RedisSerializer";
-    private static final String FOR_JAVA = "org.springframework.data.redis.serializer.JdkSerializationRedisSerializer";
+    private static final String JDK_SERIALIZER = "org.springframework.data.redis.serializer.JdkSerializationRedisSerializer";
 
     private final Method write = Types.method(TYPE, "serialize");
     private final Method read = Types.method(TYPE, "deserialize");
@@ -50,7 +50,7 @@ final class AttributeSerializer {
      */
     @SuppressWarnings("unchecked")
     private Serializer<Object> streamingSerializer() {
-        Object converter = serializer.getClass().getName().equals(FOR_JAVA) ? delegateOf(serializer) : null;
+        Object converter = serializer.getClass().getName().equals(JDK_SERIALIZER) ? delegateOf(serializer) : null;
         if (converter != null && converter.getClass() == SerializingConverter.class) {
             return (Serializer<Object>) delegateOf(converter);
         }

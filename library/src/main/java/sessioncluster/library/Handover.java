@@ -21,7 +21,7 @@ import org.apache.catalina.session.StandardManager;
 final class Handover {
 
     private static final Duration ORDER_POLL_INTERVAL = Duration.ofMillis(100);
-    private static final Duration SWEEP = Duration.ofSeconds(1);
+    private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
 
     private final StandardManager manager;
     private final Slot slot;
@@ -95,7 +95,7 @@ final class Handover {
 
     private void continuePhase(List<String> order) throws IOException {
         slot.requests.endFinished();
-        if (System.nanoTime() - lastSweep > SWEEP.toNanos()) {
+        if (System.nanoTime() - lastSweep > SWEEP_INTERVAL.toNanos()) {
             sharing.sweep();
             lastSweep = System.nanoTime();
         }

@@ -27,12 +27,12 @@ final class Heap {
     }
 
     void require(long bytes) throws Obstacle {
-        if (freeBytes.getAsLong() < bytes && !hasRoomWithoutGarbage(bytes)) {
+        if (freeBytes.getAsLong() < bytes && !hasRoomAfterGc(bytes)) {
             throw Obstacle.fullHeap();
         }
     }
 
-    private synchronized boolean hasRoomWithoutGarbage(long bytes) {
+    private synchronized boolean hasRoomAfterGc(long bytes) {
         if (freeBytes.getAsLong() < bytes && System.nanoTime() - nextCollection >= 0) {
             System.gc();
             if (freeBytes.getAsLong() < bytes) {

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 final class IdPrefixes {
     // IDs start with a random hex digit. Even if only one of the 16 digits is assigned to this server, the chance that
     // all attempts fail is below 10^-14.
-    private static final int MOST_ATTEMPTS = 500;
-    private static final int MOST_REMEMBERED = 10_000;
+    private static final int MAX_ATTEMPTS = 500;
+    private static final int MAX_RECENT_IDS = 10_000;
 
     private final Optional<Path> file;
     private final Deque<String> recent = new ArrayDeque<>();
@@ -34,7 +34,7 @@ final class IdPrefixes {
             return;
         }
         String id = (String) Types.call(session, "getId");
-        for (int attempt = 0; attempt < MOST_ATTEMPTS && prefixes.indexOf(id.charAt(0)) < 0; attempt++) {
+        for (int attempt = 0; attempt < MAX_ATTEMPTS && prefixes.indexOf(id.charAt(0)) < 0; attempt++) {
             id = (String) Types.call(session, "changeSessionId");
         }
         remember(id);
@@ -51,7 +51,7 @@ final class IdPrefixes {
 
     private synchronized void remember(String id) {
         recent.add(id);
-        if (recent.size() > MOST_REMEMBERED) {
+        if (recent.size() > MAX_RECENT_IDS) {
             recent.remove();
         }
     }

@@ -29,9 +29,9 @@ import sessioncluster.library.Visitors.Travel;
 final class MoveGiver {
     private static final int SAMPLE = 200;
     // How long a request waits while its session is being moved. After this time, the request gets status 503.
-    private static final Duration RESERVATION = OtherSlot.PATIENCE.multipliedBy(2);
+    private static final Duration RESERVATION_TIMEOUT = OtherSlot.PATIENCE.multipliedBy(2);
     // The delay before retrying sessions that could not move.
-    private static final Duration RETRY = Duration.ofSeconds(30);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
     // The time limit for moving the sessions of the kit's test visitors. Anybody can create such sessions by sending a
     // header, so without a limit a flood of them could stall the move.
     private static final Duration TEST_MOVE_TIMEOUT = Duration.ofSeconds(3);
@@ -97,7 +97,7 @@ final class MoveGiver {
             if (!OtherSlot.isFailure(reason)) {
                 moveTests(current, slot.visitors::isKept);
             }
-            retryAt = System.nanoTime() + (reason.isEmpty() ? 0 : RETRY.toNanos());
+            retryAt = System.nanoTime() + (reason.isEmpty() ? 0 : RETRY_DELAY.toNanos());
             current.answer(slot, moved, realSessions().size(), reason);
         }
     }
@@ -165,7 +165,7 @@ final class MoveGiver {
 
     private String offerIfIdle(MoveOrder current, Question question, StandardSession session, AppState appState) throws IOException {
         String[] answer = {DONE};
-        long reservedUntil = System.nanoTime() + RESERVATION.toNanos();
+        long reservedUntil = System.nanoTime() + RESERVATION_TIMEOUT.toNanos();
         try {
             slot.requests.runIfIdle(session, reservedUntil, () -> answer[0] = offer(current, question, session, appState, reservedUntil));
         } catch (Packing.PostponedException changing) {

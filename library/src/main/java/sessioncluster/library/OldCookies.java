@@ -44,7 +44,7 @@ final class OldCookies implements InvocationHandler {
     }
 
     boolean hasSession(Request request) {
-        return movedIds(request).stream().anyMatch(sessions::has) || ownIds(request).stream().anyMatch(sessions::has);
+        return movedIds(request).stream().anyMatch(sessions::has) || springSessionIds(request).stream().anyMatch(sessions::has);
     }
 
     @Override
@@ -53,13 +53,13 @@ final class OldCookies implements InvocationHandler {
             return ReflectionUtils.invokeMethod(method, resolver, arguments);
         }
         Object request = arguments[0];
-        List<String> own = ownIds(request);
+        List<String> own = springSessionIds(request);
         Visitor visitor = (Visitor) ReflectionUtils.invokeMethod(getAttribute, request, ATTRIBUTE);
         return visitor == null ? own : visitor.idsInPlaceOf(own);
     }
 
     @SuppressWarnings("unchecked")
-    private List<String> ownIds(Object request) {
+    private List<String> springSessionIds(Object request) {
         return (List<String>) ReflectionUtils.invokeMethod(resolve, resolver, request);
     }
 

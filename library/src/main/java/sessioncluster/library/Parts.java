@@ -39,7 +39,7 @@ final class Parts {
         if (isStore.test(bean)) {
             description.setStore(ClassUtils.getUserClass(bean).getSimpleName());
         } else if (isActuator.test(bean)) {
-            description.setActuator(placeOfActuator((String) call(bean, "getBasePath")));
+            description.setActuator(actuatorPortAndPath((String) call(bean, "getBasePath")));
         } else if (isFlyway.test(bean)) {
             for (Object location : (Object[]) call(call(bean, "getConfiguration"), "getLocations")) {
                 description.addMigrations("flyway", location.toString());
@@ -49,7 +49,7 @@ final class Parts {
         }
     }
 
-    private String placeOfActuator(String base) {
+    private String actuatorPortAndPath(String base) {
         String appPort = environment.getProperty("server.port", "8080");
         String port = environment.getProperty("management.server.port", appPort);
         if (port.startsWith("-")) {

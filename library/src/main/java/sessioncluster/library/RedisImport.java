@@ -34,7 +34,7 @@ final class RedisImport {
     private static final Duration OPEN_REQUESTS_TIMEOUT = Duration.ofMillis(100);
     private static final Duration PAUSE = Duration.ofMillis(1);
     // The delay before the next attempt after an obstacle or a failure.
-    private static final Duration RETRY = Duration.ofSeconds(30);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
     private static final String BUSY = "busy";
 
     private final Manager manager;
@@ -125,7 +125,7 @@ final class RedisImport {
         }
         if (System.nanoTime() - retryAt >= 0) {
             String reason = takePending(order);
-            retryAt = System.nanoTime() + (reason.isEmpty() ? 0 : RETRY.toNanos());
+            retryAt = System.nanoTime() + (reason.isEmpty() ? 0 : RETRY_DELAY.toNanos());
             visitsBeforeList.removeIf(visit -> !visits.contains(visit) || visit.isEventStream());
             order.answer(slot, moved, Math.max(pending.size(), visitsBeforeList.size()), reason);
         }

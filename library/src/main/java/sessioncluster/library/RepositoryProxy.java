@@ -22,12 +22,12 @@ final class RepositoryProxy implements InvocationHandler {
     private static final String PROBE = "probe";
     private static final String SPRING = "org.springframework.session.";
     private static final String FIELD = "sessionRepository";
-    private static final String FILTERS_REQUEST = SPRING + "web.http.SessionRepositoryFilter$SessionRepositoryRequestWrapper";
+    private static final String REQUEST_WRAPPER_CLASS = SPRING + "web.http.SessionRepositoryFilter$SessionRepositoryRequestWrapper";
     // How many stack frames are searched to tell whether Spring Session's filter, and not the app, has called this
     // proxy.
     private static final int NEAREST_FRAMES = 12;
     // The message with which the default repository refuses to save a session whose key is gone.
-    private static final String HAS_ENDED = "Session was invalidated";
+    private static final String INVALIDATED_MESSAGE = "Session was invalidated";
     private static final ThreadLocal<Boolean> IS_PROBE = new ThreadLocal<>();
 
     private final Object repository;
@@ -125,7 +125,7 @@ final class RepositoryProxy implements InvocationHandler {
 
     private static boolean isCalledByFilter(Predicate<String> method) {
         return StackWalker.getInstance().walk(frames -> frames.limit(NEAREST_FRAMES)
-                .anyMatch(frame -> frame.getClassName().equals(FILTERS_REQUEST) && method.test(frame.getMethodName())));
+                .anyMatch(frame -> frame.getClassName().equals(REQUEST_WRAPPER_CLASS) && method.test(frame.getMethodName())));
     }
 
     private void save(Object session) {
@@ -141,7 +141,7 @@ final class RepositoryProxy implements InvocationHandler {
             // Ignore the failure if the session has ended. Spring Session saves once more after sending the response,
             // and the visitor may have logged out by then. An exception would make Tomcat close the keep-alive
             // connection from nginx, and the next request on that connection would get status 502.
-            if (!HAS_ENDED.equals(failure.getMessage())) {
+            if (!INVALIDATED_MESSAGE.equals(failure.getMessage())) {
                 throw failure;
             }
         }

@@ -28,7 +28,7 @@ final class SessionIds {
     // Spring Session's UUID, plain or in base64. The app may append a route to it.
     private static final Pattern SPRING_COOKIE = Pattern.compile("=(?:(" + OF_SPRING + ")|([0-9A-Za-z]{11}t[0-9A-Za-z]{36}))");
     // Limits the lookups in Redis for one request.
-    private static final int MOST_TOMCAT_COOKIES = 3;
+    private static final int MAX_TOMCAT_COOKIES = 3;
 
     private SessionIds() {
     }
@@ -42,7 +42,7 @@ final class SessionIds {
     }
 
     static Stream<String> ofTomcat(Request request) {
-        return TOMCAT_COOKIE.matcher(cookiesOf(request)).results().limit(MOST_TOMCAT_COOKIES).map(found -> found.group(1));
+        return TOMCAT_COOKIE.matcher(cookiesOf(request)).results().limit(MAX_TOMCAT_COOKIES).map(found -> found.group(1));
     }
 
     /** Returns the IDs under which Redis may have a session that began in Tomcat. */

@@ -21,7 +21,7 @@ import org.springframework.util.ReflectionUtils;
  */
 final class SessionInput extends ConfigurableObjectInputStream {
 
-    private static final Set<String> INJECTS = Set.of("Autowired", "Inject", "Resource", "Value", "PersistenceContext");
+    private static final Set<String> INJECTION_ANNOTATIONS = Set.of("Autowired", "Inject", "Resource", "Value", "PersistenceContext");
 
     private final Slot slot;
     private final ClassLoader classes;
@@ -124,15 +124,15 @@ final class SessionInput extends ConfigurableObjectInputStream {
         }
         for (Field field : Shape.declaredFields(type)) {
             boolean isNew = !known.contains(field.getName()) && !Modifier.isStatic(field.getModifiers());
-            if (isNew && isAlwaysSet(field) && !type.isEnum() && !hasCustomDeserialization(type)) {
+            if (isNew && isFinalOrInjected(field) && !type.isEnum() && !hasCustomDeserialization(type)) {
                 throw Obstacle.newField(field);
             }
         }
     }
 
-    private static boolean isAlwaysSet(Field field) {
+    private static boolean isFinalOrInjected(Field field) {
         return Modifier.isFinal(field.getModifiers())
-                || Arrays.stream(field.getAnnotations()).anyMatch(each -> INJECTS.contains(each.annotationType().getSimpleName()));
+                || Arrays.stream(field.getAnnotations()).anyMatch(each -> INJECTION_ANNOTATIONS.contains(each.annotationType().getSimpleName()));
     }
 
     private static boolean hasCustomDeserialization(Class<?> type) {

@@ -79,7 +79,7 @@ class SessionOutput extends ObjectOutputStream {
         }
         meet(object, shape);
         if (!(object instanceof Enum)) {
-            shape.skipped.forEach(field -> noteIfSet(object, field, shape));
+            shape.skipped.forEach(field -> recordSkippedIfSet(object, field, shape));
         }
         return object;
     }
@@ -95,7 +95,7 @@ class SessionOutput extends ObjectOutputStream {
         }
     }
 
-    private void noteIfSet(Object owner, Field field, Shape shape) {
+    private void recordSkippedIfSet(Object owner, Field field, Shape shape) {
         Object value = Shape.read(field, owner);
         if (Shape.isDefault(field, value)) {
             return;

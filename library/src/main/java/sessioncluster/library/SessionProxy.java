@@ -99,7 +99,7 @@ final class SessionProxy implements InvocationHandler {
     }
 
     private void saveTo(Consumer<Object> repository) {
-        if (changes == null || !awaitOtherSave()) {
+        if (changes == null || !tryLockForSave()) {
             repository.accept(session);
             return;
         }
@@ -114,7 +114,7 @@ final class SessionProxy implements InvocationHandler {
      * Takes the lock `saving`, and returns false on a timeout. An unlimited wait could deadlock, because the other
      * thread may need an attribute's monitor that this thread holds.
      */
-    private boolean awaitOtherSave() {
+    private boolean tryLockForSave() {
         try {
             return saving.tryLock() || saving.tryLock(1, TimeUnit.SECONDS);
         } catch (InterruptedException interrupted) {

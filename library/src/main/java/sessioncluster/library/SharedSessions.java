@@ -43,14 +43,14 @@ final class SharedSessions {
 
     // How long a request waits for the turn before it is forwarded. The other JVM usually releases the turn sooner, so
     // most requests are served by the JVM that nginx has chosen.
-    private static final Duration BEFORE_FORWARDING = Duration.ofMillis(100);
+    private static final Duration FORWARDING_DELAY = Duration.ofMillis(100);
     // How many times a request may be forwarded. Once isn't always enough, because the turn may pass back to the
     // forwarding JVM while the request is in transit.
     private static final int MAX_FORWARDING_HOPS = 3;
     // How long a request waits at most while its session is being written or loaded.
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
     private static final Duration PAUSE = Duration.ofMillis(1);
-    private static final int LOCKS = 1024;
+    private static final int LOCK_COUNT = 1024;
     // The estimated heap per byte of a session's file. Small objects need several times their serialized size.
     private static final int HEAP_PER_BYTE = 8;
 
@@ -73,7 +73,7 @@ final class SharedSessions {
     volatile boolean isClosed;
 
     private final Manager manager;
-    private final Lock[] locks = Stream.generate(ReentrantLock::new).limit(LOCKS).toArray(Lock[]::new);
+    private final Lock[] locks = Stream.generate(ReentrantLock::new).limit(LOCK_COUNT).toArray(Lock[]::new);
 
     SharedSessions(Manager manager, Slot slot, SessionFolder folder, Turns turns, OtherJvm other) {
         this.manager = manager;
@@ -91,13 +91,13 @@ final class SharedSessions {
         String id = request.getRequestedSessionId();
         boolean hasTurn = false;
         boolean mayForward = hops < MAX_FORWARDING_HOPS && request.getHeader("Upgrade") == null;
-        long forwardAt = System.nanoTime() + BEFORE_FORWARDING.toNanos();
+        long forwardAt = System.nanoTime() + FORWARDING_DELAY.toNanos();
         while (SessionFolder.isUsableId(id) && !isClosed && !(hasTurn = tryToTake(id, hops >= MAX_FORWARDING_HOPS))) {
             if (refused.containsKey(id) || System.nanoTime() - forwardAt > 0) {
                 if (mayForward && takesOthers && other.answers(request, hops)) {
                     return null;
                 }
-                LockSupport.parkNanos(BEFORE_FORWARDING.toNanos());
+                LockSupport.parkNanos(FORWARDING_DELAY.toNanos());
             }
             LockSupport.parkNanos(PAUSE.toNanos());
         }
@@ -403,7 +403,7 @@ final class SharedSessions {
      * hold one of the app's monitors that the serializing thread needs.
      */
     private void exclusively(String id, OpenRequests.Work<IOException> work) throws IOException {
-        Lock lock = locks[Math.floorMod(id.hashCode(), LOCKS)];
+        Lock lock = locks[Math.floorMod(id.hashCode(), LOCK_COUNT)];
         long deadline = deadline();
         while (!lock.tryLock()) {
             if (System.nanoTime() - deadline > 0) {

@@ -117,7 +117,7 @@ final class Swap {
         }
         // If Redis or the other slot is down, wait or fail rather than treat the session as ended. The app would
         // otherwise create a new session, whose cookie would replace the visitor's valid cookie.
-        BooleanSupplier needsAnswer = () -> order != null && !current.phase.equals("try") && hasCookieOfRedis(open.request, current);
+        BooleanSupplier needsAnswer = () -> order != null && !current.phase.equals("try") && mayHaveSessionInRedis(open.request, current);
         String answer = otherSlot.findSession(open.request, current, needsAnswer);
         if (OtherSlot.isFailure(answer) && needsAnswer.getAsBoolean()) {
             return Place.UNKNOWN;
@@ -129,7 +129,7 @@ final class Swap {
      * Returns whether the request has a cookie whose session may be in Redis. IDs that this slot has issued don't
      * count, because their visitors must be able to log in again while Redis is down.
      */
-    private boolean hasCookieOfRedis(Request request, MoveOrder current) {
+    private boolean mayHaveSessionInRedis(Request request, MoveOrder current) {
         String ownSuffix = "." + slot.ownId();
         boolean hasSpringCookie = Arrays.stream(SessionIds.cookiesOf(request).split("; *"))
                 .anyMatch(cookie -> cookie.startsWith(current.cookie + "=") && !cookie.endsWith(ownSuffix));

@@ -31,7 +31,7 @@ final class TestOrders {
     private static final String THIS_JVM = UUID.randomUUID().toString();
     private static final int NO_CONTENT = 204;
     // Limits the deletions for one request.
-    private static final int MOST_IDS = 3;
+    private static final int MAX_IDS = 3;
     // The limit on concurrent orders to keep a session, each of which scans the app's beans. A flood of orders can
     // occupy only one core and this many Tomcat threads.
     private static final int MAX_CONCURRENT_KEEP_ORDERS = 4;
@@ -132,7 +132,7 @@ final class TestOrders {
         List<?> ids = (List<?>) ReflectionUtils.invokeMethod(Types.method(SPRING + "web.http.HttpSessionIdResolver", "resolveSessionIds"),
                 filter.getPropertyValue("httpSessionIdResolver"), request);
         boolean mayBeListedElsewhere = !ids.isEmpty();
-        for (Object id : ids.subList(0, Math.min(ids.size(), MOST_IDS))) {
+        for (Object id : ids.subList(0, Math.min(ids.size(), MAX_IDS))) {
             mayBeListedElsewhere &= slot.logins.isUnlisted((String) id);
             ReflectionUtils.invokeMethod(Types.method(SPRING + "SessionRepository", "deleteById"), filter.getPropertyValue("sessionRepository"), id);
             slot.logins.forget((String) id);
