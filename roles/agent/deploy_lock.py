@@ -20,7 +20,7 @@ def has_live_run(machine: Machine, lock_file: str) -> bool:
 
 
 def is_alive(machine: Machine, lock_file: str, run: str) -> bool:
-    """Return whether the run with this lock ID holds the lock, and has renewed it recently.
+    """Return whether the run with the ID `run` holds the deploy lock, and renewed it recently.
 
     roles/engine/steps/lock.py defines the content of the lock file.
     """
@@ -29,7 +29,10 @@ def is_alive(machine: Machine, lock_file: str, run: str) -> bool:
 
 @contextmanager
 def try_step_lock(machine: Machine, state: str) -> Iterator[bool]:
-    """Try to take the step lock, which blocks all steps; yield False if a step is running."""
+    """Try to take the lock that each step holds while it runs; yield whether that succeeded.
+
+    No step can start on this host while the caller holds the lock.
+    """
     with machine.files.lock(f"{state}/step") as try_to_lock:
         yield try_to_lock()
 

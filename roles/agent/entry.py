@@ -1,8 +1,9 @@
 """Calls an entry point of the agent (the kit's code on the hosts).
 
 An entry point is a module with a function `main(machine, ...)`, whose remaining parameters are
-named tuples. The control machine sends string variables. Each field is filled from the variable of
-the same name, converted to `str`, `int`, `bool` or `Profile`.
+named tuples. The control machine sends the inputs as a flat mapping of variable names to strings.
+Each field of a tuple gets the variable of the same name, converted to the field's type (`str`,
+`int`, `bool` or `Profile`).
 """
 
 import os
@@ -19,7 +20,7 @@ from roles.agent.machine.machine import Machine, machine_of
 
 
 def inputs_of(main: Callable[..., None]) -> list[Any]:
-    """Return the named tuples that an entry point takes."""
+    """Return the named tuple classes of an entry point's parameters."""
     return [kind for kind in main.__annotations__.values() if kind not in (Machine, None)]
 
 

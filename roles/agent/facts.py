@@ -1,4 +1,4 @@
-"""Reads the lines `name value` that the kit's scripts print about a host."""
+"""Parses a host's facts, which the kit's scripts print as `name value` lines (`nginx active`)."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence

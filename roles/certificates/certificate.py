@@ -10,7 +10,8 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from roles.certificates.pem import certified_key, has_issued
 
-# The kit rejects certificates that expire within this time.
+# The kit rejects a certificate that expires within this time, unless at least a quarter of the
+# certificate's lifetime remains.
 MIN_REMAINING_VALIDITY = timedelta(days=3)
 RENEW = "renew it, then run this again."
 
@@ -58,7 +59,10 @@ def leaf(pem: bytes) -> bytes:
 
 
 def has_root(pem: bytes) -> bool:
-    """Return whether a chain ends with its root certificate, which OpenSSL needs to trust it."""
+    """Return whether a chain ends with a root certificate.
+
+    OpenSSL needs the root certificate in order to trust the chain.
+    """
     last = x509.load_pem_x509_certificates(pem)[-1]
     return last.issuer == last.subject
 
@@ -76,7 +80,8 @@ def _names(certificate: x509.Certificate) -> list[str]:
 def covers(names: Iterable[str], wanted: str) -> bool:
     """Return whether a certificate's names cover the name `wanted` (RFC 6125, 6.4.3).
 
-    A * stands for exactly one label, the first. A wildcard is covered only by the same wildcard.
+    A * stands for exactly one label, the first. So *.shop.example covers www.shop.example, but not
+    shop.example or a.b.shop.example. If `wanted` is itself a wildcard, `names` must contain it.
     """
     names = [name.lower() for name in names]
     _, dot, parent = wanted.partition(".")
@@ -86,10 +91,10 @@ def covers(names: Iterable[str], wanted: str) -> bool:
 def certificate_error(
     what: str, pem: bytes, key: bytes | None, server_names: Sequence[str], now: datetime
 ) -> str | None:
-    """Report what is wrong with a certificate; None if nothing is.
+    """Validate a certificate; return an error message, or None if the certificate is usable.
 
-    `what` names the certificate in the message. `key` is the public key that belongs to the private
-    key; None if that is not known.
+    `what` names the certificate in the message. `key` is the public key (DER) derived from the
+    configured private key. If `key` is None, the check that the certificate matches is skipped.
     """
     certificate = read_certificate(pem)
     if certificate is None:

@@ -9,7 +9,7 @@ class CertificatePaths(EnginePaths):
     # The folder for private keys, which only root can read.
     nginx_secrets = "/etc/nginx/session-cluster"
     ticket_key = "/etc/nginx/session-cluster/tickets.key"
-    # The key, the certificate and its chain.
+    # A single file with the private key, the certificate and its chain.
     certificate_file = AppPath("/etc/nginx/session-cluster/{app}.pem")
     # Contains the lock that prevents several apps from changing nginx at once.
     nginx_state = "/var/lib/session-cluster/nginx"
@@ -22,5 +22,6 @@ class CertificatePaths(EnginePaths):
     lineage_folder = AppPath("/etc/letsencrypt/live/session-cluster-{app}")
     renewal_file = AppPath("/etc/letsencrypt/renewal/session-cluster-{app}.conf")
     renewal_hook = AppPath("/etc/letsencrypt/renewal-hooks/deploy/session-cluster-{app}")
-    # A systemd drop-in that runs the hook again if nginx could not load the certificate.
+    # A drop-in for certbot.service. `renewal_hook` makes nginx load a renewed certificate, and the
+    # drop-in retries the hook if that has failed.
     renewal_retry_file = AppPath("/etc/systemd/system/certbot.service.d/session-cluster-{app}.conf")

@@ -67,7 +67,12 @@ def chain_in(content: bytes, key: bytes) -> bytes:
 
 
 def missing_issuer(chain: bytes) -> str | None:
-    """Return the issuer of a chain's last certificate if browsers don't know it, else None."""
+    """Detect a missing intermediate certificate; return its name, or None.
+
+    An intermediate is missing if the issuer of the chain's last certificate is not among the root
+    certificates that browsers trust. The check is skipped if that last certificate is self-signed
+    or lacks the Authority Information Access extension.
+    """
     try:
         last = x509.load_pem_x509_certificates(chain)[-1]
         last.extensions.get_extension_for_class(x509.AuthorityInformationAccess)
@@ -94,7 +99,8 @@ def _blocks(content: bytes, kind: str) -> Sequence[bytes]:
 
 
 def _tidied(block: str) -> bytes:
-    # An encrypted key may have header lines (name: value), and an empty line after them.
+    # Drop empty lines, unless the block has header lines (name: value). An encrypted key may have
+    # such headers, and needs the empty line after them.
     lines = [line.strip() for line in block.splitlines() if line.strip() or ":" in block]
     return "".join(f"{line}\n" for line in lines).encode()
 

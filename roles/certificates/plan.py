@@ -42,7 +42,7 @@ def served_or_installed_certificate(facts: CertificateFacts) -> Certificate | No
 def certificate_on_host_error(
     settings: CertificateSettings, facts: CertificateFacts, now: datetime
 ) -> str | None:
-    """Report what is wrong with a certificate that the operator has put on a load balancer."""
+    """Validate the operator's certificate on a load balancer; return an error message, or None."""
     file = settings.tls_certificate
     if not settings.has_certificate_on_hosts or file == KNOWN_TO_NGINX:
         return None

@@ -14,8 +14,9 @@ _LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
 Tls = Literal["off", "self_signed", "files", "acme"]
 # Marks a path in tls_certificate or tls_key as a file on the load balancers, not on this machine.
 ON_THE_HOST = "host:"
-# The value of tls_certificate and tls_key if the kit doesn't know the paths, because the operator's
-# nginx file (the setting nginx_site) gets its certificate from another file or through a variable.
+# tls_certificate and tls_key are just "host:", without a path, if the kit doesn't know where the
+# files are. That happens if the operator's nginx file (the setting nginx_site) gets its certificate
+# from another file or through a variable.
 KNOWN_TO_NGINX = ON_THE_HOST
 # The default of `acme_directory`.
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"
@@ -84,8 +85,8 @@ class CertificateSettings(RoleSettings):
     def certificate_files(self, kit_file: str) -> tuple[str, str]:
         """Return the paths of the certificate and the key on a load balancer.
 
-        If the kit installs the certificate, both paths are `kit_file`. For KNOWN_TO_NGINX, both are
-        "".
+        If the kit installs the certificate, both paths are `kit_file`, which also contains the key.
+        If the settings have the value KNOWN_TO_NGINX, both paths are empty.
         """
         if not self.has_certificate_on_hosts:
             return kit_file, kit_file
@@ -94,5 +95,5 @@ class CertificateSettings(RoleSettings):
 
     @property
     def has_certificate_on_hosts(self) -> bool:
-        """Return whether the certificate is an existing file on the load balancers."""
+        """Return whether the operator provides the certificate as a file on the load balancers."""
         return self.tls == "files" and self.tls_certificate.startswith(ON_THE_HOST)

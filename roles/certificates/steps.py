@@ -1,8 +1,9 @@
 """Steps that create a self-signed certificate, or request one from a CA such as Let's Encrypt.
 
 Each load balancer gets its own certificate. The CA's validation request may reach any load
-balancer, so nginx must already be running, to forward unknown challenges to the other load
-balancers. nginx uses a self-signed certificate until the CA has issued a certificate.
+balancer, so nginx forwards challenges that it doesn't know to the other load balancers. nginx must
+therefore be running before a certificate is requested, and uses a self-signed certificate until the
+CA has issued one.
 """
 
 from collections.abc import Iterable
@@ -26,8 +27,9 @@ HOOK_BUSY_TIMEOUT = 300
 # The timeouts for requesting the certificate, and for checking one host name, in seconds.
 ACME_REQUEST_TIMEOUT = 300
 NAME_TIMEOUT = 60
-# The longest lifetime under the CA/Browser Forum's rule until March 2026. Some browsers apply that
-# limit to self-signed certificates too.
+# The lifetime of a self-signed certificate. It is within the limit that the CA/Browser Forum set
+# for public certificates issued until March 2026, because some browsers apply that limit to
+# self-signed certificates too.
 SELF_SIGNED_DAYS = 397
 SELF_SIGNED_TIMEOUT = 60
 CertificateRun = RoleRun[CertificateSettings, CertificateFacts]
@@ -66,7 +68,7 @@ def render_renewal_hook(paths: CertificatePaths) -> str:
 
 
 def render_renewal_retry(paths: CertificatePaths) -> str:
-    """Return the systemd options that run the hook again if it failed."""
+    """Return the drop-in for certbot.service that retries the renewal hook after a failure."""
     return render(
         "letsencrypt/systemd/system/certbot.service.d/session-cluster.conf.j2", **paths.variables
     )

@@ -10,8 +10,8 @@ from roles.certificates.settings import CertificateSettings
 from roles.engine.errors import RefusedError
 from roles.engine.setting_types import RoleSettings
 
-# The ciphers for TLS 1.2. TLS 1.3 ciphers and curves are left at OpenSSL's defaults, which newer
-# OpenSSL versions extend.
+# The ciphers for TLS 1.2. The kit configures neither the TLS 1.3 ciphers nor the curves, so
+# additions to OpenSSL's defaults apply automatically.
 TLS_CIPHERS = ":".join(
     [
         "ECDHE-ECDSA-AES128-GCM-SHA256",

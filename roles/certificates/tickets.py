@@ -11,7 +11,7 @@ from roles.engine.member import Member
 # The size of an ssl_session_ticket_key file, which holds a key name, an HMAC key and an AES-256
 # key.
 KEY_BYTES = 80
-# The first deploy after a week replaces the key.
+# A deploy replaces the key if the key is older than this.
 MAX_KEY_AGE_SECONDS = 7 * 24 * 3600
 
 

@@ -12,15 +12,17 @@ from roles.system.containers import published_ports
 class FoundFirewall:
     """The current state of a host's firewall.
 
-    `rules` are the lines of this app's rules file. `files` is the checksum of the files that all
-    apps share, or None if the kit's firewall isn't installed. `is_loaded` is true if the kernel's
-    table is unchanged since it was loaded, and will be loaded again at boot. If the host has a
-    firewall that the kit doesn't manage, `another` is the command that lists its rules.
+    `rules` are the lines of this app's rules file. `files` is the checksum of the firewall files
+    that all apps share, or None if the kit's firewall isn't installed. `is_loaded` is true if the
+    kit's nftables table is unchanged since it was loaded, and will be loaded again at boot. If the
+    host has a firewall that the kit doesn't manage, `another` is the command that lists its rules.
 
-    `sockets` and `tunnels` (keyed by IP protocol) are gathered only while the kit's firewall isn't
-    installed. `published` are the ports that containers publish, which bypass the firewall.
-    `other_apps` tells for each other app on the host whether it enables the firewall ("asks"), only
-    has a rules file ("allows"), or has no rules file ("unknown").
+    The listening `sockets` and the `tunnels` (keyed by IP protocol, such as ip/47) show what a new
+    firewall would block. They are gathered only while the kit's firewall isn't installed.
+    `published` are the ports that containers publish, which bypass the firewall.
+
+    `other_apps` tells for each other app on the host whether it enables the firewall ("asks"), has
+    a rules file without enabling the firewall ("allows"), or has no rules file ("unknown").
     """
 
     rules: tuple[str, ...] = all_of("firewall_rule")

@@ -14,7 +14,8 @@ class Service:
     """A port (80/tcp) or IP protocol (ip/112) on which a host accepts the cluster's traffic.
 
     `sources` are the addresses that may connect. An empty collection allows everyone, and None
-    allows only the host itself.
+    allows only the host itself. `runs` is False if the kit doesn't run the service with the current
+    settings, such as VRRP without a virtual IP.
     """
 
     name: str
@@ -62,7 +63,10 @@ def blocked_services(
 
 
 def bypassing_ports(settings: FirewallSettings, facts: FirewallFacts) -> list[str]:
-    """Return the ports of containers that the settings don't open to everyone."""
+    """Return the ports that containers publish although `firewall_open` doesn't make them public.
+
+    Connections to such a port bypass the firewall, so the firewall can't restrict them.
+    """
     public = {port for port, sources in settings.firewall_open.items() if not sources}
     return [format_port(port) for port in facts.firewall.published if port not in public]
 

@@ -35,12 +35,18 @@ class Socket:
 
 
 def read_socket(line: str) -> Socket:
-    """Parse a line `PROTOCOL STATE ADDRESS:PORT RANGE AGE UNIT [PROCESS]` from parts/facts.sh."""
+    """Parse a line `PROTOCOL STATE ADDRESS:PORT RANGE AGE UNIT [PROCESS]` from parts/facts.sh.
+
+    RANGE is the kernel's ephemeral port range, and AGE is "old" or "new". For example:
+
+    udp UNCONN 0.0.0.0:123 32768-60999 old chrony.service chronyd
+    """
     protocol, state, place, port_range, age, unit, *name = line.split()
     host, _, number = place.rpartition(":")
     # For a raw socket, ss prints the IP protocol's number in place of the port. The first column
     # doesn't identify raw sockets: it is "raw" only on kernels without raw_diag, and otherwise
-    # "icmp6", "???", or even "tcp" or "udp".
+    # "icmp6", "???", or even "tcp" or "udp". So a "udp" socket counts as raw if its number is 17
+    # (UDP's protocol number), and a "tcp" socket counts as raw unless its state is LISTEN.
     has_port = number != "17" if protocol == "udp" else (protocol, state) == ("tcp", "LISTEN")
     lowest, highest = map(int, port_range.split("-"))
     return Socket(
@@ -67,7 +73,7 @@ def _address(host: str) -> IPv4Address | IPv6Address | None:
 def app_of(socket: Socket) -> str:
     """Return the app name in the socket's systemd unit: "shop" for shop@blue.service.
 
-    Previous kit versions (before `HOST_FORMAT` 3) named that unit shop.service, which matches too.
+    The result is also "shop" for shop.service, the unit name that previous kit versions used.
     """
     return socket.unit.removesuffix(".service").partition("@")[0]
 

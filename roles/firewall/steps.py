@@ -1,7 +1,7 @@
 """The deploy steps that update the firewall.
 
-Hosts that join the cluster are allowed before the rollout. Hosts that have left it are blocked only
-after the rollout.
+Rules for hosts that join the cluster are added before the rollout (the update of the app servers).
+Rules for hosts that have left the cluster are removed only after the rollout.
 """
 
 from collections import defaultdict
@@ -77,8 +77,8 @@ def announced_firewall(run: FirewallRun, hosts: Mapping[Member, Sequence[Service
 class FirewallAction(StrEnum):
     """The actions of firewall.sh, which installs an app's rules.
 
-    OPEN needs no confirmation. After TRY, the host reverts the change unless the kit confirms it
-    through a new SSH connection.
+    OPEN applies a change that can't lock anyone out, and is permanent at once. TRY applies a change
+    on trial: the host reverts it unless the kit confirms it through a new SSH connection.
     """
 
     OPEN = "open"

@@ -1,7 +1,8 @@
 """Tracks each page's responses in the access log, to detect pages that have stopped working.
 
-A "refusal" is a 4xx response from the app. The history also shows which pages are normally fast, so
-that callers can distinguish a hanging page from long polling.
+A "refusal" is a 4xx response from the app. A page's history also shows whether the page is normally
+fast. Callers need that to distinguish a page that hangs from a page that is always slow, as in long
+polling.
 """
 
 import re
@@ -14,8 +15,9 @@ from urllib.parse import unquote
 from roles.agent.access_log.requests import ABANDONED, NOTHING, SLOW_SECONDS, WEBSOCKET
 
 NOT_FOUND, GONE = 404, 410
-# Assets with a version or hash in their name. Each release renames them while open browser tabs
-# still request the old names, so a 404 is expected.
+# Matches assets with a version or hash in their name, such as app-3f9a1c2e.js. A release renames
+# such files while open browser tabs still request the old names, so their 404s don't count as
+# refusals.
 VERSIONED_FILE = re.compile(
     r"(\d.*|[-.][\w-]{8,}(\.\w+)*)\.(m?js|css|map|wasm|woff2?|ttf|png|jpe?g|gif|svg|webp|avif|ico)$"
 )
@@ -31,7 +33,8 @@ LEAST_REFUSALS, LEAST_SECONDS = 5, 5
 class RequestGroup:
     """A group of similar requests within one second.
 
-    Most successful requests are grouped under the status 200, without a client address.
+    To keep the number of groups small, most requests with a status below 400 are recorded with the
+    status 200 and without a client address.
     """
 
     # A Unix time, by the clock of the machine that evaluates the requests.
@@ -41,7 +44,8 @@ class RequestGroup:
     status: int
     client: str
     method: str
-    # `path` has a * in place of each ID, and `example` is an actual path. Both are percent-encoded.
+    # `path` has a * in place of each ID (/orders/*), and `example` is an actual path (/orders/42).
+    # Both are percent-encoded.
     path: str
     example: str
     count: int
@@ -58,7 +62,7 @@ class RequestGroup:
 
     @property
     def is_abandoned_after_wait(self) -> bool:
-        """Whether the client disconnected after a long wait, rather than just clicking on."""
+        """Whether the client waited at least SLOW_SECONDS, and then disconnected."""
         return self.status == ABANDONED and self.is_slow
 
     @property
@@ -120,8 +124,9 @@ class PageHistory:
     def _is_streak_significant(self, now: int) -> bool:
         """Return whether the current streak of refusals is statistically significant.
 
-        Any client can provoke 4xx responses. So the client with the most refusals is ignored, and
-        the time since the last success must be improbably long too.
+        A single client can provoke any number of 4xx responses from a working page, so the client
+        with the most refusals is ignored. Two things must then be improbable, given the page's
+        history: the number of consecutive refusals, and the time since the last success.
         """
         refusals = self.streak.total() - max(self.streak.values())
         earlier = self.refused - self.streak.total()
@@ -131,7 +136,11 @@ class PageHistory:
 
 
 class PageHistories(defaultdict[str, PageHistory]):
-    """The history of each page. Refusals by pages that match `removed` are ignored."""
+    """The history of each page.
+
+    `removed` has the path patterns of pages that were removed on purpose. Refusals of these pages
+    are ignored.
+    """
 
     def __init__(self, removed: Iterable[str] = ()) -> None:
         super().__init__(PageHistory)

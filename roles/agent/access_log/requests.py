@@ -5,7 +5,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 from typing import NamedTuple
 
-# A JSON parser would reject some lines, because nginx logs arbitrary bytes and statuses like 009.
+# The log's lines look like JSON, but are parsed with regular expressions. A JSON parser would
+# reject some lines, because nginx logs arbitrary bytes and statuses like 009.
 TEXT = rb'"([^"\\]*(?:\\.[^"\\]*)*)"'
 FIELD = re.compile(
     rb'"(visitor_request_id|test|client|method|uri|status|seconds|content_type'
@@ -87,7 +88,8 @@ def _streaming_seconds(fields: Mapping[bytes, bytes]) -> float:
     except (KeyError, ValueError):
         # No upstream has responded, or the line has the log format of a previous kit version.
         return 0
-    # An app may send the header of an event stream only with the first event.
+    # The whole duration of an event stream counts as streaming. An app may delay the response
+    # header until the first event, which must not look like a slow response.
     is_event_stream = fields.get(b"content_type", b"").startswith(b"text/event-stream")
     return whole if is_event_stream else whole - header
 

@@ -47,8 +47,9 @@ def restore_original_files(
 ) -> None:
     """Restore the old site's nginx files, and disable the file from the `nginx_site` setting.
 
-    A path in `revised` gets the given content instead of the original (roles/lb/leaving.py). If
-    nginx rejects the result, undo the change and raise FailedError.
+    `revised` maps paths to the content to write instead of the original. roles/lb/leaving.py
+    computes that content so that the host's other sites keep working. If nginx rejects the restored
+    files, undo the change and raise FailedError.
     """
     files, kept, paths = machine.files, f"{nginx.adopted}/nginx", kept_paths(machine, nginx.adopted)
     missing = [path for path in paths if not files.status(path, follow_link=False)]

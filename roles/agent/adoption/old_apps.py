@@ -1,6 +1,7 @@
 """Finds, stops and restarts the old app when the kit adopts (takes over) a hand-made site.
 
-The old app's own files are never changed. The folder `adopted` contains:
+The old app's files are never changed. The kit records the adoption's state in the folder `adopted`,
+which contains:
 
 state            `trial ID` while the deploy with that ID may still roll back, and then `done`
 nginx/           the old site's nginx files, under their full paths
@@ -18,9 +19,10 @@ from roles.agent.earlier_formats.single_unit import PORT_OPTION
 from roles.agent.limits import OLD_STOP_SECONDS
 from roles.agent.machine.machine import Machine
 
-# Restarts an old app that has no unit. The script runs in the folder PORT/ and reads the app's
-# environment from a file, so that no process list shows the values. The app's user controls that
-# environment and could set LD_PRELOAD, so the script applies it only after dropping root.
+# A script that restarts an old app that has no systemd unit. The script runs in the folder PORT/
+# and reads the app's environment from a file, so that no process list shows the values. The app's
+# user controls that environment, and could use LD_PRELOAD to run code as root. So the script
+# applies the environment only after it has switched to that user.
 LAUNCHER = """import os, pwd, signal
 for each in signal.SIGPIPE, signal.SIGXFSZ: signal.signal(each, signal.SIG_DFL)
 def read(name): return open(name, "rb").read()

@@ -1,7 +1,7 @@
 """Decides whether a systemd unit exists only to run an app, so that the kit may stop the unit.
 
-An app that was started by a CI agent, cron or cloud-init runs inside that program's unit. When in
-doubt, the kit leaves the unit alone and stops only the JVM.
+An app that was started by a CI agent, cron or cloud-init runs inside that program's unit, so
+stopping the unit would stop that program too. When in doubt, the kit stops only the JVM.
 """
 
 import re
@@ -82,6 +82,7 @@ def _is_logger_or_idle(machine: Machine, other: int, process: int) -> bool:
     if source.startswith("pipe:") and source in (link(f"/proc/{process}/fd/{n}") for n in (1, 2)):
         return True
     # An app that ignores SIGHUP was probably started with nohup, to outlive its start script. A
-    # `sleep` may then mean that the script is waiting for its next job, not for the app.
+    # `sleep` may then mean that the script is waiting for its next job, so the unit doesn't count
+    # as dedicated to the app.
     is_idle = machine.files.line(f"/proc/{other}/comm") in IDLE
     return is_idle and not machine.processes.ignores(process, SIGHUP)

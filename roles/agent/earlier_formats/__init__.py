@@ -5,8 +5,8 @@ single_unit.py     formats 1 and 2: one unit, with a main JVM and possibly a dra
 into_slots.py      moves those JVMs into the blue and green units, without a restart
 perl_hold.py       format 3: the Perl service that delayed requests during a restart
 
-If an old format only lacks a field or a file, the regular code handles the difference. These files
-also contain compatibility code:
+If an old format only lacks a field or a file, the regular code handles the difference. The
+following files outside this package also contain compatibility code:
 
 roles/agent/slots/counts.py                        session reports of an older Java library
 roles/app/env_file.py                              the escapes in an adopted `.env`

@@ -1,7 +1,7 @@
 """Converts the state of kit version 0.1.0 into revisions (releases stored with their settings).
 
 Version 0.1.0 stored the current and the previous deploy in the folders `healthy` and `previous`.
-Its lists `history` and `rolled-back` named releases.
+The files `history` and `rolled-back` listed the names of releases, and now list revisions.
 
 A host has a mix of both formats if version 0.1.0 was used again after a newer kit version.
 `previous` is then a link to a revision, and the lists name both releases and revisions.
@@ -57,7 +57,10 @@ def _create_missing_revision(files: Files, layout: Layout, release: str, newest:
 
 
 def _revisions_in(files: Files, layout: Layout, list_name: str) -> list[str]:
-    """Return a list with revisions in place of releases, without duplicates."""
+    """Read the file `list_name`, and convert each release name in it to a revision name.
+
+    Duplicates and revisions that aren't stored on this host are dropped.
+    """
     kept = files.names(layout.revisions)
     names = (each if each in kept else f"{each}.0" for each in read_list(files, layout, list_name))
     return [name for name in dict.fromkeys(names) if name in kept]

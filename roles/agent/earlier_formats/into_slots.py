@@ -35,7 +35,8 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
     jvms = machine.commands.output("pgrep", "-u", layout.app_name, "-f", "--", PORT_OPTION)
     for stray in set(map(int, jvms.split())) - {each.process for each in found}:
         machine.processes.send(stray, signal.SIGKILL)
-    # In format 1 the JVM has a private /tmp. Rename it, or systemd would delete it with the stop.
+    # In format 1 the JVM has a private /tmp, which systemd deletes when the unit stops. The JVM
+    # keeps running, so rename the folder to prevent the deletion.
     for name in files.names("/tmp"):
         if fnmatch(name, f"systemd-private-*-{layout.unit}-*"):
             files.move(f"/tmp/{name}", f"/tmp/{name}.kept")
@@ -44,7 +45,8 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
     files.link(layout.active_link, found[-1].slot.name)
     old_files = (f"{layout.state}/{name}" for name in ("old-instance", "starting", "started-from"))
     files.remove(f"{layout.configuration}/instance.env", *old_files)
-    # Drop the names of plain releases from the history. Only the names of revisions contain a dot.
+    # The deploy history must list only revisions (releases stored with their settings). Drop the
+    # entries without a dot, which name only a release.
     revisions = [name for name in read_list(files, layout, "history") if "." in name]
     write_list(files, layout, "history", revisions)
     return [OldJvm(read_slot(files, layout, slot.name), process) for slot, process in found]

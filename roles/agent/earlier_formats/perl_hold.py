@@ -12,7 +12,7 @@ from roles.agent.machine.machine import Machine
 
 
 class EarlierService:
-    """The previous owner of the socket, which must still respond to its waiting requests."""
+    """The hold.pl process, which may be stopped only after it has responded to all requests."""
 
     def __init__(self, machine: Machine, process: int, socket_file: str) -> None:
         self._machine, self._process, self._socket_file = machine, process, socket_file
@@ -24,9 +24,10 @@ class EarlierService:
         if not self.is_running or abs(now - self._last_look) < HOLD_IDLE_POLL_SECONDS:
             return
         self._last_look, self.is_running = now, self._is_there()
-        # /proc/net/unix lists a socket under the path that it was bound to. services/hold.py binds
-        # to a temporary path and renames it, so all entries with the final path belong to hold.pl.
-        # A single entry is just the listening socket, which means that hold.pl has no connections.
+        # Count the sockets of hold.pl. /proc/net/unix lists each socket under the path that it was
+        # originally bound to. services/hold.py binds to a temporary path and then renames the file,
+        # so all entries with the final path belong to hold.pl. A single entry is just the listening
+        # socket, which means that hold.pl has no connections.
         sockets = self._machine.files.text("/proc/net/unix").count(f" {self._socket_file}\n")
         if self.is_running and sockets <= 1:
             with suppress(ProcessLookupError):

@@ -1,6 +1,8 @@
-"""Reads an app server in state format 1 or 2, and presents its JVMs as slots (blue and green).
+"""Reads the JVMs of an app server that a previous kit version left in state format 1 or 2.
 
-These formats have a single systemd unit, with a main JVM and possibly an older, draining JVM.
+These formats have a single systemd unit, with a main JVM and possibly an older, draining JVM. This
+module presents each JVM as a slot (the blue or green JVM instance of the current format), so that
+callers can treat all formats alike.
 """
 
 from os.path import basename
@@ -86,7 +88,10 @@ def installed_fingerprint(files: Files, layout: Layout, unit_file: str) -> str:
 
 
 def runs_healthy_revision(files: Files, layout: Layout) -> bool:
-    """Return False if an interrupted deploy has restarted the app with an unchecked release."""
+    """Return whether the app runs the release and settings that last passed the health checks.
+
+    The result is False if a deploy restarted the app and was interrupted before these checks.
+    """
     installed = installed_fingerprint(files, layout, layout.unit_file)
     is_unchanged = installed == files.line(f"{layout.healthy}/fingerprint")
     return is_unchanged or files.exists(f"{layout.state}/starting")

@@ -1,4 +1,4 @@
-"""Sends requests to this host's nginx. No name is resolved, and no redirect is followed."""
+"""Sends test requests to nginx, without DNS lookups and without following redirects."""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -32,7 +32,8 @@ class ProbeRequest(NamedTuple):
     """A test request without cookies.
 
     With `as_browser`, the request accepts HTML, so a protected page may redirect to the login page.
-    Otherwise the request is marked as an XMLHttpRequest.
+    Otherwise the request is marked as an XMLHttpRequest, so that Spring Security creates no session
+    for it.
     """
 
     entrance: Entrance

@@ -1,6 +1,7 @@
-"""Decides whether a start page, such as /, has a worse status than before.
+"""Decides whether a start page has a worse HTTP status than before.
 
-Each deploy records the statuses of the start pages on the load balancers, for later comparison.
+Start pages are the URLs, such as /, that the kit requests through nginx to check the site. Each
+deploy records their statuses on the load balancers, for later comparison.
 """
 
 import json
@@ -32,7 +33,7 @@ class ProbedStartPage(NamedTuple):
 
     name: str
     request: ProbeRequest
-    # The previously recorded status, if any.
+    # The previously recorded HTTP status, or 0 if there is none.
     status: int = 0
 
 

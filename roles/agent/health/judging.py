@@ -26,7 +26,7 @@ class Expected(NamedTuple):
 
 
 class Health(NamedTuple):
-    """The problems of a host in one role, as sentences; "" means no problem."""
+    """The problems of a host in one role (lb, app or redis), as sentences; "" means no problem."""
 
     # Why the host serves no visitors.
     outage: str
@@ -76,7 +76,8 @@ def _outage(role: str, facts: ReportedFacts) -> str:
 def _serves_site(facts: ReportedFacts) -> bool:
     """Return whether nginx runs, has the site enabled, and has a usable upstream server.
 
-    A restarting server is marked down, but counts as usable while nginx delays its requests.
+    A restarting server is marked `down` in the upstream block. It still counts as usable, because
+    nginx delays its requests until the restart has ended.
     """
     backends = backends_in("".join(f"# Backend: {line}\n" for line in facts.all("backend")))
     has_server = any(each.endswith(" up") for each in facts.all("upstream"))

@@ -61,7 +61,10 @@ def parse_warning(value: str) -> str:
 
 
 class Symptom(NamedTuple):
-    """A problem of one role on a host. `is_down` is False if only some visitors get errors."""
+    """A problem of a host in one of its roles (lb, app or redis).
+
+    `is_down` is True for an outage, and False if only some visitors get errors.
+    """
 
     role: str
     is_down: bool

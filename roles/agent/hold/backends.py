@@ -6,7 +6,8 @@ from typing import NamedTuple
 from roles.profile import Profile
 
 LINE = re.compile(r"^# Backend: ([^\s+]+)(\S*) (\S+) (\S+) (\S+) (\d+) ?(\S*)$", re.MULTILINE)
-# The state of a JVM that shares the active JVM's sessions, and serves as its fallback.
+# The value of `UpstreamEntry.state` for an old JVM that shares its sessions with the server's
+# active JVM. The old JVM is the fallback while the active JVM is down.
 STANDBY = "standby"
 
 

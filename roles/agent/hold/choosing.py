@@ -32,7 +32,7 @@ class RoutingQuery(NamedTuple):
 def rerouted(
     question: RoutingQuery, routes: Sequence[CookieRoute], backends: Sequence[UpstreamEntry]
 ) -> RoutingQuery | None:
-    """Apply the newest routes to a query from an outdated nginx worker.
+    """Apply the newest routes to a query from an nginx worker that still uses older routes.
 
     Return the corrected query, or None if nginx should choose the backend itself.
     """
@@ -56,7 +56,9 @@ def address_for(
 ) -> str | None:
     """Return the address to send a request to, or None while the request must wait.
 
-    If several backends qualify, the first in `backends` is chosen.
+    Prefer the visitor's slot, then another slot that can serve the visitor's session, and then any
+    active slot. Within each group, the order of `backends` decides. Return ANY if none of these
+    slots is reachable or restarting.
     """
     own = _visitors_backend(question.slot, backends, moment.now)
     if own and own not in held and (not question.has_failed or moment.is_open(own.address)):
@@ -76,7 +78,9 @@ def _visitors_backend(
 ) -> UpstreamEntry | None:
     present = [each for each in backends if each.state != "removed" or now <= each.until]
     exact = [each for each in present if each.id == slot]
-    # An old nginx worker may name a slot whose sessions have since moved to a successor.
+    # An nginx worker from before a reload may name a slot whose sessions have since moved to
+    # another slot. A backend's `families` are the ID prefixes of the slots whose sessions it has
+    # taken over.
     heirs = [each for each in present if slot.startswith(each.families)]
     return next(iter(exact + heirs), None)
 

@@ -14,7 +14,11 @@ from roles.agent.limits import STOP_SECONDS
 
 
 class Hold(NamedTuple):
-    """The state of a backend's restart. `has_stopped` means that its port was seen closed."""
+    """The state of a backend's restart.
+
+    `has_stopped` is true once a probe has found the backend's port closed. `is_over` is true once
+    the backend's requests need no longer wait.
+    """
 
     since: int
     has_stopped: bool = False
@@ -22,7 +26,10 @@ class Hold(NamedTuple):
 
 
 class HoldContext(NamedTuple):
-    """The current time, and the checks that decisions need. `is_alive` takes the ID of a run."""
+    """The current time, and the functions that check backends and runs.
+
+    `is_alive` takes the ID of a run, and returns whether that run is still in progress.
+    """
 
     now: int
     # Returns whether an address accepts connections.
@@ -73,7 +80,11 @@ def _for_run(
 def _after_linger(
     backend: UpstreamEntry, hold: Hold | None, moment: HoldContext, start_seconds: int
 ) -> Hold:
-    """Update the hold of a draining backend, which restarts if it still runs when `linger` ends."""
+    """Update the hold of a draining backend whose drain time has ended.
+
+    If the backend is still running, its app server may now restart it. So wait up to STOP_SECONDS
+    for the port to close, and then wait for the port to open again.
+    """
     is_due = moment.now < backend.until + STOP_SECONDS
     if hold is None:
         return Hold(moment.now, is_over=not (is_due and moment.is_open(backend.address)))

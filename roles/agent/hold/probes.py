@@ -13,7 +13,8 @@ from roles.agent.machine.clock import Clock
 class Probes:
     """Checks whether backends accept connections.
 
-    A probe blocks the whole service, so an unreachable address is not retried for a while.
+    The service handles no requests while a probe waits for its timeout. So an unreachable address
+    counts as closed for UNREACHABLE_SECONDS, without further probes.
     """
 
     def __init__(self, clock: Clock) -> None:
@@ -36,10 +37,11 @@ class Probes:
 class Queues:
     """Paces the release of waiting requests, so that a backend's accept queue doesn't overflow.
 
-    A full queue drops connections, and nginx would then consider the backend dead. So with each
-    batch of requests, this class opens a marker connection to the backend and sends no data. When
-    the backend closes the marker, it has worked through its queue up to that point, and the next
-    batch is released.
+    A full queue drops connections, and nginx would then consider the backend dead. So requests are
+    released in batches. With each batch, this class opens an extra connection to the backend, the
+    marker, and half-closes it without sending data. The backend closes the marker after accepting
+    it, which shows that the connections ahead of the marker have left the queue. The next batch is
+    then released.
     """
 
     def __init__(self, clock: Clock) -> None:
@@ -56,7 +58,8 @@ class Queues:
         if address in self._marks:
             mark, since = self._marks[address]
             if _is_waiting(mark):
-                # After the timeout, release anyway and let nginx handle the hung or lost backend.
+                # If the marker is still open after QUEUE_SECONDS, the backend may be hung or
+                # unreachable. Release the requests anyway, and let nginx handle the failure.
                 return abs(self._clock.now() - since) > QUEUE_SECONDS
             self._marks.pop(address)[0].close()
         with suppress(OSError):

@@ -24,7 +24,7 @@ LONGEST_REQUEST = 65536
 
 
 class RoutingQueryServer:
-    """The connections from nginx, from the oldest to the newest."""
+    """Receives nginx's queries, and keeps each connection open until a backend is chosen."""
 
     def __init__(self, listener: socket.socket, clock: Clock) -> None:
         self._listener, self._clock = listener, clock
@@ -48,7 +48,10 @@ class RoutingQueryServer:
                 self._read(key.data)
 
     def answer(self, address_for: Callable[[RoutingQuery], str | None]) -> None:
-        """Respond to the queries that can be routed now. Release delayed ones in small batches."""
+        """Respond to each query for which `address_for` returns an address.
+
+        Queries that had to wait get their responses in small batches, oldest first.
+        """
         now = self._clock.now()
         # Without abs(), setting the clock back would stall the waiting requests.
         if abs(now - self._last_release) >= HOLD_POLL_SECONDS:

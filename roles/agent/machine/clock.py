@@ -3,7 +3,7 @@
 import time
 from collections.abc import Callable
 
-# The range of the polling interval in seconds. `rest` adds more time after a slow check.
+# The range of the polling interval in seconds. After a slow check, `Clock.rest` sleeps even longer.
 LEAST_PAUSE, MOST_PAUSE = 0.02, 0.2
 
 

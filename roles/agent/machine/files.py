@@ -114,8 +114,8 @@ class Files:
             file.write(content)
         _sync(new)
         self.permit(new, mode, group)
-        # Keep the mtime of an unchanged file, or systemd would report that it needs a
-        # daemon-reload.
+        # Keep the mtime if the content is unchanged. For a unit file, a newer mtime would make
+        # systemd report that a daemon-reload is needed.
         if self.read(path) == content:
             old = os.stat(path)
             os.utime(new, ns=(old.st_atime_ns, old.st_mtime_ns))
@@ -157,8 +157,9 @@ class Files:
     def lock(self, path: str) -> Iterator[Callable[[], bool]]:
         """Yield a function that tries to lock a file. The lock is released when the block ends."""
         os.makedirs(os.path.dirname(path), exist_ok=True)
-        # Pass O_CREAT only for a missing path, because it fails on a folder. mark_format.sh
-        # replaces the lock file `step` with a folder, to lock out previous kit versions.
+        # The path may be a folder, because mark_format.sh replaces the lock file `step` with a
+        # folder to lock out previous kit versions. O_CREAT fails on a folder, so pass that flag
+        # only if the path is missing.
         descriptor = os.open(path, os.O_RDONLY | (0 if os.path.exists(path) else os.O_CREAT), 0o644)
         try:
             yield lambda: _try_to_lock(descriptor)

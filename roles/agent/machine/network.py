@@ -21,7 +21,8 @@ NO_RESPONSE, TIMED_OUT = 0, 1
 CURL_TIMED_OUT = 28
 CURL = (
     *("curl", "--disable", "--silent", "--globoff", "--path-as-is", "--noproxy", "*"),
-    # These requests carry no secret, and `verify` checks the certificate separately.
+    # Skipping certificate validation is safe, because these requests carry no secret. The kit's
+    # `verify` command validates the certificate separately.
     "--insecure",
     # Many sites block curl's default User-Agent.
     *("--user-agent", "Mozilla/5.0 (compatible; session-cluster)"),
@@ -100,7 +101,10 @@ class Network:
         return self._ask_app(url, 2)
 
     def ask_from_loopback(self, url: str, method: str = "GET") -> ProbeResponse:
-        """Send a request from the loopback address, so that it doesn't count as visitor traffic."""
+        """Send a request from the loopback address.
+
+        The kit ignores connections from that address when it measures how long a JVM has been idle.
+        """
         return self._ask_app(url, 4, "-X", method, *_from_loopback(url))
 
     def page_from_loopback(self, url: str) -> str:
@@ -121,7 +125,8 @@ def _from_loopback(url: str) -> tuple[str, ...]:
 def waiting_requests(commands: Commands, side: Side, ports: Iterable[int]) -> list[float]:
     """Return how many seconds each pending request to the given ports has waited for a response.
 
-    `side` is this host's end of the connections.
+    `side` is "server" on the host that listens on the ports, and "client" on a host that connects
+    to them. A request counts as pending if the client was the last to send data on its connection.
     """
     end = "sport" if side == "server" else "dport"
     # On a server, close-wait adds the requests whose client has already disconnected.

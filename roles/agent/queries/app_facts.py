@@ -101,7 +101,7 @@ def _warnings(machine: Machine, slot: HostSlot, process: int) -> Facts:
 
 
 def _is_fresh(files: Files, slot: HostSlot) -> bool:
-    """Return whether a slot's files still have the checksum that was recorded at its start."""
+    """Return whether a slot's installed files are unchanged since its JVM started."""
     current = sum_of(*map(files.text, (slot.environment, slot.properties, slot.unit_file)))
     return files.line(slot.runtime(".sum")).startswith(current) and has_its_app_files(files, slot)
 
@@ -111,8 +111,9 @@ def _running(
 ) -> Facts:
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
-    # A unit with ExecReload was written by a previous kit version (state format 2). Include only
-    # its ExecStart in the fingerprint, because differences in other lines need no restart.
+    # The fingerprint is a checksum that shows whether the JVM needs a restart. A unit with
+    # ExecReload was written by a previous kit version (state format 2). Include only the ExecStart
+    # line of such a unit, because differences in its other lines need no restart.
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)
@@ -154,7 +155,11 @@ def _running(
 
 
 def _counts(machine: Machine, slot: HostSlot, asked: AppFactsQuery) -> Counts:
-    """Count a slot's sessions. If the JVM writes no report, fall back to Actuator's metric."""
+    """Count a slot's sessions.
+
+    The kit's Java library normally reports the counts from inside the app. If that report is
+    missing and the sessions are in memory, fall back to Actuator's metric.
+    """
     counts = count_sessions(machine, slot)
     if counts.live is not None or counts.are_hidden or slot.record.profile.in_redis:
         return counts
@@ -179,8 +184,9 @@ def _active(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int
     yield "running_user", user
     opened = machine.processes.open_files(process)
     if user in ("", layout.app_name):
-        # A deploy doesn't run two JVMs side by side if they would share a log file. Sharing any
-        # other file in the app's state folder is a conflict too, so report such a file as a log.
+        # The fact `log_file` prevents a deploy from running two JVMs side by side, because both
+        # would write to that file. Any open file in the app's state folder would cause the same
+        # conflict, so report such a file as `log_file` too.
         own = (f"{layout.app_logs}/", f"{layout.app_state}/")
         logs = [path for path in opened if path.startswith(own)]
     else:

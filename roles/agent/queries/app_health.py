@@ -39,9 +39,9 @@ def main(machine: Machine, layout: Layout, pages: HealthUrls) -> None:
 def _has_visitors(files: Files, slot: HostSlot) -> bool:
     if slot.state != "draining":
         return slot.state == "active"
-    # Skip a draining slot that is suspended (stopped for a restart). This is not a fault, because
-    # the kit's supervisor service restarts the slot when its drain time (the `linger` setting)
-    # ends.
+    # A standby slot gets no requests, because the active slot serves the same sessions from Redis.
+    # A suspended slot is in the middle of a restart. For a draining slot that is no fault, because
+    # the host routinely restarts such a slot when its drain time (the `linger` setting) ends.
     return not is_standby(files, slot) and not is_suspended(files, slot)
 
 

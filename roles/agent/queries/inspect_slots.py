@@ -1,4 +1,4 @@
-"""Has each JVM test whether its sessions can be serialized, and prints the results as facts."""
+"""Makes each JVM test whether its sessions can be serialized, and prints the results."""
 
 from typing import NamedTuple
 

@@ -1,4 +1,7 @@
-"""Requests the site through this load balancer, and prints symptoms (health/symptoms.py)."""
+"""Runs a load balancer's health checks, by requesting the site through the local nginx.
+
+Prints a `symptom` line for each problem, which roles/agent/health/symptoms.py parses.
+"""
 
 from typing import NamedTuple
 
@@ -57,7 +60,8 @@ def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> 
     entrance = Entrance(
         page.site_host, "127.0.0.1", page.visitor_port, page.has_tls, page.has_proxy_protocol
     )
-    # In the log format of previous kit versions, only this header identifies the kit's requests.
+    # Mark the request so that the analysis of the access log skips it. If nginx still uses the log
+    # format of a previous kit version, the request ID is the only logged field that can do this.
     mark = ("--header", f"X-Request-ID: {HEALTH_CHECK.decode()}")
     for _ in range(2):
         response = send(
@@ -75,7 +79,10 @@ def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> 
 
 
 def _check_start_pages(machine: Machine, site: LbHealthInputs, in_maintenance: bool) -> None:
-    """Print a symptom for each start page that worked after a deploy, but now fails twice."""
+    """Print a symptom for each start page that worked after a deploy, but now fails twice.
+
+    Start pages are the URLs, such as /, whose HTTP statuses each deploy records.
+    """
     pages = recorded_pages(machine.files.text(f"{site.state}/{RECORD}"))
     excuses = IgnoredStatuses(in_maintenance, site.removed_pages.splitlines())
     for _ in range(2):

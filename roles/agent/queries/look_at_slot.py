@@ -17,7 +17,8 @@ from roles.agent.slots.slot import read_slot
 class SlotStatusQuery(NamedTuple):
     """The slot to check, and the URL of its Actuator.
 
-    `thorough` adds the recent crashes, and Actuator's health, which covers the database and Redis.
+    With `thorough`, the query also prints the number of recent crashes and the HTTP status of
+    Actuator's health endpoint, which covers the database and Redis.
     """
 
     name: str

@@ -33,7 +33,10 @@ HELP = {
 
 
 class MonitoredSite(NamedTuple):
-    """The metrics' labels, this host's `roles`, and the `needed_roles` of the whole site.
+    """The site's name and settings that appear in the metrics.
+
+    `app_name` and `site` become labels. `roles` lists this host's roles, such as "lb app", and
+    `needed_roles` lists all roles that the site needs.
 
     `backup_hours` is the maximum age of a backup, or "" on a host without backups.
     """

@@ -1,7 +1,7 @@
 """Prints the files that the operator's `nginx_site` file includes, in the format of `nginx -T`.
 
-The `nginx_site` setting names a file with the operator's own nginx configuration. Unlike `nginx
--T`, this query works before that file is installed.
+The `nginx_site` setting names a file with the operator's own nginx configuration. This query works
+before that file is installed, whereas `nginx -T` shows only the installed configuration.
 """
 
 import re

@@ -1,4 +1,7 @@
-"""Prints the apps that were started by hand (session_cluster/shared/cluster/old_apps.py)."""
+"""Prints the state of the "old apps", which were started by hand rather than by the kit.
+
+session_cluster/shared/cluster/old_apps.py uses the output.
+"""
 
 from typing import NamedTuple
 

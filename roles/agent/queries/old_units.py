@@ -1,6 +1,7 @@
-"""Prints each Java process's own systemd unit, and the names of the unit's options.
+"""For each Java process with a dedicated systemd unit, prints the unit and its option names.
 
-For a process inside another program's unit, such as cron's, it prints only that unit's name.
+If a process runs inside another program's unit, such as cron.service, only the name of that unit is
+printed.
 """
 
 import re

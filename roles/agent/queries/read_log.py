@@ -25,10 +25,13 @@ MOST_PATHS = 500
 
 
 class Part(NamedTuple):
-    """The part of the log to read. By default, everything after `position` ("INODE OFFSET").
+    """The part of the log to read.
 
-    With `back`, the part is that many bytes before `position`. If `until`, a Unix time, is also
-    set, the part ends at that time instead of at `position`.
+    `position` has the form "INODE OFFSET". By default, everything after that position is read.
+
+    If `back` isn't 0, that many bytes before `position` are read instead. If the Unix time `until`
+    is also set, these bytes end at that time instead of at `position`. Requests up to the Unix time
+    `since` are always skipped.
     """
 
     access_log: str
@@ -92,7 +95,8 @@ def main(machine: Machine, part: Part) -> None:
 
 
 def _summed_up(requests: Iterable[LoggedRequest]) -> list[str]:
-    # Failed requests have a separate path limit, so that a scanner can't crowd out working pages.
+    # MOST_PATHS applies separately to successful and to failed requests. Otherwise a scanner's 404s
+    # could use up the limit, and working pages would be missing from the output.
     paths: dict[bool, set[str]] = {True: set(), False: set()}
     sums: dict[tuple[str, bool], tuple[str, int, float, float]] = {}
     for each in requests:

@@ -1,4 +1,7 @@
-"""Prints `symptom` lines for recent errors in the access log, ignoring any before the cutover."""
+"""Prints `symptom` lines (see health/symptoms.py) for recent errors in nginx's access log.
+
+Errors from before the kit's last change of nginx's configuration, such as a cutover, are ignored.
+"""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -14,8 +17,8 @@ MOST_BYTES = 256 * 1024
 # far from the end of the log as the previous sample.
 SAMPLE_BYTES, FURTHER = 64 * 1024, 4
 FEWEST_ERRORS, LEAST_SHARE = 3, 0.03
-# Used to detect that an outage is over. The requests since the last error must be so many that, at
-# the outage's error rate, this number of them would have failed.
+# An outage counts as over once this many expected errors have not occurred. For example, if half of
+# the requests failed during the outage, it is over after 20 consecutive successes.
 MISSING_ERRORS = 10
 # Just after an outage begins, the share of failed requests is still below LEAST_SHARE. So also
 # report BURST errors within the last LAST_REQUESTS requests, or BURST consecutive errors of one
@@ -105,9 +108,10 @@ def _failing_page(requests: Sequence[LoggedRequest]) -> Iterator[str]:
 
 
 def _has_reached_no_server(request: LoggedRequest) -> bool:
-    """Return whether a request failed for lack of an upstream, which is not the page's fault.
+    """Return whether a request failed because no upstream responded, whichever page it was for.
 
-    For such requests, previous kit versions logged the path of the error page.
+    With the log format of previous kit versions, such a request appears under the path of nginx's
+    error page (/_errors/...) instead of the requested path.
     """
     is_error_page = request.group.startswith("/_errors/")
     is_unanswered = request.was_retried or request.upstream == NOTHING or is_error_page

@@ -56,10 +56,10 @@ def _draining(machine: Machine, adoption: Adoption) -> list[OldAppControl]:
 def _restore_old_site(
     machine: Machine, layout: Layout, adoption: Adoption, site: DrainLimits
 ) -> None:
-    """Restore the old site. If that fails, this service exits and systemd restarts it."""
+    """Restore the old site. After a failure, systemd restarts this service, which then retries."""
     machine.say("the run has ended before it confirmed the adoption: the old site comes back")
-    # The deploy stops the old app early only if the host lacks the memory to run both apps. The new
-    # app must then stop before the old app starts again.
+    # If the deploy has already stopped an old app, the host may lack the memory to run both apps.
+    # So stop the new app before starting the old app again.
     if any(app.has("stopped") for app in old_apps(machine, adoption)):
         stop_slots(machine, layout, adoption)
     start_old_apps(machine, layout, adoption)

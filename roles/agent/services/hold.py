@@ -56,10 +56,14 @@ def _poll_and_respond(
     probes: Probes,
     holds: Holds,
 ) -> Holds:
-    """Check the backends once, respond to the queries that can be routed, and return the holds."""
-    # A deploy first writes the new routes to `announced_file`, then replaces the upstream file, and
-    # then deletes `announced_file`. So read `announced_file` first. In the opposite order, this
-    # code could read the old upstream file, and then find `announced_file` already deleted.
+    """Check the backends once, and tell nginx where to send each request that need not wait.
+
+    Return the updated `holds`, which track the backends that are restarting.
+    """
+    # During a cutover, `announced_file` contains the next version of nginx's upstream file. A
+    # deploy writes `announced_file`, then replaces the upstream file, and then deletes
+    # `announced_file`. So read `announced_file` first. In the opposite order, this code could read
+    # the old upstream file, find `announced_file` already deleted, and miss the new version.
     announced = machine.files.text(site.announced_file)
     upstream = machine.files.text(site.upstream_file)
     backends = backends_in(upstream)

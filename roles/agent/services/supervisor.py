@@ -1,7 +1,8 @@
 """The supervisor service, which checks an app server's two slots (JVM instances) every second.
 
-It ends draining, rolls back restarts that a dead deploy has left unfinished, restarts hung JVMs,
-and closes connections to an unreachable Redis host.
+The service stops or restarts a slot that has finished draining, and rolls back restarts that a dead
+deploy has left unfinished. It also restarts hung JVMs, and closes connections to an unreachable
+Redis host.
 """
 
 from threading import Thread
@@ -41,7 +42,8 @@ def main(machine: Machine, layout: Layout, checks: Readiness, settings: Supervis
     supervisor = Supervisor(machine, checks, settings.session_seconds, traffic.idle_seconds)
     watchdog, has_work = Watchdog(supervisor, layout), True
     # The watchdog creates the file `.suspect` to make a possibly hung JVM report on its threads.
-    # The JVM does so as long as the file exists, so remove any file left from before this start.
+    # The JVM keeps reporting as long as the file exists, so remove any such file that this
+    # service's previous process has left.
     machine.files.remove(*(slot.runtime(".suspect") for slot in read_slots(machine.files, layout)))
     while True:
         has_work = supervise_slots(supervisor, layout, has_work)
@@ -65,9 +67,9 @@ def supervise_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> b
     # restart). A deploy that creates any other work restarts this service, which sets `has_work`.
     if not has_work and not any(files.exists(f"{layout.slots}/{name}/suspended") for name in SLOTS):
         return False
-    # A dead deploy may have left a JVM that has not passed its health checks in each slot. Kill
-    # both JVMs before rolling back either slot. A rollback takes a whole JVM start, and the load
-    # balancers would meanwhile send requests to the other slot's unchecked JVM.
+    # After a deploy has died, both slots may be running JVMs that haven't passed their health
+    # checks. Kill both JVMs before rolling back either slot. A rollback takes as long as a JVM
+    # start, and the load balancers would meanwhile send requests to the other unchecked JVM.
     for slot in read_slots(files, layout):
         supervisor.end_bad_candidate(slot)
     for name in SLOTS:

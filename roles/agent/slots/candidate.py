@@ -14,7 +14,10 @@ from roles.agent.slots.outdated import with_current_network, with_installed_java
 
 
 class NewRevision(NamedTuple):
-    """The content of a new revision. Each line of `file_lines` is a name and base64 content."""
+    """The content of a new revision.
+
+    `file_lines` has the app's additional files, encoded by the function of the same name.
+    """
 
     release: str
     environment: str = ""

@@ -8,8 +8,9 @@ revert                                     roll an unfinished restart back to th
 activate                                   the cutover, after which the other slot drains
 empty                                      stop the slot permanently
 
-While the marker file `.unchecked` exists, the unit starts only if `.start` exists too
-(00-slot.conf). This prevents systemd from restarting a candidate that has crashed.
+systemd must not restart a candidate that has crashed. So while the marker file `.unchecked` exists,
+the drop-in 00-slot.conf lets the unit start only if the marker file `.start` exists too. The
+function `start` creates `.start` just for the duration of its `systemctl start`.
 """
 
 from roles.agent.machine.files import Files
@@ -27,14 +28,17 @@ from roles.agent.slots.saved_sessions import (
 )
 from roles.agent.slots.slot import HostSlot, SlotRecord, read_other, read_slot, save_slot_record
 
-# The oom_score_adj that makes the kernel kill a slot before the active slot.
+# The oom_score_adj for a candidate or draining JVM. If memory runs out, the kernel kills that JVM
+# rather than the active JVM.
 OOM_SCORE_KILL_FIRST = 1000
 
 
 def suspend(machine: Machine, slot: HostSlot, owner: str, exported_ids: str | None = None) -> None:
     """Stop a slot for a restart, and save its sessions to disk.
 
-    With `exported_ids`, the JVM saves the listed sessions from Redis instead of from its memory.
+    `owner` is the ID of the deploy that restarts the slot, or "supervisor". If `exported_ids` lists
+    session IDs, the JVM moves these sessions from Redis to disk instead of saving sessions from its
+    memory.
     """
     handover.conclude(machine, slot.layout)
     # Don't let the candidate move sessions into or out of Redis. A rollback reloads all saved
@@ -104,7 +108,8 @@ def accept(machine: Machine, slot: HostSlot) -> HostSlot:
     if not candidate.record.start_mb:
         used = machine.processes.megabytes(machine.systemd.main_process(slot.unit))
         save_slot_record(files, candidate, candidate.record._replace(start_mb=used))
-    # Store the cookie's name, because nginx needs it even when no JVM is running to report it.
+    # Store the name of the session cookie that the JVM has reported. nginx's configuration needs
+    # the name even when no JVM is running.
     files.write(f"{candidate.files}/cookie", reported_cookie(files, candidate))
     files.remove(slot.path("lost"), slot.runtime(".hung"))
     if files.exists(slot.path("checked")):
@@ -154,7 +159,8 @@ def revert(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
 def empty(machine: Machine, slot: HostSlot) -> SessionCounts | None:
     """Stop a slot permanently; return how many sessions the other slot has taken over or lost."""
     if handover.is_shared(machine.files, slot):
-        # Stop the JVM first, because it must share session changes until its last request ends.
+        # Both JVMs serve the same in-memory sessions. Stop this JVM before ending the sharing, so
+        # that the session changes of its last requests still reach the other JVM.
         machine.systemd.stop(slot.unit)
         handover.leave(machine.files, slot)
     if slot.record.profile.in_redis:

@@ -20,33 +20,40 @@ OLD_REPORT = f"{NUMBER} {NUMBER} {NUMBER} {NUMBER} (true|false)$"
 OLD_SAMPLE = 200
 # The protocol version for moving in-memory sessions to the new JVM. Both JVMs must support it.
 HANDOVER_VERSION = 2
-# The reason shown to the user when a JVM was started by a previous kit version. That JVM's
-# serialization test is unreliable, so its sessions count as untested (`Counts.unchecked`). The old
-# library doesn't detect transient fields and shared objects, and doesn't serialize singletons by
-# name.
+# The reason shown to the user for why the sessions of a JVM with an old library may not survive a
+# move. The old library's serialization test is unreliable: it overlooks transient fields and shared
+# objects, and doesn't serialize singletons by name. So the sessions of such a JVM count as untested
+# (`Counts.unchecked`).
 OF_EARLIER_KIT = "an earlier version of the kit has started its JVM"
 
 
 class Counts(NamedTuple):
-    """A JVM's session counts; None means unknown. `unsaveable` is also None if saving is off."""
+    """A JVM's session counts; None means unknown.
+
+    `loaded` counts the sessions that the JVM loaded from disk at its start. `unsaveable` counts the
+    sessions that would not survive serialization, and is also None if the JVM doesn't save sessions
+    at shutdown. `tests` counts the live sessions that the kit's own requests have created.
+    """
 
     loaded: int | None = None
     live: int | None = None
     expired: int | None = None
     unsaveable: int | None = None
-    # The app manages sessions outside Tomcat, so neither the library nor Actuator can count them.
+    # True if the app manages sessions outside Tomcat, where neither the library nor Actuator can
+    # count them.
     are_hidden: bool = False
     # The number of open requests plus the number of real visitors' sessions.
     visitors: int | None = None
     can_share: bool = False
     reason_to_stay: str = ""
     tests: int = 0
-    # The JVM saves its sessions, but `unsaveable` is unknown until inspection.py has tested them.
+    # True if the JVM saves its sessions at shutdown, but `unsaveable` is still unknown.
+    # inspection.py determines that number by making the JVM serialize a sample.
     needs_inspection: bool = False
     # The number of sessions that weren't inspected, for example because they were busy or too
     # large.
     unchecked: int = 0
-    # The JVM can send its sessions to a slot that stores them in Redis (into_redis.py).
+    # True if the JVM can send its sessions to a slot that stores them in Redis (into_redis.py).
     can_give: bool = False
 
     @property
@@ -93,7 +100,8 @@ def is_vacant(machine: Machine, slot: HostSlot, counts: Counts) -> bool:
     # may store its sessions outside Tomcat, where they aren't counted.
     if counts.visitors != 0 or not (counts.live or counts.expired) or not slot.record.until:
         return False
-    # A report from before the cutover may miss a visitor who has just logged in.
+    # A report from before the cutover may miss a visitor who has just logged in. The slot's record
+    # is rewritten when draining begins, so require a report that is newer than the record.
     report = machine.files.status(slot.runtime("/sessions"), follow_link=False)
     record = machine.files.status(f"{slot.files}/record")
     is_recent = bool(report and record and report.modified > record.modified)
@@ -101,12 +109,15 @@ def is_vacant(machine: Machine, slot: HostSlot, counts: Counts) -> bool:
 
 
 def reason_in(report: str) -> str:
-    """Return the reason that a report gives for why sessions can't move, or ""."""
+    """Return the report's explanation of why sessions can't move to another JVM, or ""."""
     return text_in(report, "stays|hidden")
 
 
 def text_in(report: str, keys: str) -> str:
-    """Return the value of a report's line, cut at any control character for safe printing."""
+    """Return the value of the first `key value` line whose key matches the regex `keys`.
+
+    The value is cut at the first control character, so that it is safe to print.
+    """
     found = re.search(rf"^(?:{keys}) ([\w -~]+)", report, re.MULTILINE)
     return found[1] if found else ""
 

@@ -10,9 +10,10 @@ from roles.agent.machine.files import Files, as_text
 from roles.agent.slots.slot import HostSlot
 
 MOST_BYTES = 8192
-# A JVM's capabilities. With Spring Session, a JVM "takes" sessions into Redis and "exports" them
-# from Redis. With sessions in memory, a JVM "imports" sessions from Redis. "memoryonly" means that
-# the JAR lacks Spring Session for Redis.
+# The capabilities that a JVM can report. "takes" means that the JVM can store another JVM's
+# sessions in Redis. "exports" means that it can pass sessions from Redis to another JVM, and
+# "imports" that it can receive such sessions into its memory. "memoryonly" means that the JAR lacks
+# Spring Session for Redis.
 Flag = Literal["takes", "exports", "imports", "memoryonly"]
 # The accepted names for the session cookie. The name is inserted into nginx's configuration, where
 # other characters could inject syntax.
@@ -22,8 +23,9 @@ COOKIE_NAME = re.compile(r"[\w.-]{1,128}", re.ASCII)
 class Description(NamedTuple):
     """The app's readiness, web server, session store, Actuator and migration locations.
 
-    `actuator` is :PORT/PATH, or "" without Actuator. Each of the `locations` begins with the name
-    of the migration tool.
+    `actuator` is a port and path such as ":8080/actuator", or "" without Actuator. Each of the
+    `locations` names a database migration tool and where that tool finds its migrations, such as
+    "flyway classpath:db/migration".
     """
 
     is_ready: bool

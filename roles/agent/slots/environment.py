@@ -39,15 +39,16 @@ def with_profile_of(text: str, other: str) -> str:
     """
     if profile_in(text) == profile_in(other):
         return text
-    # The result has the Redis variables of both environments. The variables of `text` have the
-    # current password and hosts, so they come last and take precedence. But they are dropped if
-    # they point to a different Redis or namespace, which lacks the sessions created under `other`.
+    # The result normally has the Redis variables of both environments. The variables of `text` have
+    # the current password and hosts, so they come last and take precedence. But if `text` names a
+    # different Redis or namespace than `other`, the app would not find its existing sessions. Only
+    # the Redis variables of `other` are then kept.
     dropped = f"{STORE}|{ANY_REDIS}" if _leaves_sessions_behind(other, text) else STORE
     return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(dropped, text)])
 
 
 def with_value(text: str, pattern: str, value: str) -> str:
-    """Replace the value of the variables whose names match."""
+    """Set `value` for each existing variable whose name matches the regex `pattern`."""
     return re.sub(f"^({pattern})=.*", lambda line: f'{line[1]}="{value}"', text, flags=re.MULTILINE)
 
 
@@ -62,7 +63,10 @@ def with_redis_password(text: str, password: str) -> str:
 
 
 def uses_own_redis(text: str, app_name: str) -> bool:
-    """Return whether the app uses the kit's own Redis, whose user is named after the app."""
+    """Return whether the app uses a Redis that the kit manages.
+
+    Such a Redis is recognised by the Redis username, which the kit sets to the app's name.
+    """
     return value_in(text, "SPRING_DATA_REDIS_USERNAME") == app_name
 
 
@@ -79,14 +83,19 @@ def with_redis_place(text: str, user: str, place: str) -> str:
     text = "".join([*_without(REDIS_PLACE, text), *today])
     if not value_in(text, "SPRING_REDIS_USERNAME").startswith("${"):
         return text
-    # Also update Spring Boot 2's variables, which refer to SPRING_DATA_* (roles/app/spring.py).
+    # Spring Boot 2 reads SPRING_REDIS_* instead of SPRING_DATA_REDIS_*. roles/app/spring.py defines
+    # those variables as references, such as SPRING_REDIS_HOST="${SPRING_DATA_REDIS_HOST}".
+    # Regenerate the references to match the new variables.
     names = re.findall(f"^SPRING_DATA_({REDIS_HOSTS})=", "".join(today), re.MULTILINE)
     references = (f'SPRING_{name}="${{SPRING_DATA_{name}}}"\n' for name in names)
     return "".join([*_without(f"^SPRING_{REDIS_HOSTS}=", text), *references])
 
 
 def without_redis_setup(text: str) -> str:
-    """Stop Spring Session from running Redis's CONFIG, which the kit no longer permits."""
+    """Add the CONFIGURE_ACTIONS variables to an old environment that lacks them.
+
+    Otherwise Spring Session may send Redis's CONFIG command, which the app isn't permitted to use.
+    """
     if not _with("^SPRING_SESSION_REDIS_NAMESPACE=", text):
         return text
     missing = (name for name in CONFIGURE_ACTIONS if not _with(f"^{name}=", text))

@@ -10,8 +10,11 @@ leave      after that stop, assigns the stopped JVM's sessions to the remaining 
 conclude   the remaining JVM loads the last changes, and the shared folder is deleted
 
 The kit controls both JVMs through the "order", a file that names the current phase of the handover
-(library/README.md). Each JVM responds in a file of its own. The order is the handover's only state.
-A reboot deletes the order, and loses the in-memory sessions as any reboot does.
+(library/README.md). Each JVM responds in a file of its own. The slot that hands its sessions over
+is the "giver", and the other slot is the "receiver".
+
+The order is the only record of the handover's progress. A reboot deletes the order, and the
+in-memory sessions are lost as in any reboot.
 """
 
 from contextlib import suppress
@@ -51,7 +54,7 @@ class Order(NamedTuple):
 class Staying(NamedTuple):
     """The number of sessions that prevent a slot from stopping, and the reason.
 
-    An empty reason means that the sessions just have open requests.
+    If `reason` is empty, the sessions can move as soon as their open requests have ended.
     """
 
     sessions: int = 0
@@ -64,7 +67,7 @@ def read_order(files: Files, layout: Layout) -> Order:
 
 
 def is_shared(files: Files, slot: HostSlot) -> bool:
-    """Return whether the other slot serves this one's sessions too."""
+    """Return whether both JVMs currently serve the sessions of `slot`."""
     order = read_order(files, slot.layout)
     return order.phase in SHARED_PHASES and len(order.ids) > 1 and slot.record.id in order.ids
 
@@ -116,7 +119,7 @@ def share(machine: Machine, giver: HostSlot) -> str:
 
 
 def let_go(machine: Machine, slot: HostSlot, seconds: int = 0) -> Staying:
-    """Tell a slot to release its shared sessions; return what it still has after `seconds`."""
+    """Tell a slot to give up its shared sessions; return the sessions left after `seconds`."""
     files, other = machine.files, read_other(machine.files, slot)
     # JVMs started by a previous kit version don't support the phase "leave".
     is_known = all(count_sessions(machine, each).can_share for each in (slot, other))
@@ -203,7 +206,8 @@ def _answer(machine: Machine, order: Order, slot: HostSlot) -> str:
     def answer() -> str:
         return _last_answer(machine.files, order, slot)
 
-    # Also stop waiting if the session report is gone: systemd deletes it when the JVM exits.
+    # Also stop waiting if the JVM has exited. systemd then deletes the file with the JVM's session
+    # counts, so `visitors` becomes None.
     def is_over() -> bool:
         return bool(answer()) or count_sessions(machine, slot).visitors is None
 

@@ -16,12 +16,12 @@ from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import HostSlot, is_suspended, read_slots
 from roles.agent.slots.supervising import Supervisor
 
-# A request that has waited WAITING_SECONDS triggers a probe, whose own timeout is 4 s. The watchdog
-# checks for such requests every REST_SECONDS.
+# When a visitor's request has waited WAITING_SECONDS, the watchdog sends the JVM a probe, an HTTP
+# request with a timeout of 4 s. The watchdog checks for waiting requests every REST_SECONDS.
 WAITING_SECONDS, REST_SECONDS = 3, 3
-# How many probes must fail before a restart. The limit is not in seconds, because a JVM would then
-# seem hung after its whole virtual machine was paused. A JVM that still uses the CPU gets more
-# probes, to allow for a long garbage collection or heap dump.
+# How many probes must fail before a restart. The limit counts probes rather than seconds, so that a
+# JVM doesn't seem hung just because the hypervisor has paused the whole host. A JVM that still uses
+# the CPU gets PROBES_IF_BUSY probes, to allow for a long garbage collection or heap dump.
 LEAST_PROBES, PROBES_IF_BUSY = 3, 24
 # A JVM counts as stuck if none of its requests has made progress for this long. The longer limit
 # applies if a request's thread is in a wait that will time out, or if a restart could lose
@@ -36,7 +36,12 @@ FROZEN = "frozen"
 
 
 class FailedProbe(NamedTuple):
-    """A JVM's state after a failed probe. `threads` is its thread report (library/README.md)."""
+    """A JVM's state after a failed probe.
+
+    `is_stopped` is true if a signal such as SIGSTOP has paused the process. `ticks` grows while the
+    process uses the CPU. `threads` has the counters that the kit's Java library reports about the
+    app's threads (library/README.md).
+    """
 
     process: int
     is_stopped: bool
@@ -130,8 +135,8 @@ class Watchdog:
         with try_step_lock(machine, self._layout.state) as is_free:
             if machine.systemd.main_process(slot.unit) != process:
                 return
-            # During a deploy, just kill the JVM. The deploy can handle a crash, but its plan
-            # doesn't allow for a restart by the supervisor.
+            # During a deploy, just kill the JVM instead of restarting it with its sessions saved.
+            # The deploy can handle a crash, but doesn't expect the supervisor to restart a JVM.
             is_alone = is_free and not has_live_run(machine, self._layout.lock_file)
             if has_sessions and can_save and is_alone:
                 self._supervisor.restart(slot, "it has hung")

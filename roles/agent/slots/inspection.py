@@ -20,7 +20,11 @@ from roles.agent.slots.slot import HostSlot
 
 
 class RedisFit(NamedTuple):
-    """Why Redis can't store some session attribute ("" if it can), and the size of all sessions."""
+    """Whether a JVM's sessions are suitable for Redis.
+
+    `redis_obstacle` explains why Redis can't store one of the session attributes, or is "".
+    `kilobytes` is the estimated serialized size of all sessions.
+    """
 
     redis_obstacle: str = ""
     kilobytes: int = 0
@@ -40,7 +44,8 @@ def inspect_for_redis(machine: Machine, slot: HostSlot) -> tuple[Counts, RedisFi
 def inspect_sessions(machine: Machine, slot: HostSlot) -> Counts:
     """Inspect a JVM's sessions, and return the session counts including the result.
 
-    A JVM started by a previous kit version already has the result in its regular report.
+    A JVM started by a previous kit version needs no request, because the session counts that it
+    reports regularly already include the result.
     """
     counts = count_sessions(machine, slot)
     if not counts.needs_inspection:

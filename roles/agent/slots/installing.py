@@ -17,7 +17,8 @@ def install_slot(files: Files, slot: HostSlot, must_load: int = 0) -> None:
     If the next JVM loads fewer than `must_load` saved sessions, it exits before opening its port.
     """
     layout, release = slot.layout, files.line(f"{slot.files}/release")
-    # Install the active revision at the documented paths, which have no slot name in them.
+    # Install the active revision at the paths that operators know from the documentation, such as
+    # /etc/APP/APP.env. The slot-specific paths become links to these files.
     if slot.state == "active" and slot.files == slot.path("checked"):
         _install_settings(files, slot, layout.environment_file, layout.properties_file)
         files.link(slot.environment, layout.environment_file)
@@ -73,7 +74,8 @@ def _has_app_files(files: Files, slot: HostSlot) -> bool:
 def _options_of_drop_ins(files: Files, slot: HostSlot) -> str:
     """Return the JDK_JAVA_OPTIONS that the operator has set with Environment= in a drop-in.
 
-    The slot's EnvironmentFile= overrides Environment=, so the file must repeat these options.
+    The kit sets the same variable in an EnvironmentFile=, which overrides Environment=. The
+    operator's options would be lost unless that file repeated them.
     """
     folders = (f"{slot.layout.unit_file}.d", f"{slot.unit_file}.d")
     paths = (f"{folder}/{name}" for folder in folders for name in files.names(folder))
@@ -94,8 +96,8 @@ def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
     files.write(slot.unit_file, unit, 0o644)
     files.make_folder(f"{slot.unit_file}.d")
     options = [f"SyslogIdentifier={slot.name}/{release}"]
-    # A unit from an early kit version (state format 1) runs in the `current` link, which may point
-    # to the other slot's release. Override the directory with this slot's release.
+    # In a unit from a previous kit version (state format 1), the working directory is the link
+    # `current`, which may point to the other slot's release. Use this slot's release instead.
     if f"WorkingDirectory={layout.current}" in unit.splitlines():
         options.append(f"WorkingDirectory={layout.releases}/{release}")
     _write_drop_in(files, f"{slot.unit_file}.d/00-release.conf", options)

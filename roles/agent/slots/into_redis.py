@@ -1,7 +1,7 @@
 """Moves sessions from a JVM's memory into Redis, when the session profile becomes `clustered`.
 
-The old and the new JVM normally run side by side. In a "restart in place", the old JVM saves its
-sessions to disk and stops before the new JVM starts.
+The old JVM (the `giver`) and the new JVM normally run side by side. In a "restart in place", the
+old JVM instead saves its sessions to disk and stops before the new JVM starts.
 
 try_sample   before the cutover, the new JVM tests whether Redis could store a sample
 move         once the release has proved healthy, the old JVM sends all sessions to the new JVM,
@@ -33,16 +33,17 @@ def try_sample(machine: Machine, giver: HostSlot) -> str:
     if machine.files.exists(receiver.path("candidate")):
         receiver = read_slot(machine.files, giver.layout, receiver.name, "candidate")
     if not can_take(machine.files, receiver):
-        # Not an error yet: `move` detects the same condition later, and the old JVM then drains.
+        # The new JVM can't store the sessions in Redis, so there is nothing to test. `move` reports
+        # this problem later, and the old JVM then keeps its sessions and drains.
         return ""
     earlier = move_order.read(machine.files, giver.layout)
     tried = move_order.await_answer(
         machine, giver, move_order.give(machine, "try", giver, receiver)
     )
     if earlier:
-        # The test has replaced an earlier instruction to the JVMs, left by an unfinished move from
-        # Redis into memory. Make `giver` forward requests to the JVM that uses Redis again, so that
-        # these requests still wait whenever that JVM restarts.
+        # An unfinished move from Redis into memory had left an instruction for the JVMs, which the
+        # test has overwritten. `pause` tells `giver` to go on forwarding the requests of sessions
+        # in Redis to the other JVM, and to delay these requests while that JVM restarts.
         move_order.pause(machine.files, giver)
     return tried.reason
 
@@ -50,7 +51,8 @@ def try_sample(machine: Machine, giver: HostSlot) -> str:
 def move(machine: Machine, giver: HostSlot) -> Moved:
     """Move all sessions of `giver` into Redis, and wait for the result.
 
-    If sessions remain, the JVMs keep trying, and the supervisor service stops the emptied JVM.
+    If some sessions haven't moved when the wait ends, the JVMs keep trying. The host's supervisor
+    service stops `giver` once it has no sessions left.
     """
     files, receiver = machine.files, read_other(machine.files, giver)
     if not can_take(files, receiver):
@@ -65,7 +67,8 @@ def load(machine: Machine, candidate: HostSlot) -> Moved:
     Call `keep_copies` once the deploy has accepted the new JVM, `candidate`.
     """
     moved = _load(machine, candidate)
-    # Ignore a failure if the file contains only the kit's test sessions.
+    # Ignore a failure if the old JVM has saved only the kit's test sessions, and none of real
+    # visitors.
     return Moved() if has_saved_none(machine.files, candidate) and moved.reason else moved
 
 

@@ -59,7 +59,7 @@ class Layout(NamedTuple):
 
     @property
     def exported_sessions(self) -> str:
-        """The path prefix of the files with sessions exported from Redis. A JVM's ID follows."""
+        """The path of a file with sessions exported from Redis, once the JVM's ID is appended."""
         return f"{self.shared_sessions}/exported-"
 
     @property

@@ -1,9 +1,10 @@
 """Writes the "order" file that tells a server's JVMs to move sessions, and reads their responses.
 
 into_redis.py and out_of_redis.py issue the orders when a site switches between sessions in memory
-and sessions in Redis. While an order exists, the JVM with in-memory sessions also forwards requests
-for sessions in Redis to the other JVM. The switch may span a reboot, so the file is persistent.
-library/README.md describes the protocol.
+and sessions in Redis. The server then runs one JVM of each kind. While an order exists, the JVM
+with in-memory sessions forwards a request to the other JVM if the request's session is in Redis.
+The host may reboot during the switch, so the file is stored on disk. library/README.md describes
+the protocol.
 """
 
 import os
@@ -36,7 +37,8 @@ class MoveOrder(NamedTuple):
 class Moved(NamedTuple):
     """The numbers of moved and remaining sessions.
 
-    An empty `reason` means that the remaining sessions just have open requests.
+    `reason` explains why the remaining sessions can't move. If it is empty, they can move as soon
+    as their open requests have ended.
     """
 
     sessions: int = 0
@@ -79,9 +81,10 @@ def adjust_to_active(machine: Machine, active: HostSlot) -> None:
         return
     order = read(files, active.layout)
     is_importing = bool(order and order.phase == "take")
-    # After a move out of Redis has begun, nginx routes requests by the first character of the
-    # session ID (`prefixes`). A new session in Redis may happen to match the prefixes of the other,
-    # in-memory slot. So that slot must forward such requests to the active slot.
+    # After a move out of Redis has begun, nginx sends a request to the in-memory slot if the
+    # session ID begins with one of that slot's `prefixes`. The random ID of a new session in Redis
+    # may begin with such a character too. The phase "follow" makes the in-memory slot forward that
+    # session's requests to the active slot.
     if other.record.profile.saves_sessions and (other.record.prefixes or is_importing):
         give(machine, "follow", other, active)
 
@@ -117,7 +120,10 @@ def await_answer(
 
 
 def await_all_moved(machine: Machine, slot: HostSlot, order: MoveOrder) -> Moved:
-    """Wait for the JVM to report its move. Sessions with open requests get LET_GO_SECONDS more."""
+    """Wait for the JVM to report the result of a move.
+
+    If sessions remain only because they have open requests, wait up to LET_GO_SECONDS longer.
+    """
     moved = await_answer(machine, slot, order)
     if moved.reason or not moved.staying:
         return moved

@@ -6,9 +6,10 @@ from typing import Literal
 SLOTS = ("blue", "green")
 # The active slot gets new visitors. A draining slot serves only its existing visitors.
 State = Literal["empty", "active", "draining"]
-# An in-memory session's ID ends with the ID of the slot that created it. The IDs of a server's
+# An in-memory session's ID ends with the ID of the slot that created it, and nginx routes by that
+# suffix. The session keeps its ID when a deploy moves it to a new slot. The IDs of a server's
 # successive slots share a prefix of this length, called the family. So one nginx pattern matches
-# all sessions that a slot has taken over, however many releases ago they began.
+# all sessions that a slot has taken over from its predecessors.
 FAMILY_LENGTH = 6
 
 
@@ -26,5 +27,8 @@ def families_of(ids: Iterable[str]) -> tuple[str, ...]:
 
 
 def merged_prefixes(*prefixes: str) -> str:
-    """Merge sets of one-character session ID prefixes (rollout/plan/id_prefixes.py)."""
+    """Return the sorted union of the strings' characters: "3a" and "03" give "03a".
+
+    Each character is a session ID prefix (session_cluster/rollout/plan/id_prefixes.py).
+    """
     return "".join(sorted(set("".join(prefixes))))

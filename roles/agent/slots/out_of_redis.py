@@ -4,8 +4,10 @@ assign         gives the server its share of the sessions, defined by prefixes o
 move           the new slot (JVM instance) fetches that share through the old slot that uses Redis
 order_export   for a restart in place, tells the old JVM to move the share into a file at shutdown
 
+In a "restart in place", the old JVM stops before the new JVM starts.
+
 The control machine supplies the session IDs, because the app's Redis user isn't allowed to list
-keys. library/README.md describes the JVMs' side.
+keys. library/README.md describes what the JVMs do.
 """
 
 from roles.agent.limits import HANDOVER_SECONDS
@@ -25,7 +27,11 @@ LACKS_SPRING_SESSION = "the active release has no Spring Session for Redis"
 
 
 def assign(machine: Machine, slot: HostSlot, prefixes: str, families: str) -> str:
-    """Prepare a slot for requests to its share of the sessions; return an error message, or ""."""
+    """Assign to `slot` the sessions whose IDs begin with a character in `prefixes`.
+
+    Until these sessions have moved, `slot` forwards their requests to the slot that uses Redis.
+    Return an error message, or "" on success.
+    """
     files, other = machine.files, read_other(machine.files, slot)
     if other.record.profile.in_redis and not slot.record.profile.in_redis:
         if not has_flag(files, slot, "imports"):
@@ -44,7 +50,8 @@ def assign(machine: Machine, slot: HostSlot, prefixes: str, families: str) -> st
 def move(machine: Machine, redis_slot: HostSlot, id_lines: str) -> Moved:
     """Move the listed sessions from Redis into the other slot, and wait for the result.
 
-    If sessions remain, the JVMs keep trying, even if the deploy dies.
+    If some sessions haven't moved when the wait ends, the JVMs keep trying, even if the deploy
+    dies.
     """
     files, importer = machine.files, read_other(machine.files, redis_slot)
     if not has_flag(files, importer, "imports"):
@@ -77,7 +84,7 @@ def reason_to_keep_release(files: Files, redis_slot: HostSlot) -> str:
 
 
 def tidy_up(files: Files, layout: Layout) -> None:
-    """Delete the files that belong to a JVM or a slot that is gone."""
+    """Update the file with the server's prefixes, and delete leftovers of finished exports."""
     records = [slot.record for slot in read_slots(files, layout)]
     # A slot that uses Redis may have outdated prefixes, so prefer the other slot's prefixes.
     records.sort(key=lambda record: record.profile.in_redis)

@@ -1,6 +1,8 @@
 """Adapts an old revision (a release plus its settings) to later changes of the host.
 
-Used for rollbacks. Each `running` parameter is the corresponding file of the current revision.
+A rollback needs these changes before it can start the old revision. In each function, `environment`
+or `unit` is the text of the old revision's file, and `running` is the text of the same file in the
+current revision.
 """
 
 import re

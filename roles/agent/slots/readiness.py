@@ -12,9 +12,9 @@ from roles.agent.slots.slot import HostSlot
 
 # A generous timeout, so that a busy server isn't mistaken for a dead one.
 PROBE_SECONDS = 10
-# How long to retry after an unexpected status below 500. Spring opens its port only when the app
-# has started, so such a status is normally final. The retries allow for apps that serve a
-# placeholder during their start.
+# How long to retry after an unexpected status below 500, such as 404. Spring opens its port only
+# when the app has started, so waiting longer rarely changes such a status. The retries allow for
+# apps that serve a placeholder page during their start.
 FINAL_SECONDS = 3
 OF_ACTUATOR = "/health/readiness"
 READY, NOT_READY = ProbeResponse(200), ProbeResponse(503)
@@ -41,8 +41,9 @@ def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) 
     if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
         return answer
     is_guarded = answer.is_from_app and answer.status != 200
-    # Don't use the library's report if Actuator is at an unexpected URL. nginx blocks only the
-    # expected URL, so passing the check could expose Actuator to visitors.
+    # If the app has Actuator, use the library's report only if Actuator is at the expected URL and
+    # has rejected the request. nginx hides only the expected URL from visitors. An Actuator at
+    # another URL could be public, so the library's report must not let such an app pass.
     if app.actuator and not (is_guarded and url.endswith(app.actuator + OF_ACTUATOR)):
         return answer
     return READY if app.is_ready else NOT_READY

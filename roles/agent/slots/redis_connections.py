@@ -1,7 +1,8 @@
 """Closes the connections to an unreachable Redis host, so that the app reconnects.
 
-Linux would retransmit for 15 minutes. Spring Boot has no property for that timeout, and lowering
-net.ipv4.tcp_retries2 would also cut off visitors, SSH and the database.
+Otherwise Linux would retransmit for 15 minutes before it closed such a connection. Spring Boot has
+no property for that timeout. Lowering net.ipv4.tcp_retries2 would affect all of the host's
+connections, including those of visitors, SSH and the database.
 """
 
 import re
@@ -59,7 +60,8 @@ class RedisConnections:
     def _filters(self) -> Iterator[str]:
         """Yield an `ss` filter for each remote Redis and Sentinel that either JVM uses."""
         files = self._machine.files
-        # With Sentinel, the app's environment doesn't have the port of Redis itself.
+        # With Sentinel, the app's environment has only the Sentinels' ports. Read Redis's port from
+        # the unit of the "follower", the service that makes the app reconnect after a failover.
         other_ports = re.findall(r"REDIS_PORT=(\d+)", files.text(self._follower_unit_file))
         for slot in read_slots(files, self._layout):
             environment = files.text(slot.environment)

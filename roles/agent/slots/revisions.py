@@ -8,7 +8,7 @@ healthy          a link to the last revision that passed the health checks
 history          the revisions' names in the order of their deploys
 rolled-back      the revisions that were rolled back
 previous         the revision before the last change
-before/          copies of the three files above, for undoing the last change
+before/          history, rolled-back and previous as they were before the last change, to undo it
 moved            exists until the command that made the last change has finished
 
 A release is completely unpacked if it has the file SHA256SUMS, which release.sh writes last.
@@ -61,8 +61,8 @@ def matches_its_sums(machine: Machine, folder: str) -> bool:
 def is_whole(machine: Machine, folder: str) -> bool:
     """Return whether a release's JARs are intact.
 
-    Computing checksums takes CPU time from the site. So they are verified only if a JAR is missing,
-    or its ctime shows a change since the release was unpacked.
+    Computing checksums takes CPU time from the site. So the checksums are verified only if a JAR is
+    missing, or if a JAR's ctime shows a change since the release was unpacked.
     """
     untouched = ("-name", "*.[jw]ar", "!", "-newercc", f"{folder}/SHA256SUMS", "-printf", r"./%P\n")
     found = set(machine.commands.output("find", folder, *untouched).splitlines())
@@ -77,7 +77,11 @@ def has_intact_revision(machine: Machine, layout: Layout, revision: str) -> bool
 
 
 def keep_as_healthy(files: Files, slot: HostSlot, how: str) -> None:
-    """Store a slot's revision as the healthy one. `how` is "deploy", "rollback" or "restore"."""
+    """Store the revision that a slot (the blue or green JVM) runs, and point `healthy` to it.
+
+    `how` is "deploy", "rollback" or "restore". A restore undoes a failed deploy, and so resets the
+    history to the copies in before/.
+    """
     layout, revision = slot.layout, slot.record.revision
     was = healthy_revision(files, layout)
     new, old, kept = (f"{layout.revisions}/{name}" for name in (".new", ".old", revision))

@@ -20,7 +20,11 @@ class SessionStore(NamedTuple):
         return len(self.addresses) > 1
 
     def has_same_sessions_as(self, other: "SessionStore") -> bool:
-        """Return whether two stores have the same data. One common Redis host is enough."""
+        """Return whether two stores contain the same sessions.
+
+        The lists of hosts may differ. Stores with at least one host in common are assumed to use
+        the same replicated Redis.
+        """
         if self.namespace != other.namespace or self.hosts.isdisjoint(other.hosts):
             return False
         # One Redis host has different ports for plain connections, TLS and Sentinel. So compare the

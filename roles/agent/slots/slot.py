@@ -28,8 +28,10 @@ class SlotRecord(NamedTuple):
     `until` is the Unix time at which draining ends, and `drained_by` is the ID of the deploy that
     set it. `is_past` is true once the supervisor service has handled that deadline.
 
-    The slot has taken over the sessions of earlier slots whose IDs begin with one of `families`. It
-    also owns the sessions from Redis whose IDs begin with a character in `prefixes`.
+    `families` and `prefixes` determine which further sessions nginx routes to this slot. `families`
+    is a comma-separated list of the ID prefixes of earlier slots whose sessions this slot has taken
+    over. `prefixes`, such as "048c", applies to sessions that move from Redis into memory: the slot
+    gets each session whose ID begins with one of these characters.
     """
 
     revision: str = ""
@@ -65,7 +67,7 @@ def parse_record(text: str) -> SlotRecord:
 
 
 class HostSlot(NamedTuple):
-    """A slot, with its revision in the folder `files`.
+    """A slot on this host. `files` is the path of the folder that stores the slot's revision.
 
     `unit_file`, `environment` and `properties` are the paths at which the revision is installed.
     """

@@ -28,10 +28,13 @@ class Supervisor(NamedTuple):
     idle_seconds: Callable[[int], float]
 
     def end_bad_candidate(self, slot: HostSlot) -> None:
-        """Kill a JVM that has yet to pass its health checks, if memory is short or its run died.
+        """Kill the slot's candidate (a new JVM that hasn't passed its health checks), if needed.
 
-        The caller doesn't take the step lock, which serializes changes to the host. A step of the
-        run may be holding that lock while it waits for this JVM to start.
+        A candidate is killed if the run that started it has died, or if it runs beside the active
+        JVM and the host is short of memory.
+
+        This method runs without the step lock, which serializes changes to the host, because the
+        run may be holding that lock while it waits for the candidate to start.
         """
         files = self.machine.files
         if not files.exists(slot.path("candidate")):
@@ -73,8 +76,9 @@ class Supervisor(NamedTuple):
         is_unused = is_shared or is_standby(files, slot)
         has_run = has_live_run(machine, slot.layout.lock_file)
         if self._is_short_of_memory() and not is_suspended(files, other):
-            # Record the lost sessions before the stop. A deploy that is just writing its report
-            # assumes that a stopped slot without such a record had no sessions.
+            # Record the number of lost sessions before stopping the slot. A deploy may be writing
+            # its final report right now. If the deploy found the slot stopped and no such record,
+            # it would report that no sessions were lost.
             try:
                 if not is_unused:
                     self.note_lost(slot, counts.real)
@@ -85,9 +89,9 @@ class Supervisor(NamedTuple):
             if not has_run and (not is_shared or self._has_let_go(slot, other)):
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")
         elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
-            # Restart only if no run is in progress, or if the run in progress began this drain. Any
-            # later run has planned with the slot's current state, and may replace the active
-            # release.
+            # The drain time has just ended. Restart the slot only if no run is in progress, or if
+            # the current run began this drain. Any other run has based its plan on the slot's
+            # current state, and may be about to replace the active release.
             if not has_run or is_alive(machine, slot.layout.lock_file, slot.record.drained_by):
                 self._move_to_active_revision(slot)
         # Don't stop the slot during a run, which may reactivate it.
@@ -118,8 +122,8 @@ class Supervisor(NamedTuple):
         slot = changes.begin_candidate(files, slot, folder, slot.record._replace(revision=newer))
         failure = changes.start(machine, slot, self.checks, saved_count(files, slot))
         failure = failure or await_readiness(machine, slot, self.checks)
-        # Roll back only if the port is closed. Otherwise the new JVM has served requests, and a
-        # rollback would restore outdated sessions.
+        # Even after a failure, roll back only if the new JVM's port is closed. If the port is open,
+        # requests may already have changed sessions, and a rollback would restore outdated copies.
         if not machine.network.listens(slot.record.port):
             self._revert(slot, failure)
             return
@@ -181,5 +185,7 @@ class Supervisor(NamedTuple):
 
 
 def has_no_session(counts: Counts, is_idle: bool) -> bool:
-    # If Tomcat has never had a session, the app may store sessions elsewhere, so require `is_idle`.
+    # A count of zero is trusted only if some Tomcat session has expired. Otherwise the app may
+    # store its sessions outside Tomcat, so the slot must also have had no traffic for a whole
+    # session timeout (`is_idle`).
     return not counts.live and (is_idle or (counts.live == 0 and bool(counts.expired)))

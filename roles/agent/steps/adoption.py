@@ -30,7 +30,8 @@ class AdoptionOrder(NamedTuple):
     guard_program: str
     guard_unit_file: str
     guard_unit_text: str
-    # A JSON object that maps paths to the Latin-1 text to restore instead of the original content.
+    # For the action "restore_nginx": a JSON object that maps paths of nginx files to the content to
+    # write instead of the original. The content is decoded as Latin-1, which preserves every byte.
     revised_files: str
 
 

@@ -59,5 +59,6 @@ def _install(files: Files, layout: Layout, texts: str) -> None:
     for path, content in decoded_files(texts).items():
         files.make_folder(dirname(path))
         files.write(path, content, 0o644)
-    # systemd 252 ignores a relative link.
+    # Make the drop-ins of APP.service apply to both slots' units (APP@.service). The link's target
+    # is absolute, because systemd 252 ignores a relative link.
     files.link(f"{layout.unit_file.removesuffix('.service')}@.service.d", f"{layout.unit_file}.d")

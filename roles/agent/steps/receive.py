@@ -11,7 +11,10 @@ from roles.agent.slots.layout import Layout
 
 
 class Upload(NamedTuple):
-    """The tar file that give.sh has made. `address` replaces the source server's address."""
+    """An uploaded tar file with a revision, which give.sh has packed on the source server.
+
+    `address` is this server's address, which replaces SERVER_ADDRESS in the revision's environment.
+    """
 
     incoming: str
     sha256: str

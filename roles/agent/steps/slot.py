@@ -47,6 +47,7 @@ CONFLICTS = (
     "|cannot allocate memory|OOM killer|lock acquisition failure.*checkHeartbeat"
 )
 UNLOADABLE = "Exception: This release cannot load the saved sessions"
+# Matches the log line in which the kit's Java library explains why saved sessions weren't loaded.
 # The match ends at any control character, so that the text is safe to print.
 NOT_LOADED = r"session-cluster: (not all saved sessions are back, because [\w -~]{1,600})"
 HAVE_OPEN_REQUESTS = "they have open requests there"
@@ -54,7 +55,10 @@ MOST_LOG_LINES = 2000
 
 
 class SlotOrder(NamedTuple):
-    """An action, and the slot's desired state. `process` is the JVM's PID at planning time."""
+    """The action to carry out, and the slot's desired state.
+
+    `process` is the PID that the slot's JVM had when the rollout was planned.
+    """
 
     action: str
     how: str
@@ -68,7 +72,8 @@ class SlotOrder(NamedTuple):
     port: int
     until: int
     process: int
-    # If true, a start or stop that would lose sessions fails instead.
+    # True if the old JVM could keep its sessions and drain. An action that would lose sessions then
+    # fails instead.
     can_drain: bool
     # True if the slot restarts to switch from in-memory sessions to Redis. The previous JVM saves
     # its sessions to disk, and the new JVM moves them into Redis.
@@ -142,8 +147,8 @@ class Actions:
             self._require_export()
         if not machine.systemd.is_active(slot.layout.unit):
             machine.systemd.start(slot.layout.unit, slot.unit)
-        # If the JVM loads saved sessions, keep the previous measurement of the memory that a start
-        # needs, because the sessions would inflate a new measurement.
+        # `start_mb` is the memory that a newly started JVM uses, and 0 requests a new measurement.
+        # Keep the previous value if the JVM loads saved sessions, which would inflate the result.
         start_mb = slot.record.start_mb if machine.files.exists(slot.path("saved")) else 0
         record = SlotRecord(
             order.revision, order.profile, order.id, order.port, start_mb, prefixes=order.prefixes
@@ -172,7 +177,8 @@ class Actions:
             return
         keep_as_healthy(machine.files, changes.activate(machine, slot), order.how)
         remove_old(machine.files, slot.layout, order.keep_releases)
-        # The service that follows Redis failovers reads the Sentinels from the active environment,
+        # The "follower" service makes the app reconnect after a Redis failover. Restart the
+        # service, because it reads the Sentinels' addresses from the active slot's environment,
         # which has just changed.
         if machine.files.exists(order.follower_unit_file):
             machine.systemd.restart(order.follower_unit)
@@ -236,7 +242,8 @@ class Actions:
         elif is_shared and moved:
             machine.say(f"sessions {moved.kept} {moved.lost}")
         elif is_shared:
-            # The other slot is down. The supervisor completes the transfer when that slot is back.
+            # The other slot is down, so it can't take over the stopped slot's sessions yet. The
+            # supervisor service completes the handover when the other slot is running again.
             self._supervise()
 
     def log(self) -> None:
@@ -290,7 +297,7 @@ class Actions:
         return slot
 
     def _let_go(self) -> None:
-        """Tell the slot to release its shared sessions, and fail if any remain.
+        """Tell the slot to leave its sessions to the other JVM, and fail if any sessions remain.
 
         After such a failure, the supervisor stops the slot as soon as it has no sessions.
         """
@@ -348,7 +355,11 @@ class Actions:
             self._say_sessions()
 
     def _say_obstacles(self) -> None:
-        """Print any causes of a failed start that another rollout strategy might avoid."""
+        """Print the causes of a failed start that a different kind of rollout might avoid.
+
+        `conflict` means that the two JVMs can't run side by side. `unloadable` means that the new
+        release can't load the saved sessions.
+        """
         for line in self._logged(CONFLICTS)[:1]:
             self._machine.say(f"conflict {line}")
         if self._machine.files.exists(self._slot.runtime(".full")):

@@ -3,7 +3,7 @@
 The version that nginx currently serves is never changed. Each version's folder contains:
 
 files/   what nginx serves: this version's files, and hard links to the previous version's assets
-own      the names of this version's own files, each terminated by NUL
+own      the names of the files uploaded with this version (not the links), each terminated by NUL
 """
 
 import re
@@ -15,26 +15,31 @@ from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
-# The files that a page in an open browser tab may still load after a deploy. Bundlers have no
-# common naming scheme, so only the extension is checked.
+# Matches assets: the files that a page of the previous version, still open in a browser tab, may
+# request after a deploy. Bundlers have no common naming scheme, so only the extension is checked.
 ASSET = re.compile(
     r"(?P<plain>.*\.([cm]?js|css|json|wasm|woff2?|[ot]tf|eot"
     r"|a?png|jpe?g|gif|svg|webp|avif|ico|mp[34]|webm|ogg|wav))(\.(gz|br|zst))?",
     re.IGNORECASE,
 )
-# Matches file names with a content hash. Needed for folders from previous kit versions, which have
-# no `own` list. In such a folder, a matching file is a link to an older version's asset, unless the
-# folder's `hashed` file lists it.
+# Matches file names with a content hash, such as app-3f9a1c2e.js. The pattern is needed only to
+# reconstruct `own` for a folder from a previous kit version. Such a folder has a file `hashed`,
+# which lists the version's own files with a hash. Any other file with a hash is a link to an older
+# version's asset.
 HASHED = re.compile(
     r"(.*[.-][\w-]{8,}|(.*/)?[0-9a-f]{8,})(\.\w+)+(?<!\.html)|_next/static/.*", re.ASCII
 )
 
 
 class Versions(NamedTuple):
-    """The new `version` in the archive `incoming`, the `served` version, and versions to keep.
+    """The versions of the static files on this load balancer.
+
+    `version` is the new version, uploaded as the archive `incoming`. `served` is the version that
+    nginx serves now, and `kept` lists further versions that must not be deleted.
 
     `bridge`, unless empty, names an intermediate version with the served files plus the new assets.
-    It lets a load balancer that hasn't switched yet serve the assets of a new page.
+    A browser may get a new page from one load balancer, and request the page's assets from another
+    that hasn't switched yet. The bridge lets that second load balancer serve the assets.
     """
 
     state: str
@@ -76,8 +81,9 @@ def _unpack(machine: Machine, versions: Versions, folder: str) -> None:
         raise FailedError("The static files differ from those that were sent: run it again.")
     machine.files.remove(unpacked)
     machine.files.make_folder(unpacked, 0o700)
-    # -m sets the mtime to now. nginx gives files with the same mtime and size the same ETag, so
-    # browsers could otherwise miss a change.
+    # tar's option -m sets each file's mtime to the current time. nginx derives the ETag from the
+    # mtime and the size. With the archive's mtimes, a changed file could keep its ETag, and
+    # browsers would go on using their cached copy.
     commands.require("tar", "-xzm", "--no-same-owner", "-C", unpacked, "-f", versions.incoming)
     commands.require("chmod", "-R", "u=rwX,go=rX", unpacked)
     commands.require("sync", "-f", unpacked)

@@ -1,10 +1,10 @@
 # shellcheck shell=sh disable=SC2154
 # Prints the facts about the certificate on disk and the certificate that nginx serves, but never a private key.
 
-# Prints the certificate that visitors get, which is outdated if nginx could not load the new file.
+# Prints the certificate that nginx serves. It differs from the file on disk if nginx has not loaded a new certificate.
 print_shown() {
-    # Without Python on the host, queries normally run on the control machine. This query is skipped instead,
-    # because it must open a socket on the host.
+    # If a host has no Python, the kit normally runs its Python queries on the control machine. This query is skipped
+    # instead, because it must connect to nginx from the host itself.
     if [ -n "$shown_at" ] && has_python; then call_agent queries.shown_certificate; fi
 }
 

@@ -2,12 +2,14 @@
 # Prints facts about a host's listening sockets and firewalls. A single call of ss serves all socket facts, because ss
 # is slow: it searches all processes for the sockets' owners.
 
-# Prints the processes that listen on `ports`, and the ports of sshd. If COUNTS is not empty, also prints every
-# listening socket, for sockets.py. The variable `earlier` lists the UDP sockets that were open when the gathering of
-# facts began. A UDP socket that is missing from that list is reported as new, because it may be short-lived.
+# Prints the processes that listen on the TCP ports in the variable `ports`, and the ports of sshd. If the argument
+# COUNTS is not empty, also prints every listening socket, which sockets.py parses. The variable `earlier` lists the UDP
+# sockets that were open when the gathering of facts began. A UDP socket that is missing from that list is reported as
+# new, because it may belong to a short-lived client rather than to a service.
 print_listeners() { # print_listeners COUNTS
     ss -Hltunwp | awk -v ports=" $ports " -v counts="$1" '
-        # The unit is the first control group that is no slice. ps would take longer than all the rest.
+        # Returns the systemd unit of a process: the first part of its cgroup path that ends in .service or .scope, or
+        # "-" if there is none. Reads /proc directly, because calling ps would be much slower.
         function unit_of(process, file, line, group, last, place) {
             file = "/proc/" process "/cgroup"
             close(file)
@@ -19,7 +21,7 @@ print_listeners() { # print_listeners COUNTS
             return "-"
         }
         function print_holder(port, process, name) {
-            # The process may have ended meanwhile.
+            # Print nothing if the process has exited since ss listed it.
             if (!(process in holder) && (getline name < ("/proc/" process "/comm")) > 0)
                 holder[process] = unit_of(process) " " name
             if (process in holder) print "listener", port, holder[process]

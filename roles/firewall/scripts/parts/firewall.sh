@@ -2,8 +2,8 @@
 # Functions that lock, reload and remove the firewall. All apps on a host share the firewall, which remains installed as
 # long as at least one app enables it.
 
-# Takes the lock that serializes the firewall changes of all apps. An earlier change may still be on trial, which means
-# that the host reverts it unless the kit confirms that SSH still works. Waits up to a minute for that trial to end.
+# Takes the lock that serializes the firewall changes of all apps, and then waits up to a minute for any earlier trial
+# to end. A trial is a firewall change that the host reverts unless the kit confirms that SSH still works.
 lock_firewall() {
     mkdir -p "${firewall_note%/*}"
     exec 7>"${firewall_note%/*}/step"
