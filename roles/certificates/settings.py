@@ -22,7 +22,7 @@ KNOWN_TO_NGINX = ON_THE_HOST
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"
 
 
-def _as_dns_has_it(value: Any) -> Any:
+def _idna_encoded(value: Any) -> Any:
     """Return a host name in the ASCII form that DNS uses."""
     if not isinstance(value, str):
         return value
@@ -42,7 +42,7 @@ def _fits_nginx(path: str) -> str:
 PemFile = Annotated[LocalFile, AfterValidator(_fits_nginx)]
 ServerName = Annotated[
     str,
-    BeforeValidator(_as_dns_has_it),
+    BeforeValidator(_idna_encoded),
     StringConstraints(pattern=rf"^(\*\.{_LABEL}\.)?{_LABEL}(\.{_LABEL})*$", max_length=253),
 ]
 AcmeDirectory = Annotated[str, StringConstraints(pattern=r"^(https://[A-Za-z0-9.:_/\[\]-]+)?$")]

@@ -28,7 +28,7 @@ ACCEPTED_PORTS = 'ports or protocols with networks, such as {"9100": ["10.0.0.5"
 PROTOCOL = re.compile(r"ip/([1-9][0-9]{0,2})")
 
 
-def _open_port(value: str) -> str:
+def _normalized_port(value: str) -> str:
     value = value.strip().lower()
     if value in PROTOCOLS:
         return f"ip/{PROTOCOLS[value]}"
@@ -48,7 +48,8 @@ def format_port(port: str) -> str:
 
 # Keys are a port with its protocol (9100/tcp), or a protocol without ports (ip/112).
 OpenPorts = Annotated[
-    dict[Annotated[str, AfterValidator(_open_port)], list[Network]], BeforeValidator(keys_as_text)
+    dict[Annotated[str, AfterValidator(_normalized_port)], list[Network]],
+    BeforeValidator(keys_as_text),
 ]
 
 

@@ -64,7 +64,7 @@ def address_for(
     if own and own not in held and (not question.has_failed or moment.is_open(own.address)):
         return own.address
     active = [each for each in backends if each.state == "active"]
-    for choice in (_with_session(question, own, backends), active):
+    for choice in (_backends_with_session(question, own, backends), active):
         for each in choice:
             if each not in held and each.state != "out" and moment.is_open(each.address):
                 return each.address
@@ -85,7 +85,7 @@ def _visitors_backend(
     return next(iter(exact + heirs), None)
 
 
-def _with_session(
+def _backends_with_session(
     question: RoutingQuery, own: UpstreamEntry | None, backends: Sequence[UpstreamEntry]
 ) -> list[UpstreamEntry]:
     # A slot gets a new ID when it switches between sessions in memory and sessions in Redis. So if

@@ -51,17 +51,17 @@ def next_holds(
         # Check the drain deadline even if `held_by` is set. A run that has died leaves `held_by`
         # set until the next run.
         if each.state == "draining" and 0 < each.until <= moment.now:
-            plain = _unmarked(each)
+            plain = _without_held_by(each)
             found[plain] = _after_linger(each, holds.get(plain), moment, start_seconds)
     return found
 
 
 def held(holds: Holds) -> set[UpstreamEntry]:
     lasting = {backend for backend, hold in holds.items() if not hold.is_over}
-    return lasting | {backend for backend in holds if _unmarked(backend) in lasting}
+    return lasting | {backend for backend in holds if _without_held_by(backend) in lasting}
 
 
-def _unmarked(backend: UpstreamEntry) -> UpstreamEntry:
+def _without_held_by(backend: UpstreamEntry) -> UpstreamEntry:
     return backend._replace(held_by="")
 
 

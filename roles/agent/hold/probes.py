@@ -67,18 +67,18 @@ class Queues:
             self._marks[address] = mark, self._clock.now()
             mark.setblocking(False)
             mark.connect_ex(host_and_port(address))
-            _end_if_connected(mark)
+            _half_close_if_connected(mark)
         return True
 
 
-def _end_if_connected(mark: socket.socket) -> None:
+def _half_close_if_connected(mark: socket.socket) -> None:
     with suppress(OSError):
         mark.getpeername()
         mark.shutdown(socket.SHUT_WR)
 
 
 def _is_waiting(mark: socket.socket) -> bool:
-    _end_if_connected(mark)
+    _half_close_if_connected(mark)
     try:
         mark.recv(1)
     except OSError as error:

@@ -50,11 +50,11 @@ def main(machine: Machine, site: RecentErrorsInputs) -> None:
     recent = [each for each in last if each.time.timestamp() > since]
     pages = PageHistories(site.removed_pages.splitlines())
     if any(400 <= each.status <= ABANDONED for each in recent):
-        pages.add(map(_single, [*_samples(files, site.access_log), *last]))
+        pages.add(map(_as_group, [*_samples(files, site.access_log), *last]))
     requests = [
         each
         for each in recent
-        if each.status != ABANDONED or _has_hung(_single(each), pages)
+        if each.status != ABANDONED or _has_hung(_as_group(each), pages)
         if not (in_maintenance and each.upstream == NOTHING)
     ]
     for symptom in (*_many_errors(requests), *_failing_page(requests)):
@@ -63,7 +63,7 @@ def main(machine: Machine, site: RecentErrorsInputs) -> None:
         machine.say(f"symptom degraded lb refuses {refused.method} {refused.path} {refused.status}")
 
 
-def _single(each: LoggedRequest) -> RequestGroup:
+def _as_group(each: LoggedRequest) -> RequestGroup:
     who = (each.time.timestamp(), each.upstream, each.status, each.client)
     return RequestGroup(
         *who, each.method, each.group, each.path, 1, each.seconds, each.wait_seconds

@@ -71,28 +71,28 @@ class Watchdog:
 
     def __init__(self, supervisor: Supervisor, layout: Layout) -> None:
         self._supervisor, self._machine, self._layout = supervisor, supervisor.machine, layout
-        self._silences: dict[str, list[FailedProbe]] = {}
+        self._failed_probes: dict[str, list[FailedProbe]] = {}
         self._last_look = 0.0
 
     def look(self) -> None:
         files, now = self._machine.files, self._machine.clock.now()
-        if not self._silences and abs(now - self._last_look) < REST_SECONDS:
+        if not self._failed_probes and abs(now - self._last_look) < REST_SECONDS:
             return
         self._last_look, slots = now, read_slots(files, self._layout)
         if any(abs(slot.record.until - now) < BEFORE_LINGER_SECONDS for slot in slots):
             return
         for slot in slots:
-            is_silent = slot.state != "empty" and self._is_silent(slot)
+            is_silent = slot.state != "empty" and self._is_unresponsive(slot)
             if not is_silent or self._examine(slot):
-                self._silences.pop(slot.name, None)
+                self._failed_probes.pop(slot.name, None)
                 files.remove(slot.runtime(".suspect"))
 
-    def _is_silent(self, slot: HostSlot) -> bool:
+    def _is_unresponsive(self, slot: HostSlot) -> bool:
         machine, checks, port = self._machine, self._supervisor.checks, slot.record.port
         if is_suspended(machine.files, slot):
             return False
         waits = waiting_requests(machine.commands, "server", [port])
-        if slot.name not in self._silences and max(waits, default=0) < WAITING_SECONDS:
+        if slot.name not in self._failed_probes and max(waits, default=0) < WAITING_SECONDS:
             return False
         readiness = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
         # Probe the visitors' port, because a separate Actuator port has its own thread pool. Use
@@ -107,11 +107,13 @@ class Watchdog:
         machine.files.write(slot.runtime(".suspect"), "")
         process = machine.systemd.main_process(slot.unit)
         threads = numbers_in(read_report(machine.files, slot.runtime("/threads")))
-        earlier = [each for each in self._silences.get(slot.name, []) if each.process == process]
+        earlier = [
+            each for each in self._failed_probes.get(slot.name, []) if each.process == process
+        ]
         last = FailedProbe(
             process, processes.is_stopped(process), processes.ticks(process), threads
         )
-        self._silences[slot.name] = silences = [*earlier[-PROBES_IF_BUSY:], last]
+        self._failed_probes[slot.name] = silences = [*earlier[-PROBES_IF_BUSY:], last]
         has_sessions = slot.record.profile.saves_sessions and not handover.is_shared(
             machine.files, slot
         )

@@ -61,7 +61,9 @@ def await_readiness(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
             return ""
         final = (final or now + FINAL_SECONDS) if readiness.is_from_app else None
         if final and now >= final:
-            cure = _misplaced(machine.files, slot, url) or _advice_for_status(answer.status)
+            cure = _advice_for_moved_actuator(machine.files, slot, url) or _advice_for_status(
+                answer.status
+            )
             return f"readiness: {_describe(url, answer)}, and waiting does not change that. {cure}"
         if not final and now >= deadline and readiness != answer:
             return (
@@ -100,7 +102,7 @@ def _describe(url: str, answer: ProbeResponse) -> str:
     return f"{url} answered {answer.status}{redirect}"
 
 
-def _misplaced(files: Files, slot: HostSlot, url: str) -> str:
+def _advice_for_moved_actuator(files: Files, slot: HostSlot, url: str) -> str:
     app = read_description(files, slot)
     if not app or not app.actuator or not url.endswith(OF_ACTUATOR):
         return ""

@@ -130,7 +130,7 @@ class Actions:
         # The host's supervisor service must be running, so that it can roll back if this deploy
         # dies. If the service already runs, it notices the suspended (stopped) slot by itself.
         if not self._machine.systemd.is_active(self._slot.layout.supervisor_unit):
-            self._supervise()
+            self._restart_supervisor()
         exported_ids = self._order.id_lines if self._order.loads_exported else None
         changes.suspend(self._machine, self._slot, self._order.lock_id, exported_ids)
 
@@ -195,7 +195,7 @@ class Actions:
             until, run = self._order.until, self._order.lock_id
             record = self._slot.record._replace(until=until, is_past=False, drained_by=run)
             save_slot_record(self._machine.files, self._slot, record)
-            self._supervise()
+            self._restart_supervisor()
 
     def offer(self) -> None:
         if reason := handover.offer(self._machine, self._slot):
@@ -244,7 +244,7 @@ class Actions:
         elif is_shared:
             # The other slot is down, so it can't take over the stopped slot's sessions yet. The
             # supervisor service completes the handover when the other slot is running again.
-            self._supervise()
+            self._restart_supervisor()
 
     def log(self) -> None:
         since = int(self._began) - self._order.seconds
@@ -253,7 +253,7 @@ class Actions:
 
     def _require_all(self, moved: Moved) -> None:
         if moved.staying or moved.reason:
-            self._supervise()
+            self._restart_supervisor()
             raise FailedError(f"failure {moved.reason or HAVE_OPEN_REQUESTS}")
 
     def _require_release_for_redis(self) -> None:
@@ -303,7 +303,7 @@ class Actions:
         """
         left = handover.let_go(self._machine, self._slot, LET_GO_SECONDS)
         if left.sessions:
-            self._supervise()
+            self._restart_supervisor()
             self._machine.say(f"staying {left.sessions}")
             raise FailedError(f"failure {left.reason or HAVE_OPEN_REQUESTS}")
 
@@ -382,7 +382,7 @@ class Actions:
             if sessions.lost:
                 self._say_why_not_loaded()
 
-    def _supervise(self) -> None:
+    def _restart_supervisor(self) -> None:
         self._machine.systemd.restart(self._slot.layout.supervisor_unit, wait=False)
 
     def _fail(self, failure: str) -> NoReturn:
