@@ -62,7 +62,8 @@ class Profile(str, Enum):
 
     @classmethod
     def _missing_(cls, value: object) -> "Profile":
-        # Don't raise for an unknown value, or a deploy couldn't repair a host's corrupt files.
+        # Map an unknown name to NONE instead of raising. The name may come from a corrupt file on a
+        # host, and an exception would abort the deploy that could repair that file.
         return cls.NONE
 
     def __str__(self) -> str:

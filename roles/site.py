@@ -56,7 +56,8 @@ class RedisConnection:
     sentinels: tuple[str, ...] = ()
     sentinel_master: str = ""
     uses_tls: bool = False
-    # The CA of the kit's own Redis. If empty, the app uses Java's default trust store.
+    # The CA certificate of the Redis that the kit manages. If empty, the app uses Java's default
+    # trust store.
     ca: str = ""
 
 

@@ -17,8 +17,8 @@ PORT = "management.server.port"
 OWN_CONTEXT_PATH = "management.server.base-path"
 ADDRESS = "management.server.address"
 BASE_PATH = "management.endpoints.web.base-path"
-# The properties that change the URL of the health checks. The kit reads them from the operator's
-# settings, not from the JAR.
+# The properties that change the URL of the health checks. `find_actuator` sees their values only if
+# the operator's settings have them, because it doesn't read the JAR.
 HEALTH_URL_PROPERTIES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)
 LOOPBACK = "127.0.0.1"
 # The accepted values of management.server.address. The health checks connect to Actuator's separate
@@ -67,7 +67,10 @@ class Actuator:
 
 
 def path_on_site_port(url: str) -> str | None:
-    """Return the path of a URL from `Actuator.urls`; None if Actuator has a separate port."""
+    """Return the path of a URL from `Actuator.urls`, such as /actuator for ":8080/actuator".
+
+    Returns None if Actuator listens on a different port from the site.
+    """
     return url[url.index("/") :] if url.startswith(":") and "/" in url else None
 
 
@@ -84,7 +87,8 @@ def find_actuator(
     base_path = _path(properties, BASE_PATH, "/actuator")
     site = _path(properties, CONTEXT_PATH) + _path(properties, SERVLET_PATH)
     prefix = _path(properties, OWN_CONTEXT_PATH) if has_own_port else site
-    # If the context path is set inside the JAR, it can only be inferred from readiness_path.
+    # `properties` lacks a context path that is set inside the JAR. So if readiness_path points into
+    # Actuator, take the prefix from that path: /shop/actuator/health gives /shop.
     health = re.match(rf"({PATH.pattern}?){re.escape(base_path)}/health(/|\?|$)", readiness_path)
     if health and base_path:
         prefix = health[1]

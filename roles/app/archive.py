@@ -21,8 +21,8 @@ UNREADABLE = (
 # The signature that starts each entry of the central directory (the archive's list of files).
 DIRECTORY_ENTRY_SIGNATURE = b"PK\x01\x02"
 ENCRYPTED = 1
-# The fixed size of a local file header, and the offset of its two fields that hold the lengths of
-# the file name and the extra data.
+# A local file header precedes each file's data. HEADER_SIZE is the size of its fixed part. At
+# offset LENGTHS_AT, the header holds the lengths of the file name and of the extra field.
 HEADER_SIZE, LENGTHS_AT = 30, 26
 
 
@@ -55,8 +55,8 @@ def read_archive(stream: Any) -> ZipFile:
     archive = ZipFile(guarded)
     guarded.is_listing = False
     for entry in archive.infolist():
-        # Java can't read such entries either, and zipfile would decompress bzip2 or LZMA without a
-        # size limit.
+        # Reject encryption, and any compression other than Deflate. Java can't read such entries,
+        # and zipfile would decompress bzip2 or LZMA without a size limit.
         if entry.compress_type not in (ZIP_STORED, ZIP_DEFLATED) or entry.flag_bits & ENCRYPTED:
             raise LimitError(
                 f"only files that Java can unpack, unlike {shortened(entry.filename)}, which is "

@@ -19,7 +19,7 @@ from roles.engine.short_messages import shortened
 MANIFEST = "META-INF/MANIFEST.MF"
 # The number of checksum characters in a release's name: enough to avoid collisions on one site.
 RELEASE_LENGTH = 12
-# The folder of the sample app's classes.
+# A JAR with classes in this folder is the kit's sample app.
 SAMPLE = "BOOT-INF/classes/kit/sample/"
 # The name of the artifact in its release folder on the servers. Tomcat serves the static files of a
 # WAR only if the name ends in .war.

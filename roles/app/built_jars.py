@@ -8,15 +8,16 @@ from pathlib import Path
 
 # Matches the non-executable archives that Maven and Gradle create next to the app's JAR.
 BY_PRODUCT = re.compile(r"-(plain|sources|javadoc|tests)(?=\.[jw]ar$)|(?<=ar)\.original$")
-# Matches the version in a file name. A version starts with a number or a commit hash, and extends
-# to the file extension, because any suffix may change with the next build. The 2 in shop-2fa is
-# part of a word, not a version.
+# Matches the version in a file name, such as 1.2-SNAPSHOT in shop-1.2-SNAPSHOT.jar. A version
+# starts with a number or a commit hash. The match extends to the file extension, because any suffix
+# may change with the next build. A digit that is part of a word, as in shop-2fa.jar, doesn't match.
 VERSION = re.compile(
     r"(?<=[-_.])(?:(?:v|r|b|rc|build)?\d+|\d+\.\d\w*|\d{6}\w*|g?(?=[a-f]*\d)[\da-f]{7,40}"
     r"|[a-f]{7,8}|SNAPSHOT)(?:[-_.+~][^/]*)?(?=\.[jw]ar$)|(?<=[a-z])\d+\.\d[^/]*(?=\.[jw]ar$)",
     re.IGNORECASE,
 )
-# Suffixes that distinguish the app's JAR from other JARs of the same version.
+# Common classifiers. A classifier is a suffix that distinguishes the app's JAR from other JARs of
+# the same version, as in shop-1.0-exec.jar.
 CLASSIFIER = re.compile(
     r"-(exec|executable|boot|app|all|fat|uber|runnable|standalone|prod|production|staging)$"
 )
@@ -32,7 +33,7 @@ DEEPEST_MODULE = 6
 
 
 def matching_jars(path: Path) -> list[Path]:
-    """Return the files that match a path with * wildcards, except the build's by-products."""
+    """Return the files that match a path with * wildcards, except for BY_PRODUCT matches."""
     found = glob("*".join(map(escape, str(path).split("*"))))
     return [Path(each) for each in sorted(found) if not BY_PRODUCT.search(each)]
 

@@ -13,10 +13,11 @@ SIZES = {LONG: 8, DOUBLE: 8, 7: 2, 8: 2, 15: 3, 16: 2, 19: 2, 20: 2}
 
 @dataclass(frozen=True)
 class Annotation:
-    """An annotation of a method or field, or of the class if `member` is "".
+    """An annotation of the method or field named `member`, or of the class if `member` is "".
 
-    `values` maps each explicitly set element to a list of its values. Strings, integers and the
-    names of enum constants are all stored as text.
+    `values` has the elements that the source code sets, each as a list of strings. For example,
+    @Scheduled(fixedRate = 500) gives {"fixedRate": ["500"]}. An enum constant is stored as its
+    name.
     """
 
     type: str

@@ -18,7 +18,7 @@ MULTI_RELEASE = "META-INF.versions."
 # The annotations that enable Spring Session's indexed repository, which reconfigures the Redis
 # server at start-up.
 INDEXED = (b"EnableRedisIndexedHttpSession", b"EnableRedisIndexedWebSession")
-# The type of the bean with which an app replaces that reconfiguration.
+# An app that defines a bean of this type decides itself whether the Redis server is reconfigured.
 OWN_SETUP = b"ConfigureRedisAction"
 # Before Spring Session 3, this annotation enables the indexed repository.
 OLD_INDEXED = b"EnableRedisHttpSession"
@@ -26,15 +26,15 @@ OLD_SESSION = "/spring-session-data-redis-2."
 # Match the descriptors of methods that return a Redis connection factory or a cache manager.
 FACTORY = re.compile(rb"\)Lorg/springframework/data/redis/connection/[\w/]*ConnectionFactory;")
 CACHE_MANAGER = re.compile(rb"\)Lorg/springframework/[\w/]*CacheManager;")
-# Matches a connection factory that the code instantiates. A type that only appears in a signature
-# is followed by a semicolon, and doesn't match.
+# Matches the class name of a connection factory that the code instantiates. If the class is only
+# the type of a field or parameter, its name is followed by a semicolon, which the pattern excludes.
 CREATES_FACTORY = re.compile(rb"(lettuce/Lettuce|jedis/Jedis)ConnectionFactory(?![;$\w])")
 CACHE_ANNOTATION = re.compile(
     r"org\.springframework\.cache\.annotation\.Cache(able|Put|Evict|Config)"
 )
 OWN_CACHE_KEYS = (b"computePrefixWith", b"prefixCacheNameWith", b"disableKeyPrefix")
 CACHING = b"/EnableCaching;"
-# Names that a class contains if it uses a migration tool itself.
+# Maps class names to migration tools. Bytecode that contains such a name calls the tool directly.
 MIGRATION_TOOLS = {
     b"org/flywaydb/core/Flyway": "flyway",
     b"liquibase/Liquibase": "liquibase",

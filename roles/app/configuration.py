@@ -63,7 +63,10 @@ class Configuration:
         return self.resolved(self._text(name))
 
     def resolved(self, text: str) -> str:
-        """Return a text with its placeholders replaced, as far as the limits allow."""
+        """Return a text with its ${name} placeholders replaced.
+
+        Placeholders remain if the text needs more than MOST_REPLACEMENTS, or would grow too long.
+        """
         longest = len(text) + MAX_PLACEHOLDER_CHARACTERS
         for _ in range(MOST_REPLACEMENTS):
             if not (found := PLACEHOLDER.search(text)):
@@ -75,10 +78,10 @@ class Configuration:
         return text
 
     def values(self, name: str) -> list[str]:
-        """Return the elements of a list property, however it is written."""
+        """Return the elements of a list property, whether written as name=a,b or as name[0]=a."""
         spelling = re.compile(rf"{canonical(name)}(\[\d+\]|\d*)")
         found = [each for each in self.in_order if spelling.fullmatch(canonical(each.name))]
-        # Spring doesn't merge the lists of several sources.
+        # Use only the source with the highest precedence, because Spring doesn't merge lists.
         names = dict.fromkeys(each.name for each in found if each.source == found[-1].source)
         parts = (part for each in names for part in self.value(each).split(","))
         # A list from YAML or from the settings was stored with str(), so strip its brackets and

@@ -34,7 +34,7 @@ def bring_revision(
         server for server in servers if has_stored_revision(run.facts(server), revision.name)
     )
     names = {"release": revision.release, "revision": revision.name}
-    # A private folder, because a revision contains the app's secrets.
+    # TemporaryDirectory is readable only by its owner, which protects the secrets in the revision.
     with TemporaryDirectory() as folder:
         file = Path(folder) / "revision.tar"
         file.touch()

@@ -19,9 +19,9 @@ from roles.app.archive import Section, open_archive, stored_entry
 class Delta:
     """The bytes to upload for a JAR, and the instructions for reassembling the JAR.
 
-    `path` is a temporary file with the bytes, which is deleted with this object. `pieces` has one
-    line for each piece of the JAR, in order: `sent SIZE` for the next bytes of the upload, or `kept
-    SHA256` for a library that the server already has.
+    `path` is a temporary file with the bytes to upload. The file is deleted with this object.
+    `pieces` has one line for each consecutive piece of the JAR. `sent 4096` stands for the next
+    4096 bytes of the upload. `kept SHA256` stands for the server's library with that checksum.
     """
 
     def __init__(self, jar: Path, kept: Collection[str]) -> None:
@@ -41,12 +41,15 @@ class Delta:
 
 @cache
 def delta(jar: Path, kept: frozenset[str]) -> Delta:
-    """Return a JAR's delta, which all servers with the same libraries share."""
+    """Return a JAR's delta. It is cached, so that servers with the same libraries reuse it."""
     return Delta(jar, kept)
 
 
 def _pieces(jar: Path, kept: Collection[str]) -> Iterator[tuple[int, int, str | None]]:
-    """Yield where each piece starts and ends, and its SHA-256 if the server has it."""
+    """Yield the start offset, end offset and SHA-256 of each piece of the JAR.
+
+    The SHA-256 is None for a piece that must be uploaded.
+    """
     sent = 0
     libraries = _libraries(jar) if kept else ()
     for start, end, checksum in libraries:

@@ -8,7 +8,7 @@ from roles.app.artifact import Artifact
 SESSION = "spring-session-data-redis"
 OTHER_STORES = ("spring-session-jdbc", "spring-session-hazelcast", "spring-session-data-mongodb")
 BOOT_VERSION = re.compile(r"spring-boot-(\d+[\w.-]*)\.jar")
-# Spring Boot 4 has a starter for sessions in Redis.
+# The dependencies that an app needs for sessions in Redis, by Spring Boot's major version.
 SESSION_STARTERS = {
     3: (
         "org.springframework.boot:spring-boot-starter-data-redis",
@@ -30,7 +30,7 @@ def boot_version(artifact: Artifact) -> str | None:
 
 
 def boot_is_before(artifact: Artifact, *version: int) -> bool:
-    """Return whether the JAR's Spring Boot is older than `version`, given as 3, 1 for 3.1."""
+    """Return whether the JAR's Spring Boot is older than `version`; pass `3, 1` for 3.1."""
     found = boot_version(artifact)
     return found is not None and tuple(map(int, re.findall(r"\d+", found))) < version
 

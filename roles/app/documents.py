@@ -23,8 +23,9 @@ from roles.app.spring import canonical, flattened
 from roles.app.spring_yaml import read_yaml
 from roles.engine.short_messages import shortened
 
-# The files that Spring Boot reads in a JAR (Externalized Configuration). Profiles override plain
-# files, config/ overrides the root, and .properties overrides YAML.
+# Matches the configuration files that Spring Boot reads from a JAR. In Spring's order of
+# precedence, application-prod.yml overrides application.yml, a file in config/ overrides a file in
+# the root, and .properties overrides YAML.
 FILE = re.compile(
     r"(?P<config>config/)?application(-(?P<profile>[^/]+))?\.(?P<kind>properties|ya?ml)"
 )
@@ -32,8 +33,9 @@ KINDS = (".properties", ".yml", ".yaml")
 ON_PROFILE = canonical("spring.config.activate.on-profile")
 ON_PLATFORM = canonical("spring.config.activate.on-cloud-platform")
 IMPORT = canonical("spring.config.import")
-# The prefixes of properties that hold lists or profile expressions. Each element or operator in
-# them counts towards the limit on the number of values.
+# The prefixes of the properties whose values the kit parses further, as lists or as profile
+# expressions such as "prod & !eu". To bound that work, each comma or operator counts towards
+# MOST_VALUES in limits.py.
 EXPRESSION_PREFIXES = (canonical("spring.profiles"), canonical("spring.config"))
 INDEX = re.compile(r"\[\d+\]$")
 LONE_SURROGATE = re.compile(r"[\ud800-\udfff]")
@@ -94,8 +96,10 @@ def read_documents(archive: ZipFile, shown_as: str = "") -> tuple[Document, ...]
     """Read the configuration files of a JAR or a WAR; later documents override earlier ones.
 
     YAML that the kit can't parse is ignored, because Spring will either accept it or report the
-    error itself. If the files don't come from app_jar, `shown_as` names their setting, for use in
-    messages. Raises LimitError.
+    error itself. Raises LimitError.
+
+    `shown_as` is for an archive that was built from the files in a setting. With "app_files",
+    messages name a file as app_files['application.yml'] instead of by its path in the archive.
     """
     reader, found = _DocumentReader(archive), []
     for name in reader.names:
@@ -116,7 +120,7 @@ def read_documents(archive: ZipFile, shown_as: str = "") -> tuple[Document, ...]
 
 
 class _DocumentReader:
-    """Reads configuration files. The limits apply to their total, because all stay in memory."""
+    """Reads configuration files, and limits their total size, because they all stay in memory."""
 
     def __init__(self, archive: ZipFile) -> None:
         self._archive, self._allowance = archive, SizeBudget(CONFIGURATION_SIZE)
@@ -187,7 +191,8 @@ def read_properties(text: str, allowance: SizeBudget) -> tuple[list[Any], int | 
             parts.append({})
             continue
         joined = CONTINUATION.sub(r"\1", line[0]).lstrip(" \t\f")
-        # On a continuation line, # and ! begin a key and not a comment.
+        # After a line with only a backslash, Java reads a leading # or ! as part of the key. Escape
+        # the character, or the joined line would be parsed as a comment.
         if line[0].lstrip().startswith("\\") and joined.startswith(("#", "!")):
             joined = f"\\{joined}"
         try:

@@ -27,12 +27,15 @@ COMMENT = re.compile(r"\s#.*")
 COMMON_ESCAPES = {"\\": "\\", '"': '"', "$": "$", "`": "`", "\n": ""}
 DOTENV_ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "'": "'"}
 ESCAPE = re.compile(r"\\([\s\S])")
-# The format and path of the file that `init --adopt` wrote up to kit version 0.3.0. That file has
-# every value in single quotes, with each backslash doubled.
+# The command `init --adopt` takes over a hand-made site, and writes the app's variables to
+# ADOPTED_PATH. Up to kit version 0.3.0, it put every value in single quotes and doubled each
+# backslash, so the parser undoes the doubling for that path. ADOPTED_TEXT recognises a file in the
+# same format at any path.
 ADOPTED_TEXT = re.compile(r"(?:\w+='(?:\\[\\']|[^'\\])*+'\s*)+")
 ADOPTED_PATH = "private/*/app.env"
-# Matches property names that can't be converted to environment variables. A key in one of Spring's
-# maps, such as a logger name, would lose its exact spelling.
+# The parser converts a property name such as server.port to the variable SERVER_PORT. This pattern
+# matches the names that can't be converted, because their exact spelling matters. An example is the
+# map key in logging.level.com.shop.OrderService.
 MAP_KEY = re.compile(r"_|(^logging\.level|\.properties)\..*[A-Z-]")
 ASSIGNMENT = "expected NAME=value, with a name of letters, digits and _, and with closed quotes"
 
@@ -179,5 +182,5 @@ def _is_western(text: str) -> bool:
         is_in_word = run[0].isalpha() and before.isalpha() and (run[0].islower() or word.isupper())
         if len(run[0]) > (2 if is_in_word else 1):
             return False
-    # In Shift JIS, katakana begin with the byte that Windows-1252 decodes as ƒ.
+    # ƒ suggests Japanese text: its byte in Windows-1252 is the first byte of katakana in Shift JIS.
     return not re.search("[\ufffdƒ]", text)

@@ -33,7 +33,7 @@ COOKIE = "server.servlet.session.cookie"
 INTERNAL_PROXIES = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"
 FORWARDING = "SERVER_FORWARDHEADERSSTRATEGY"
 EXCLUDE = "SPRING_AUTOCONFIGURE_EXCLUDE"
-# Properties that the kit controls, and whose values must not be printed because of secrets.
+# The kit sets these properties, but must not print their values, which may contain secrets.
 SECRET = {"spring.data.redis.password", "spring.data.redis.url", "java.opts"}
 # The kit sets these properties if there are several Redis hosts. Operators can't set any
 # spring.data.redis.sentinel property.
@@ -100,9 +100,9 @@ def app_environment(
     secrets = secrets or {}
     defaults = _defaults(settings, peers.uses_tls)
     of_profile = parse_lines(_render_profile(settings, peers.redis, artifact, secrets))
-    # The session profile's list of excluded auto-configurations already includes the operator's
-    # exclusions. Apply that list after the setting app_environment, which could otherwise overwrite
-    # it with only the operator's exclusions.
+    # The template's value for EXCLUDE combines the kit's exclusions with the operator's. The
+    # setting app_environment may have the same variable with only the operator's exclusions. So set
+    # the combined value aside, and merge it after that setting at the end of this function.
     excluded = {EXCLUDE: of_profile.pop(EXCLUDE)} if EXCLUDE in of_profile else {}
     # Tomcat must also trust the app server's own address, because the health checks connect from
     # that address and send the same X-Forwarded headers as a load balancer.
@@ -193,8 +193,8 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
         "SPRING_SERVLET_MULTIPART_MAXFILESIZE": f"{settings.upload_limit_mb}MB",
         "SPRING_SERVLET_MULTIPART_MAXREQUESTSIZE": request_limit,
         "SERVER_TOMCAT_MAXSWALLOWSIZE": request_limit,
-        # With URL tracking, a visitor's first page has session IDs in its links, and its forms
-        # fail.
+        # By default, Tomcat also appends ;jsessionid=… to the URLs on a visitor's first page, which
+        # breaks the forms on that page.
         "SERVER_SERVLET_SESSION_TRACKINGMODES": "cookie",
         # Accept headers as large as the load balancers accept.
         "SERVER_MAXHTTPREQUESTHEADERSIZE": f"{MOST_REQUEST_HEADERS_KB}KB",
@@ -212,7 +212,7 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
 
 
 def plain_names(settings: AppSettings, uses_tls: bool, of_redis: Iterable[str]) -> frozenset[str]:
-    """Return the canonical names of the kit's variables that hold no secret."""
+    """Return the canonical names of the kit's variables whose values are safe to print."""
     own = {
         *OWNED,
         *SENTINEL,

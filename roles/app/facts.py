@@ -19,7 +19,8 @@ from roles.system.facts import SystemFacts
 class Revision:
     """A release and its settings that passed the health checks, as stored on a server.
 
-    `actuator` is the Actuator URL from the revision's environment.
+    `fingerprint` is a checksum of the environment file, the Spring properties, the systemd unit and
+    the release's name. `actuator` is the Actuator URL from the environment file.
     """
 
     name: str
@@ -52,7 +53,8 @@ class SlotFacts:
     release: str = text("")
     profile: Profile = fact(_profile)
     id: str = text("")
-    # The ID prefixes of the earlier slots whose sessions this slot has taken over.
+    # If this slot has taken over the sessions of earlier JVMs: the first characters of the slot ID
+    # (`id`) of each of those JVMs, separated by commas.
     families: str = text("")
     # When sessions move from Redis into memory, this slot gets each session whose ID starts with
     # one of these characters.
@@ -60,7 +62,8 @@ class SlotFacts:
     port: int = number(0)
     # The name of the session cookie, if the slot's JVM has reported it.
     cookie: str = text("")
-    # The Unix time at which draining ends, and whether the host has already acted on that deadline.
+    # `until` is the Unix time at which draining ends, or 0 if no deadline is set. `is_past` is true
+    # once the kit's supervisor service on the host has handled that deadline.
     until: int = number(0)
     is_past: bool = flag()
     # Whether a restart of the slot has begun, but not finished.
@@ -81,8 +84,8 @@ class SlotFacts:
     # means unknown.
     sessions: int | None = number()
     unsaveable: int | None = number()
-    # Whether `unsaveable` is unknown until an inspection, in which the JVM tries to serialize a
-    # sample of its sessions.
+    # Whether the kit must request an inspection to learn `unsaveable`. In an inspection, the JVM
+    # tries to serialize a sample of its sessions.
     needs_inspection: bool = flag()
     # The number of sessions that could not be inspected, such as busy or very large ones.
     unchecked: int = number(0)
@@ -106,12 +109,13 @@ class SlotFacts:
     kilobytes: int = number(0)
     # Whether a handover is in progress, during which both slots can serve every session.
     is_shared: bool = flag()
-    # The number of sessions that remain in a slot that is due to stop, and how many of them can't
-    # be moved. The rest are only busy at the moment.
+    # At the end of a handover, the old slot gives up its sessions in order to stop. `staying`
+    # counts the sessions that it still has. `unmovable` has the same value if a JVM has reported
+    # why the sessions can't move, and is 0 if they are only busy with requests.
     staying: int = number(0)
     unmovable: int = number(0)
-    # The number of sessions (or "unknown") that were lost since the last release, when the host
-    # restarted or stopped the slot on its own.
+    # How many sessions were lost when the supervisor service restarted or stopped the slot: a
+    # number or "unknown". The value is cleared when the next revision passes its health checks.
     lost: str | None = text()
 
 
@@ -143,12 +147,13 @@ def _inspected(slot: SlotFacts, result: SlotFacts) -> SlotFacts:
 
 @dataclass(frozen=True)
 class AppFacts(SystemFacts):
-    """Facts about an app server; None stands for what doesn't exist yet."""
+    """Facts about an app server. A field is None if the thing it describes doesn't exist yet."""
 
     app_user: str | None = text()
     has_app_group: bool = flag()
     folders: dict[str, str] = by_name("folder")
-    # Whether a previous kit version has lowered net.ipv4.tcp_retries2.
+    # Whether the host has the sysctl file with which previous kit versions lowered
+    # net.ipv4.tcp_retries2.
     has_short_tcp_timeout: bool = flag()
     java: str | None = text()
     java_version: int | None = number()
@@ -162,9 +167,11 @@ class AppFacts(SystemFacts):
     installed: tuple[str, ...] = all_of()
     # The version of each installed release whose JAR has one.
     versions: dict[str, str] = by_name()
-    # The releases whose files are intact. Only the running and the desired release are checked.
+    # The releases whose files are intact. Only the running release and the desired release (the one
+    # being deployed) are checked.
     whole: tuple[str, ...] = all_of()
-    # The checksums of the running release's libraries; empty if the desired release is installed.
+    # The checksums of the running release's library JARs, which an upload can omit. Empty if the
+    # desired release is already installed.
     libraries: tuple[str, ...] = all_of("library")
     # Whether the desired release (or the running release, if none is being deployed) lacks a class
     # data sharing archive for the installed Java.
@@ -174,9 +181,9 @@ class AppFacts(SystemFacts):
     healthy: str | None = text()
     revision: str | None = text()
     previous: str | None = text()
-    # `moved` is true if a deploy or another command has updated this server, but has not finished
-    # yet. `moved_at` is the Unix time of that update. `has_migrated` is true if the new revision
-    # has different database migrations from the previous revision.
+    # `moved` is true if a command such as `deploy` has updated this server, and is still running or
+    # was interrupted. `moved_at` is the Unix time of that update. `has_migrated` is true if the new
+    # revision has different database migrations from the previous revision.
     moved: bool = flag()
     moved_at: int = number(0)
     has_migrated: bool = flag()
@@ -195,8 +202,8 @@ class AppFacts(SystemFacts):
     with_own_redis: tuple[str, ...] = all_of()
     # The path of each revision's Java executable, if that executable no longer exists.
     missing_java: dict[str, str] = by_name()
-    # For each revision, the names of the password and URL variables that have a different value in
-    # the running revision.
+    # For each stored revision, the names of its password and URL variables that differ from the
+    # running revision. A rollback would restore these possibly outdated values.
     other_access: dict[str, str] = by_name()
     history: tuple[str, ...] = all_of()
     rolled_back: tuple[str, ...] = all_of("rolled-back")
@@ -211,9 +218,11 @@ class AppFacts(SystemFacts):
     exposed: bool = flag()
     port: int | None = number()
     running_user: str = text("")
-    # The path of a log file that the JVM has open.
+    # The path of a log file that the JVM has open. If the app runs as the user that the kit
+    # created, any open file in /var/lib/APP counts too. A second JVM would share the file.
     log_file: str = text("")
-    # The path of one file in the app's state folder that is not a log.
+    # The path of any one file in /var/lib/APP that is not a log. Such a file shows that the app
+    # stores data on disk, which two JVMs running side by side would share.
     state_file: str = text("")
     # The HTTP status of the readiness check; 0 if there was no response.
     answered: int | None = number()
@@ -237,7 +246,10 @@ class AppFacts(SystemFacts):
 
     @property
     def unwatched_since(self) -> int:
-        """The Unix time at which an unfinished deploy replaced this server's revision, or 0."""
+        """The Unix time at which an unfinished deploy replaced this server's revision, or 0.
+
+        That deploy may not have completed the watch (the monitoring of errors after the cutover).
+        """
         return self.moved_at if self.previous and self.previous not in self.rolled_back else 0
 
     @property

@@ -23,7 +23,8 @@ from roles.engine.member import Member
 from roles.engine.templates import render
 
 LIBRARY = Path(__file__).parent / "library"
-# Sandbox options for the app and for the code that release.sh runs.
+# systemd's sandbox options for the app's service. They also apply when scripts/release.sh and
+# scripts/archive.sh run code from a JAR.
 SANDBOX = (
     "NoNewPrivileges=yes",
     "CapabilityBoundingSet=",
@@ -58,7 +59,8 @@ def unpacking_sandbox(paths: AppPaths) -> tuple[str, ...]:
         *SANDBOX,
         f"UMask={PRIVATE_UMASK}",
         "PrivateNetwork=yes",
-        # No AF_UNIX: PrivateNetwork doesn't block socket files, such as a database's.
+        # Leave out AF_UNIX, because PrivateNetwork alone would still let the code connect to a Unix
+        # socket file, for example to reach a local database.
         "RestrictAddressFamilies=AF_INET AF_INET6",
         f"InaccessiblePaths=-{paths.configuration}",
     )

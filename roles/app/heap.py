@@ -21,7 +21,7 @@ def heap_mb(settings: AppSettings, memory_mb: int) -> int:
     from_variables = (environment.get(name, "") for name in JVM_VARIABLES)
     if size := _last(SIZE, *from_variables, settings.app_java_opts):
         return int(size[1]) * BYTES[size[2].lower()] // BYTES["m"]
-    # A percentage in JVM_VARIABLES has no effect, because the systemd unit sets its own percentage
-    # on the command line, which the JVM reads later.
+    # Ignore a percentage in variables such as JAVA_TOOL_OPTIONS. The systemd unit passes
+    # app_heap_percent on the command line, which overrides these variables.
     own = _last(PERCENTAGE, settings.app_java_opts)
     return int(memory_mb * (float(own[1]) if own else settings.app_heap_percent) / 100)

@@ -35,7 +35,7 @@ def active_profiles(
     given = (Document("", "", tuple(flattened(each))) for each in settings)
     entries: dict[str, list[Property]] = defaultdict(list)
     for each in _applying((*documents, *given), frozenset()):
-        # A group's name may be in brackets.
+        # Remove brackets, so that spring.profiles.group[prod] equals spring.profiles.group.prod.
         entries[canonical(re.sub(r"[][]", "", INDEX.sub("", each.name)))].append(each)
     # Unlike other lists, spring.profiles.include is merged from all documents.
     included = list_elements(entries[INCLUDE])
@@ -57,7 +57,7 @@ def _applying(documents: tuple[Document, ...], profiles: frozenset[str]) -> list
 
 
 def effective(properties: list[Property], name: str) -> list[Property]:
-    """Return the entries that set a property: several if a list has one entry per element.
+    """Return the entries that set a property. A list may have several, such as a[0] and a[1].
 
     Only the last document that sets the property counts, because Spring doesn't merge lists.
     """

@@ -55,8 +55,8 @@ def java_error(settings: AppSettings, facts: AppFacts, artifact: Artifact) -> st
     """Report why an app server's Java can't run the JAR; None if it can, or if that is unknown."""
     if settings.java_command and facts.java is None:
         if settings.app_user:
-            # java_command may be in the home folder of app_user, which the facts don't cover.
-            # scripts/surroundings.sh checks the path as that user.
+            # The facts omit a Java in a home folder, but an app that runs as app_user may use such
+            # a Java. scripts/surroundings.sh checks java_command as that user instead.
             return None
         return (
             f"java_command is {settings.java_command!r}: there is no such program that the app "

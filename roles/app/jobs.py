@@ -24,8 +24,9 @@ UNITS = {
     "MICROSECONDS": ("µs", 10**3),
     "NANOSECONDS": ("ns", 1),
 }
-# The description for each timing attribute of @Scheduled. The first attribute that is set is used.
-# initialDelay comes last, because a method runs just once only if it has no other timing attribute.
+# The description for each timing attribute of @Scheduled. `_schedule` uses the first attribute that
+# is set. initialDelay must come last, because its description "once" is wrong for a method that
+# also has fixedRate or fixedDelay.
 PERIODS = {
     "fixedRate": "every {}",
     "fixedDelay": "{} after each run",
@@ -77,7 +78,8 @@ def _schedule(annotation: Annotation, configuration: Configuration) -> str:
     written = {name: annotation.value(name) for name in ("cron", *periods)}
     given = [(name, text) for name, text in written.items() if text not in ("", "-1")]
     resolved = [(name, value) for name, text in given if (value := configuration.resolved(text))]
-    # A placeholder without a value is shown as it is written.
+    # If every attribute is a placeholder without a value, show the unresolved text, such as
+    # ${mail.cron}.
     for name, text in resolved or given:
         if name == "cron":
             return "" if text == "-" else f"cron {text}"

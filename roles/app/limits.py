@@ -22,7 +22,7 @@ MAX_PLACEHOLDER_CHARACTERS = 10_000
 
 
 class LimitError(Exception):
-    """Input is beyond a limit; the text is what was expected, such as "at most 4 MB"."""
+    """An input exceeds a limit. The message states the limit, such as "at most 4 MB"."""
 
 
 def check_size(size: int, limit: int) -> None:
@@ -52,7 +52,7 @@ class SizeBudget:
         """Count nested data as if it were flattened to one `full.name=value` line per value.
 
         Shared data, such as the target of a YAML alias, therefore counts each time it is used.
-        `name` is the length of the full name of `data`.
+        `name` is the total length of the keys that lead to `data`.
         """
         check_depth(depth)
         self.spend(1, name + _length(data))

@@ -18,7 +18,8 @@ CAUSE = re.compile(
     r'|(?:\\nCaused by: |"stack_trace": ?")([\w.$]+(?:Exception|Error)\b(?:[^"\\]|\\[^n])*)',
     re.MULTILINE,
 )
-# The kit's test visitors request this missing page on purpose, so its exception is ignored.
+# The kit's checks request this nonexistent page on purpose. An exception that names the page is
+# therefore never the root cause.
 MISSING_PAGE = "session-cluster-no-such-page"
 
 # Matches an error about a path that the app can't write to. That includes missing paths, because
@@ -28,7 +29,8 @@ UNWRITABLE_PATH = re.compile(
     r"file\.(?:AccessDenied|NoSuchFile)Exception: (/[^\s:]*)"
     r"|(/[^\s:(),]*):? \(?(?:Read-only file system|Permission denied|No such file or directory)"
 )
-# Errors of the logging setup, which name the path only in the lines after the exception.
+# Matches errors of the logging setup. They name the unwritable path only in later lines, so
+# `_advice` searches the whole log for that path.
 LOGGING = re.compile(r"Logback configuration error|Could not initialize Log")
 NO_CONNECTION = re.compile(
     r"ConnectException|NoRouteToHost|UnknownHost|SocketTimeout|Connection to \S+ refused"
@@ -79,7 +81,8 @@ def masked(text: str, secrets: Iterable[str]) -> str:
     lines = {line.strip() for secret in secrets for line in secret.splitlines()}
     for secret in sorted(filter(None, lines), key=len, reverse=True):
         text = text.replace(secret, "***").replace(quote(secret), "***")
-    # The JAR, or the older settings that a rollback restores, may have passwords not in `secrets`.
+    # Also mask every password in a URL. `secrets` lacks the passwords inside the JAR, and the older
+    # passwords that a rollback restores.
     text = without_url_passwords(text)
     # A log may contain visitors' input, including escape sequences that a terminal would execute.
     return "".join(c if c.isprintable() or c in "\n\t" else ascii(c)[1:-1] for c in text)

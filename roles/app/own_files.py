@@ -65,14 +65,17 @@ def files_sum(files: Mapping[str, bytes]) -> str:
 
 
 def configuration_in(files: Mapping[str, bytes]) -> tuple[Document, ...]:
-    """Return the files that Spring reads, such as application-prod.yml; raises RefusedError."""
+    """Parse the Spring configuration files among `files`, such as application-prod.yml.
+
+    Raises RefusedError if they exceed a limit.
+    """
     return _documents(tuple((name, files[name]) for name in files if "/" not in name))
 
 
 @cache
 def _documents(files: tuple[tuple[str, bytes], ...]) -> tuple[Document, ...]:
-    # Spring reads a folder by the same rules as a JAR, so build a JAR in memory to reuse its
-    # reader.
+    # Spring finds configuration files in a folder by the same rules as in a JAR. So pack the files
+    # into an in-memory JAR, which `read_documents` can parse.
     with ZipFile(BytesIO(), "w") as archive:
         for name, content in files:
             archive.writestr(CLASSES[0] + name, content)
@@ -83,7 +86,7 @@ def _documents(files: tuple[tuple[str, bytes], ...]) -> tuple[Document, ...]:
 
 
 def read_env_file(path: str) -> EnvFile:
-    """Return the variables of a .env file; raises RefusedError, without quoting the file."""
+    """Parse a .env file. Raises RefusedError, whose message never includes the file's content."""
     return _env_file(path, _content(path))
 
 

@@ -26,12 +26,13 @@ from roles.engine.short_messages import shortened
 FILE_SIZE = "spring.servlet.multipart.max-file-size"
 REQUEST_SIZE = "spring.servlet.multipart.max-request-size"
 FORM_SIZE = "server.tomcat.max-http-form-post-size"
-# Alternative properties for the same value, in Spring's order of precedence, highest first.
+# Each tuple lists alternative properties for one value, with the highest precedence first.
 SERVER_TIMEOUTS = ("server.servlet.session.timeout", "server.reactive.session.timeout")
 TIMEOUTS = ("spring.session.timeout", *SERVER_TIMEOUTS)
 NAMESPACES = ("spring.session.data.redis.namespace", "spring.session.redis.namespace")
-# `init` copies the app's values of these properties into spring_properties. It leaves the kit's
-# other defaults alone, because they must match the kit's nginx, Redis and health checks.
+# The kit has defaults for these properties. `init` preserves the app's values by copying them into
+# the setting spring_properties. It doesn't do that for other properties, whose values must match
+# the kit's nginx, Redis and health checks.
 COPIED = (
     FILE_SIZE,
     REQUEST_SIZE,
@@ -51,7 +52,8 @@ NOT_COMPARED = (EXCLUDE, "spring.profiles.active")
 # When `init --adopt` takes over a hand-made site, it derives settings from the old app's values of
 # these properties.
 ADOPTED = (
-    # The old app still listens on its port, so the new app needs a different port.
+    # The hand-made app keeps its port while the kit starts the new JVM, so the setting app_port
+    # differs from this property on purpose.
     "server.port",
     *TIMEOUTS,
     *NAMESPACES,
@@ -121,9 +123,10 @@ def overrides(
     names |= configured_names([settings.spring_properties]).intersection(map(canonical, COPIED))
     names -= set(map(canonical, NOT_COMPARED))
     if settings.app_user:
-        # app_user indicates an app that the kit has taken over with `init --adopt`. That command
-        # read these values from the server, whose configuration files may override the JAR. A
-        # difference from the JAR is therefore expected.
+        # The setting app_user indicates an app that the kit has taken over with `init --adopt`.
+        # That command derived the ADOPTED properties and spring_properties from the server, whose
+        # configuration files may override the JAR. So don't report differences from the JAR for
+        # them.
         names -= {*map(canonical, ADOPTED), *configured_names([settings.spring_properties])}
     documents = artifact.documents + settings.file_documents
     packaged = active_properties(documents, settings.active_profiles, *settings.given_properties)
@@ -186,8 +189,9 @@ def settings_for(properties: Mapping[str, str]) -> dict[str, Any]:
         # A negative size means unlimited. nginx must allow the largest request that the app
         # accepts.
         largest = MOST_UPLOAD_MB if min(sizes) < 0 else ceil(max(sizes) / BYTES["MB"])
-        # Never lower upload_limit_mb, which applies to all requests. A smaller limit in the app
-        # applies to only one kind of request, so it remains a Spring property.
+        # Only ever raise upload_limit_mb above its default, because it limits all requests. A
+        # smaller limit in the app applies to only one kind of request, such as forms, and is
+        # preserved in spring_properties instead.
         if largest > DEFAULT_REQUEST_MB:
             found["upload_limit_mb"] = min(largest, MOST_UPLOAD_MB)
     for port in given("server.port"):
@@ -198,7 +202,8 @@ def settings_for(properties: Mapping[str, str]) -> dict[str, Any]:
 
 def _session_timeout(time: str) -> str:
     seconds = 0 if time.startswith("-") else int(seconds_of(time, "s"))
-    # In Tomcat, a timeout of 0 or less means that sessions never expire.
+    # In Tomcat, a timeout of 0 or less means that sessions never expire. The closest value of the
+    # setting session_timeout is its maximum, 365d.
     if not 0 < seconds < YEAR:
         return "365d"
     if seconds % 60:
@@ -209,6 +214,7 @@ def _session_timeout(time: str) -> str:
 def can_be_copied(override: Override) -> bool:
     """Return whether `init` puts the app's value into spring_properties."""
     name = canonical(override.name)
-    # The validation of the settings would reject a shutdown timeout without a unit.
+    # Don't copy a shutdown timeout that has no unit, because the kit would reject it in
+    # spring_properties.
     is_valid = "timeout" not in name or bool(SPRING_TIME.fullmatch(override.own))
     return is_valid and name in map(canonical, COPIED)

@@ -79,8 +79,8 @@ def foreign_files(paths: AppPaths, entries: Entries) -> Iterator[str]:
     if is_app_server(paths, entries):
         return
     yield from filter(entries.__contains__, [*_other_units(paths), paths.current])
-    # An interrupted first deploy can leave releases and uploads without a service, so report the
-    # releases folder only if it contains anything besides the kit's releases and uploads.
+    # An interrupted first deploy can leave the kit's releases and uploads on a host that has no
+    # service yet. So the releases folder counts as foreign only if it contains something else.
     if any(
         f"{path}/{RELEASE_MARK}" not in entries and not basename(path).startswith("incoming")
         for path in entries
@@ -105,8 +105,8 @@ def foreign_to_app(paths: AppPaths, facts: AppFacts) -> Iterator[str]:
     is_own = has_run(paths, entries) and facts.app_user == f"{paths.home}:{SHELL}"
     for path in filter(entries.__contains__, named_folders(paths)):
         entry = entries[path]
-        # A data folder must be empty, because systemd makes the app's user the owner of everything
-        # in that folder.
+        # An existing data folder, such as /var/lib/APP, is usable only if it is empty, because
+        # systemd would make the app's user the owner of all its content.
         is_free = entry.is_unused_folder if path in _data_folders(paths) else entry.is_usable_folder
         if not is_free and not (is_own and entry.owner in ("root", name)):
             yield path

@@ -1,4 +1,4 @@
-"""Recognizes secrets in the app's configuration: by a name, or by their place in a URL."""
+"""Recognises secrets in the app's configuration, by the property name or the place in a URL."""
 
 import re
 

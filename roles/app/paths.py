@@ -17,8 +17,8 @@ class AppPaths(SitePaths):
     unit_file = AppPath("/etc/systemd/system/{app}.service")
     configuration = AppPath("/etc/{app}")
     properties_file = AppPath("/etc/{app}/application.yml")
-    # The folder in which the app finds the files of the setting app_files. Each slot sees its own
-    # version at this path.
+    # The folder in which the app finds the files of the setting app_files. Each slot's JVM has a
+    # private mount at this path, so the two slots can have different files.
     app_files_folder = AppPath("/etc/{app}/files")
     home = AppPath("/opt/{app}")
     releases = AppPath("/opt/{app}/releases")
@@ -30,8 +30,9 @@ class AppPaths(SitePaths):
     app_state = AppPath("/var/lib/{app}")
     app_logs = AppPath("/var/log/{app}")
     app_cache = AppPath("/var/cache/{app}")
-    # The next three paths are prefixes, to which @blue or @green is appended. `app_temporary` is a
-    # slot's /tmp. Root owns its parent folder, so that the app can't replace it with a symlink.
+    # The next three paths are prefixes, to which @blue or @green is appended. `app_temporary` is
+    # mounted as a slot's /tmp. Its parent folder belongs to root, so that the app can't put a
+    # symlink in the place of `app_temporary`.
     app_temporary = AppPath("/var/cache/session-cluster/{app}")
     saved_sessions = AppPath("/var/lib/session-cluster-sessions/{app}")
     slot_runtime = AppPath("/run/session-cluster-{app}")
@@ -45,7 +46,8 @@ class AppPaths(SitePaths):
     unit_options = AppPath("/usr/local/lib/systemd/system/{app}.service.d/zz-log.conf")
     supervisor_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-slots.service")
     supervisor_program = AppPath("/var/lib/session-cluster/{app}/supervisor.py")
-    # The unit that records the checksum of the files that a slot starts from.
+    # The unit that records a checksum of a slot's configuration files when the slot starts. The kit
+    # uses the checksum to detect files that have changed since.
     sum_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-sum@.service")
     # The files that previous kit versions installed for both slots.
     earlier_shared_paths = AppPath(

@@ -35,7 +35,10 @@ INTERNAL_PATTERNS = (
 
 
 def internal_proxies(addresses: Iterable[str]) -> str | None:
-    """Return a regex for Tomcat's default proxies plus `addresses`; None if they add nothing."""
+    """Return a regex that matches Tomcat's default proxies and `addresses`.
+
+    Returns None if Tomcat already trusts all of `addresses` by default.
+    """
     others = [
         address
         for address in addresses
@@ -47,6 +50,6 @@ def internal_proxies(addresses: Iterable[str]) -> str | None:
 def _pattern(address: str) -> str:
     parsed = ip_address(address)
     if isinstance(parsed, IPv6Address):
-        # Java's notation: no leading zeros in a group, and no :: for groups of zeros.
+        # Tomcat matches the address as Java prints it: 2001:db8::1 becomes 2001:db8:0:0:0:0:0:1.
         return ":".join(f"{int(group, 16):x}" for group in parsed.exploded.split(":"))
     return re.escape(address)

@@ -1,4 +1,4 @@
-"""Finds the classes of an app that need Redis in every session profile."""
+"""Finds the classes of an app that need Redis, whatever the setting session_profile is."""
 
 import re
 from collections.abc import Collection
@@ -9,8 +9,8 @@ from roles.app.profile_expression import accepts
 
 SESSION_ANNOTATION = re.compile(r"EnableRedis(Indexed)?(Http|Web)Session")
 PROFILE = "org.springframework.context.annotation.Profile"
-# Matches the use of a RedisTemplate. Classes with @Bean methods don't count, because merely
-# defining a template stores nothing in Redis.
+# Matches the use of a RedisTemplate. `RedisNeeds.add` ignores a match in a class with @Bean
+# methods, which probably only defines the template and stores nothing in Redis.
 TEMPLATE = re.compile(rb"data/redis/core/\w*(Template|Operations)")
 OTHER_DATA = re.compile(
     rb"data/redis/(core/RedisHash;|cache/RedisCacheManager|listener/\w*ListenerContainer)"

@@ -13,10 +13,12 @@ ORIGINAL = "original"
 def rollback_target_revision(all_facts: Mapping[str, AppFacts], named: str) -> Revision:
     """Return the target revision of a rollback; raises RefusedError if there is none.
 
-    The target is the `named` release or revision, or by default the predecessor of the newest
-    running revision. The default skips revisions that were already rolled back, so that an
-    interrupted rollback resumes with the same target. `all_facts` has the facts of each app server.
-    New and reinstalled servers don't affect the choice.
+    The target is the `named` release or revision. If `named` is empty, the target is the revision
+    that was deployed before the newest running revision. Revisions that a rollback has already
+    replaced are skipped, so that an interrupted rollback resumes with the same target.
+
+    `all_facts` has the facts of each app server. New and reinstalled servers don't affect the
+    choice.
     """
     kept = {revision.name: revision for facts in all_facts.values() for revision in facts.revisions}
     order = [name for name in _history(all_facts.values()) if name in kept]
@@ -50,9 +52,9 @@ def require_running_revision(all_facts: Mapping[str, AppFacts], profile: Profile
 
 
 def _history(all_facts: Collection[AppFacts]) -> Sequence[str]:
-    # Each server keeps a history of its revisions. Use the history that contains the current
-    # revisions of the most servers. The longest history could belong to a server that has missed
-    # the recent deploys.
+    # Each server records the order in which it ran its revisions. Prefer the history that includes
+    # the current revision of as many servers as possible. Length only breaks ties, because the
+    # longest history could belong to a server that has missed the recent deploys.
     running = [facts.revision for facts in all_facts]
     return max(
         (facts.history for facts in all_facts),
@@ -82,7 +84,9 @@ def _before(
     left = {name for facts in all_facts for name in facts.rolled_back}
     draining = [facts.slot("draining") for facts in all_facts]
     if running.isdisjoint(left) and any(s.revision in left and not s.until for s in draining):
-        # A rollback was interrupted after its cutover, so its target is already running.
+        # A rolled-back revision is still draining, and has no deadline (`until`) yet. This means
+        # that a rollback was interrupted after its cutover. Resume that rollback, whose target is
+        # already running.
         return kept[max(filter(None, running), key=order.index)]
     newest = max(order.index(name) for name in running if name) if running else 0
     if older := [name for name in order[:newest] if name not in left]:

@@ -41,8 +41,8 @@ FileName = Annotated[
     ),
 ]
 ACCOUNT = "[A-Za-z_][A-Za-z0-9_.-]*"
-# Rejects % and backslashes, which systemd would interpret, and a trailing space, which it would
-# drop.
+# The pattern for app_working_directory, which is written into a systemd unit. It rejects % and
+# backslashes, which systemd would interpret, and a trailing space, which systemd would drop.
 WORKING_DIRECTORY = r"^(/|/[^\x00-\x1f\x7f-\x9f%\\]*[^\x00-\x20\x7f-\x9f%\\])?$"
 
 
@@ -182,7 +182,7 @@ class AppSettings(SiteSettings):
 
     @property
     def file_documents(self) -> tuple[Document, ...]:
-        """Spring's configuration in app_files."""
+        """The parsed Spring configuration files among app_files, such as application.yml."""
         return configuration_in(read_app_files(self.app_files)) if self.app_files else ()
 
     @property

@@ -60,8 +60,8 @@ ACCEPTED = "a string, a number, true or false, null, a list or a dictionary"
 SHUTDOWN_PHASE = "SPRING_LIFECYCLE_TIMEOUTPERSHUTDOWNPHASE"
 # The time limit of each phase of Spring's shutdown, such as finishing open requests.
 SHUTDOWN_SECONDS = 20
-# The number of shutdown phases to allow time for: open requests, background work such as queue
-# listeners, and the beans that both depend on.
+# systemd's stop timeout allows for this many phases: finishing open requests, stopping background
+# work such as queue listeners, and stopping the beans that the requests and listeners use.
 SHUTDOWN_PHASES = 3
 # Extra time for the JVM to exit.
 SPARE_SECONDS = 10
@@ -195,12 +195,12 @@ def stop_seconds(*settings: Mapping[str, Any]) -> int:
 def boot2_variables(environment: Mapping[str, str], configured: Set[str]) -> dict[str, str]:
     """Return aliases of the kit's environment variables, with the names that Spring Boot 2 reads.
 
-    The value of each alias is a ${NAME} reference to the original variable, so that a password or
-    address only has to be changed in one place. roles/agent/slots/environment.py applies the same
-    naming rule on the hosts.
+    An example is SPRING_REDIS_HOST=${SPRING_DATA_REDIS_HOST}. Each alias refers to the original
+    variable, so that a password or address only has to be changed in one place.
+    roles/agent/slots/environment.py applies the same naming rule on the hosts.
 
     `configured` has the canonical names of the operator's properties. If they include a Redis
-    address, the Redis aliases are omitted, so that the app doesn't use the kit's credentials for
+    address, the Redis aliases are omitted, so that the app doesn't send the kit's credentials to
     the operator's Redis.
     """
     has_own_redis = not configured.isdisjoint(

@@ -25,8 +25,9 @@ def read_yaml(content: bytes | str, allowance: SizeBudget) -> list[Any] | None:
         try:
             return _Builder(yaml.parse(content, parser), allowance).documents()
         except (yaml.YAMLError, ValueError, OverflowError) as error:
-            # libyaml reads ahead, so it may hit its own nesting limit before the kit's lower limit
-            # is checked. Raise the kit's LimitError in that case too.
+            # libyaml reads ahead, so it may reach its own nesting limit before `_Builder` reaches
+            # the kit's lower limit. Report that as a LimitError, which check_depth raises, rather
+            # than as invalid YAML.
             if "maximum nesting depth" in str(error):
                 check_depth(MOST_LEVELS + 1)
     return None

@@ -52,7 +52,8 @@ def restore_tcp_timeout(run: AppRun, member: Member) -> Commands:
 def install_slots(run: AppRun, member: Member) -> Commands:
     """Install the files that both slots (the server's two JVM instances) share.
 
-    If the app is still running from a kit version that had no slots, its JVM is assigned to a slot.
+    If the running JVM was started by a previous kit version without slots, that JVM is assigned to
+    a slot.
     """
     shared = shared_files(run.settings, member.url_address)
     if run.facts(member).shared_by_slots != shared_sum(shared):
@@ -102,7 +103,10 @@ def _release_variables(run: AppRun, release: str, java: str) -> dict[str, str]:
 
 
 def archive_service(run: AppRun, release: str, java: str) -> dict[str, str]:
-    """Return the variables with which background.sh runs archive.sh for a release."""
+    """Return the variables for background.sh, which starts a script as a background service.
+
+    The script is archive.sh, which creates the release's class data sharing archive.
+    """
     variables = {**step_variables(run), **_release_variables(run, release, java)}
     return {"service": run.settings.paths.archive_unit, "text": script_text("archive", variables)}
 
@@ -161,8 +165,8 @@ def prepare(run: AppRun, member: Member) -> None:
         name="Create the app's folder",
         prepare=files.directory,
         path=run.settings.paths.home,
-        # Anyone who can write to this folder could redirect where root unpacks releases, and change
-        # what the systemd unit starts.
+        # Only root may write to this folder. Any other user with write access could redirect where
+        # root unpacks releases, and change what the systemd unit starts.
         user="root",
         group="root",
         mode="755",

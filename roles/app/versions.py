@@ -7,7 +7,8 @@ from zipfile import ZipFile
 from roles.app.archive import read_entry
 from roles.app.limits import CLASS_SIZE
 
-# A version with any other character is ignored, because versions end up in scripts and terminals.
+# The accepted form of a version. It allows only harmless characters, because the version is passed
+# to shell scripts and printed in terminals.
 VERSION = rb"([0-9A-Za-z][0-9A-Za-z._+-]{0,59})[ \t]*\r?$"
 BUILD_INFO = re.compile(r"((BOOT|WEB)-INF/classes/)?META-INF/build-info\.properties")
 POM_PROPERTIES = re.compile(r"META-INF/maven/[^/]+/[^/]+/pom\.properties")
@@ -27,8 +28,8 @@ def _sources(archive: ZipFile, manifest: bytes) -> Iterator[tuple[bytes, bytes]]
     yield b"Implementation-Version:", manifest
     for pattern, name in ((BUILD_INFO, rb"build\.version="), (POM_PROPERTIES, b"version=")):
         found = [each for each in archive.infolist() if pattern.fullmatch(each.filename)]
-        # Several matches are ambiguous, because a shaded JAR also has these files for its
-        # libraries.
+        # Use the file only if there is exactly one. A shaded JAR also has such a file for each
+        # library, and the kit can't tell which file describes the app.
         if len(found) == 1 and found[0].file_size <= CLASS_SIZE:
             yield name, read_entry(archive, found[0].filename, CLASS_SIZE)
 

@@ -18,7 +18,7 @@ def sshd_options() -> dict[str, str]:
 
 
 def kernel_settings() -> dict[str, str]:
-    """Return the kernel settings by name; a name may contain a *."""
+    """Return the baseline's sysctl values by name. A name may contain the wildcard *."""
     return dict(line.lstrip("-").split(" = ") for line in _lines(BaselinePaths.kernel_baseline))
 
 

@@ -1,10 +1,13 @@
-"""Paths of the hardening of sshd and the kernel."""
+"""Paths of the baseline: the configuration files that harden sshd and the kernel."""
 
 from roles.engine.paths import AppPath, EnginePaths
 
 
 class BaselinePaths(EnginePaths):
-    """The hardening files that all apps on a host share, and a marker file per app using them."""
+    """All apps on a host share these files, except `baseline_mark`.
+
+    `baseline_mark` is an empty file which records that one app uses the baseline.
+    """
 
     baseline_mark = AppPath("/var/lib/session-cluster/{app}/baseline")
     sshd_baseline = "/etc/ssh/sshd_config.d/10-session-cluster.conf"

@@ -1,4 +1,4 @@
-"""Settings of the hardening."""
+"""The setting for the baseline: the optional hardening of sshd and the kernel."""
 
 from roles.engine.setting_types import RoleSettings, setting
 

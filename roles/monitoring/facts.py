@@ -7,6 +7,9 @@ from roles.engine.facts import text
 
 @dataclass(frozen=True)
 class MonitoringFacts:
-    """`metrics` is the checksum of the script and its units, or "stopped" for a stopped timer."""
+    """`metrics` is the checksum of the script that writes the metrics and of its systemd units.
+
+    The value is "stopped" if the timer isn't active, and None if the script isn't installed.
+    """
 
     metrics: str | None = text()

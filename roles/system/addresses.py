@@ -10,8 +10,9 @@ LOCAL_INTERFACES = ("docker", "br-", "virbr", "lxdbr", "lxcbr", "cni", "podman")
 def candidates(facts: SystemFacts) -> list[str]:
     """Return the addresses at which other hosts may reach a host, the best first.
 
-    The ranking prefers the IP version of the SSH connection, then private addresses, then the
-    address at which SSH arrives.
+    Addresses with the same IP version as the kit's SSH connection come first. Within an IP version,
+    private addresses come before public ones. The next criterion prefers the address on which the
+    host accepted the SSH connection.
     """
     ssh = next((each for each in facts.addresses if str(each.network.ip) == facts.ssh_to), None)
 
@@ -20,8 +21,9 @@ def candidates(facts: SystemFacts) -> list[str]:
             each.network.version != (ssh.network.version if ssh else 4),
             not each.network.ip.is_private,
             each != ssh,
-            # A private address on the same interface as the public address often reaches only the
-            # provider's gateway, so prefer other interfaces.
+            # At hosting providers, a private address on the public interface often reaches only the
+            # provider's gateway. Assume that SSH uses the public interface, and prefer other
+            # interfaces.
             ssh is not None and each.interface == ssh.interface,
         )
 
@@ -33,7 +35,10 @@ def candidates(facts: SystemFacts) -> list[str]:
 
 
 def address_error(member: Member, facts: SystemFacts) -> str | None:
-    """Return an error if no interface has the host's configured address; None if unknown or OK."""
+    """Return an error if no interface has the address that the inventory gives for the host.
+
+    Returns None if an interface has that address, or if the host's addresses are unknown.
+    """
     found = candidates(facts)
     if not found or any(str(each.network.ip) == member.address for each in facts.addresses):
         return None

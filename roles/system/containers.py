@@ -7,7 +7,8 @@ from roles.agent.facts import Found
 
 # The processes that hold a port for a container of Docker or Podman.
 PROXIES = ("docker-proxy", "dockerd", "rootlesskit", "conmon", "rootlessport", "slirp4netns")
-# The unit of a container that uses the host's network.
+# Matches the systemd scope of a container. A listening process is in such a scope if its container
+# uses the host's network.
 SCOPE = re.compile(r"(docker|libpod)-[0-9a-f]{64}\.scope")
 PUBLISHED = re.compile(
     r"(-d (?P<address>\S+) )?(! -i \S+ )?-p (?P<protocol>tcp|udp) .*--dport (?P<port>\d+) "

@@ -21,7 +21,8 @@ class PathEntry:
     mode: str
     target: str = ""
     is_marked: bool = False
-    # Whether this is an empty folder, or a file without text, which a power cut can leave behind.
+    # Whether this is an empty folder, or a file without text. A power cut can leave one of the
+    # kit's files without text, and so without the mark.
     is_empty: bool = False
 
     @property
@@ -53,7 +54,7 @@ def read_entries(found: Found) -> Entries:
 
 
 def has_run(paths: EnginePaths, entries: Entries) -> bool:
-    """Return whether any version of the kit has ever locked the host for this app."""
+    """Return whether any kit version has ever taken this app's deploy lock on the host."""
     return paths.lock_guard in entries
 
 

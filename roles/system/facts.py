@@ -94,10 +94,11 @@ class SystemFacts:
     )
     listeners: tuple[Listener, ...] = facts(_listeners)
     neighbours: tuple[Neighbour, ...] = all_of("neighbour", _neighbour)
-    # What exists at the paths that are named after the app.
+    # The existing files, folders and links that are named after the app, such as /etc/APP, by path.
     entries: Entries = facts(read_entries)
     addresses: tuple[HostAddress, ...] = all_of("address", _host_address)
-    # The host's local address of the kit's SSH connection, after any NAT.
+    # The address on which the host accepted the kit's SSH connection. Behind NAT, it differs from
+    # the address that the kit connected to.
     ssh_to: str | None = text()
     # The deploy lock, and the seconds since its last renewal.
     lock: str | None = text()

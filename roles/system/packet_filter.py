@@ -16,7 +16,10 @@ def iptables_for(address: str) -> str:
 def opening_command(
     rules: Sequence[str], iptables: str, port: int, source: str | None
 ) -> str | None:
-    """Return the command that opens a port to `source` (None: everyone); None if it is open."""
+    """Return the command that opens a port to the address `source`; None if the port is open.
+
+    If `source` is None, the port must be open to every address.
+    """
     policy = "DROP" if "-P INPUT DROP" in rules else "ACCEPT"
     if (_verdict(rules, "INPUT", port, source) or policy) not in BLOCKING:
         return None

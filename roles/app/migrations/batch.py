@@ -1,4 +1,8 @@
-"""Tracks the objects that a release's migrations create, and their risks."""
+"""Tracks the database objects that pending migrations create, and collects the risks found.
+
+A risk is a way in which a migration may break the running release, which keeps using the database
+while the new release migrates it.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -21,9 +25,10 @@ class NewColumn:
     changed_by: int
     # Whether the column may have existed already, for example if it was added with IF NOT EXISTS.
     may_be_old: bool = False
-    # Whether existing rows may hold values other than the default, for example after an UPDATE.
-    # Adding a constraint can then succeed even if the default violates the constraint, which would
-    # make the running release's INSERTs fail.
+    # Whether existing rows may hold values other than the default, for example after an UPDATE. The
+    # database validates a new constraint only against existing rows, so it may then accept a
+    # constraint that the default violates. The running release's INSERTs use the default, and would
+    # fail.
     is_filled: bool = False
 
     @property
@@ -47,8 +52,9 @@ class Batch:
         # The previous statement if it was a query, kept to avoid parsing the same query again.
         self.last_query = ""
         self.new: set[str] = set()
-        # Objects that were dropped with IF EXISTS, and that no earlier migration mentions. If such
-        # an object is created next, the DROP was only a precaution.
+        # Objects that were dropped with IF EXISTS, and that no applied migration mentions. If the
+        # same migration then creates such an object, the DROP was only a precaution and counts as
+        # no risk.
         self.cleared: set[str] = set()
         self.possibly_new: set[str] = set()
         # Temporary tables. Each may shadow an existing table of the same name until it is dropped.
@@ -57,12 +63,16 @@ class Batch:
         self._found: dict[int, list[tuple[Risk, str]]] = defaultdict(list)
 
     def report(self, risk: Risk, reason: str, about: str = "") -> None:
-        """Record a risk for the current migration, unless `about` names a newly created object."""
+        """Record a risk for the current migration. `about` names the affected object, if any.
+
+        Every risk to an object in `new` is ignored. For an object in `possibly_new`, only risks of
+        the level "unknown" are ignored.
+        """
         if about not in self.new and not (risk == "unknown" and about in self.possibly_new):
             self._found[self.current].append((risk, reason))
 
     def forget_new_objects(self) -> None:
-        """Stop treating the objects and columns created so far as new: they may have existed."""
+        """Treat the objects and columns created so far as if the running release may use them."""
         self.new.clear()
         self.possibly_new.clear()
         for column in self.columns.values():
@@ -100,7 +110,7 @@ class Batch:
                 self.columns[key].has_default = False
 
     def restore(self, name: str) -> None:
-        """Withdraw the current migration's "drops" risk for an object that it fully recreates."""
+        """Withdraw the risk "drops NAME" from the current migration, which recreates the object."""
         found = self._found[self.current]
         found[:] = [each for each in found if each != ("breaking", f"drops {name}")]
 
@@ -111,10 +121,11 @@ class Batch:
             self.new.add(new)
 
     def create(self, name: str, is_table: bool, identity: str) -> None:
-        """Record a newly created object.
+        """Record a newly created object under the key `identity`, such as "view loans".
 
-        If an object other than a table was dropped before, the risk of the drop is lowered to
-        "unknown", because a recreated view or routine may work as it did.
+        If a pending migration has dropped the object before, the risk of that DROP is lowered from
+        "breaking" to "unknown", because a recreated view or routine may still work. Dropping a
+        table remains "breaking", because its rows are lost.
         """
         dropped = ("breaking", f"drops {name}")
         if not is_table:
@@ -126,7 +137,8 @@ class Batch:
 
     def verdicts(self, count: int) -> list[tuple[Risk, str]]:
         """Return each migration's greatest risk, with the first reason for it."""
-        # Check NOT NULL columns only now, because any statement could add or drop their default.
+        # New NOT NULL columns are checked only at the end, because a later statement may add or
+        # drop a column's default.
         self._report_required_columns()
         return [_worst(self._found[number]) for number in range(count)]
 

@@ -106,8 +106,8 @@ def as_sql(change: Node) -> str:
             delimiter = change["endDelimiter"].replace("\\n", "").replace("\\", "").strip()
             if delimiter in ("", "$$"):
                 return script
-            # Replace the custom delimiter with semicolons. Existing semicolons still separate
-            # statements, because the text between two delimiters may hold several.
+            # Replace the change's endDelimiter with semicolons. Keep the existing semicolons as
+            # separators, because the text between two delimiters may hold several statements.
             return re.sub(rf"(?m)(?<!\*){re.escape(delimiter)}[ \t]*$", ";", script)
         case "addColumn":
             return _filled(ALTER, change) + ", ".join(map(_added, columns))
@@ -169,8 +169,9 @@ def _added(column: Node) -> str:
             r"(?i)serial|\b(DEFAULT(?!\s+NULL)|GENERATED|AUTO_INCREMENT)\b", column["type"]
         )
     )
-    # The real column type depends on the database. json is a safe stand-in, because the kit never
-    # treats a later change from json to another type as a harmless widening.
+    # The real SQL type depends on the database, so use json for every column. With a guess such as
+    # varchar, the kit could wrongly rate a later type change as a harmless widening. No type counts
+    # as wider than json.
     parts = [f"ADD COLUMN {_names(column['name'])} json"]
     if _is_required(column):
         parts.append("NOT NULL")
@@ -192,5 +193,5 @@ def _filled(template: str, change: Node) -> str:
 
 
 def _names(names: str) -> str:
-    """Quote names, because they may be keywords."""
+    """Quote each name in a comma-separated list, because a name may be an SQL keyword."""
     return ", ".join(f"`{name.strip().replace('`', '')}`" for name in names.split(","))

@@ -25,7 +25,8 @@ from roles.app.migrations.migration import Migration, checksum_of, checksum_of_p
 END_RECORD, POSITION = b"PK\x05\x06", slice(16, 20)
 # The maximum size of the end record, including the archive's comment.
 END_SIZE = 22 + 2**16
-# The extensions of the files that an unreadable changelog might include.
+# The extensions of the files that a Liquibase changelog can include. `ClassPath.opaque` puts all
+# such files into its checksum.
 INCLUDED = (".csv", ".groovy", ".json", ".sql", ".xml", ".yaml", ".yml")
 PREFIX = re.compile(r"^(optional:)?(classpath\*?:)?/*")
 
@@ -89,7 +90,7 @@ class ClassPath:
         return content
 
     def checksum(self, path: str) -> str:
-        """Return the checksum of a file of any size, without its line endings."""
+        """Return a file's checksum, ignoring line endings. The size limits don't apply."""
         try:
             return checksum_of_parts(part.replace("\n", "") for part in self._parts(path))
         except UNREADABLE:
@@ -110,10 +111,10 @@ class ClassPath:
         return text.replace("\r\n", "\n").replace("\r", "\n")
 
     def opaque(self, place: str) -> Migration:
-        """Return a placeholder migration for an unreadable location.
+        """Return a stand-in migration for a file or location that the kit can't read.
 
-        The placeholder's checksum covers the files that the location might include, so that a
-        change to any such file is reported as a pending migration.
+        The stand-in's checksum covers every file that `place` might contain or include. If such a
+        file changes, the stand-in is reported as a pending migration.
         """
         folder = place.partition("{")[0]
         checksums = [
@@ -139,7 +140,10 @@ class ClassPath:
                     self._files.setdefault(name, (archive, name))
 
     def _list_of_files(self, library: ZipInfo) -> bytes:
-        """Return a nested JAR's list of files as bytes; searching is much faster than parsing."""
+        """Return a nested JAR's central directory (its list of files), unparsed.
+
+        Searching these bytes for a name is much faster than opening the JAR with zipfile.
+        """
         with self._stream(library) as stream:
             stream.seek(-min(END_SIZE, library.file_size), SEEK_END)
             _, record, fields = stream.read(END_SIZE).rpartition(END_RECORD)

@@ -27,7 +27,7 @@ class Applies(IntEnum):
 
 
 class Conditions:
-    """The app's database, contexts and labels, and the properties that are defined so far."""
+    """Decides which changelog elements apply to the app, and substitutes ${property} values."""
 
     def __init__(self, configuration: Configuration, vendor: str) -> None:
         self._configuration, self._vendor = configuration, vendor
@@ -88,8 +88,8 @@ class Conditions:
         names = dbms.replace(",", " ").split()
         if not names or "all" in names:
             return Applies.YES
-        # A trailing comma means that the list was cut off: in formatted SQL it ends at the first
-        # space.
+        # In a changelog in SQL format, the value of dbms ends at the first space, so `dbms:h2,
+        # mysql` is parsed as "h2,". Treat a list with a trailing comma as incomplete.
         is_readable = all(re.fullmatch(r"!?[\w-]+", name) for name in names) and not dbms.endswith(
             ","
         )
@@ -105,13 +105,14 @@ class Conditions:
 
     def _by_context(self, context: str) -> Applies:
         if not context or not self._contexts:
-            # A context with @ applies only if it is explicitly activated, which the app's code may
-            # do.
+            # If no context is active, Liquibase runs every element, except those with a context
+            # such as @test, which must be activated explicitly. The app's code might activate it.
             return Applies.PERHAPS if "@" in context else Applies.YES
         if re.search(r"[^\w\s.,@!()-]", context):
             return Applies.PERHAPS
         expression = re.sub(r"[,@]|[\w.-]+", lambda m: OPERATORS.get(m[0], m[0]), context)
         if accepts(expression, self._contexts):
             return Applies.YES
-        # If the negation doesn't match either, the expression is invalid and the result is unknown.
+        # `accepts` also returns False for an invalid expression. Evaluate the negation to tell the
+        # cases apart: if that is False too, the expression is invalid.
         return Applies.NO if accepts(f"!({expression})", self._contexts) else Applies.PERHAPS

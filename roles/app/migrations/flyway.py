@@ -45,8 +45,8 @@ def flyway_migrations(
     yield from unreadable
     pattern = _file_name(configuration)
     if not unreadable and not any(pattern.fullmatch(basename(path)) for path in paths):
-        # The location may be set in the app's code or in a file that the kit doesn't read, so
-        # search the whole class path.
+        # The configured locations have no migration. The real location may be set in the app's code
+        # or in a file that the kit doesn't read, so search the whole class path.
         paths = [path for path in files.ending_with(".sql") if pattern.fullmatch(basename(path))]
         folders = ", ".join(sorted(set(map(dirname, paths)))[:3])
         doubt = (
@@ -62,7 +62,10 @@ def flyway_migrations(
 
 
 def _is_reported(location: str, reported: Sequence[str]) -> bool:
-    """Return whether a location contains {vendor}, and the running app has reported it resolved."""
+    """Return whether `reported` has `location` with {vendor} filled in.
+
+    For example, db/mysql in `reported` matches the location db/{vendor}.
+    """
     start, placeholder, end = on_class_path(location).rstrip("/").partition("{vendor}")
     pattern = re.compile(rf"{re.escape(start)}\w+{re.escape(end)}/?")
     return bool(placeholder) and any(pattern.fullmatch(on_class_path(each)) for each in reported)
@@ -120,12 +123,13 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
         has_twin = len(folders[key]) > 1
         variant = "/".join(name for name in folder.split("/") if name in variant_names)
         code = Migration(
-            # Flyway rejects duplicate versions. If two folders have the same version, the app can't
-            # be using both folders for the same database, so the key includes the folder.
+            # Flyway rejects duplicate versions, so two folders that have the same version must be
+            # for different databases. Add the folder to the key to tell the two migrations apart.
             key=f"{key}@{folder}" if has_twin else key,
             name=basename(path).removesuffix(".class"),
             file=path,
-            # Flyway has no checksum for Java migrations. `_with_text` sets it for SQL files.
+            # A Java migration keeps this constant checksum, because Flyway doesn't checksum Java
+            # code. For an SQL file, `_with_text` sets the real checksum.
             checksum=checksum_of(""),
             repeats=repeats,
             may_change=may_change,
@@ -158,20 +162,22 @@ def _with_text(files: ClassPath, migration: Migration, configuration: Configurat
     try:
         script = files.text(migration.file, configuration.value("spring.flyway.encoding").strip())
     except UnreadableError:
-        # The file is too large to analyse. Keep its key and checksum, so that it is reported as
-        # pending only until it has been deployed.
+        # The file can't be analysed, usually because it is too large. Keep its real key and
+        # checksum, so that later deploys recognise the migration as already applied.
         return replace(migration, checksum=checksum, is_opaque=True)
     replaces = boolean(configuration.value("spring.flyway.placeholder-replacement")) is not False
     text = _with_values(script, configuration) if replaces else script
-    # Flyway takes the checksum of a repeatable migration after it has replaced the placeholders.
+    # Flyway computes the checksum of a repeatable migration after replacing the placeholders. So
+    # the migration runs again when a placeholder's value changes, and at every start if it contains
+    # the timestamp placeholder.
     has_timestamp = replaces and migration.repeats and "${flyway:timestamp}" in text.lower()
     if migration.repeats and text != script:
         checksum = with_inputs(checksum, text.replace("\n", ""))
     return replace(
         migration,
         checksum=checksum,
-        # Append a newline, because an empty `text` means a Java migration rather than an empty
-        # file.
+        # Append a newline, so that an empty SQL file isn't mistaken for a Java migration, whose
+        # `text` is "".
         text=f"{text}\n",
         always_runs=migration.always_runs or has_timestamp,
     )

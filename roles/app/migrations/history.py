@@ -28,8 +28,9 @@ KEEPS_DEFINITIONS = re.compile(
     r"(?:INSERT|UPDATE|DELETE|SELECT|COMMENT|GRANT|CREATE (?:FULLTEXT )?INDEX)\b", re.IGNORECASE
 )
 READS_TABLE = re.compile(r"CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER|UNIQUE INDEX) ", re.IGNORECASE)
-# Matches a key or constraint. Group 1 omits the column list, which must not be mistaken for a
-# definition of these columns.
+# Matches a clause that defines a key or constraint, such as `UNIQUE KEY k (title)`. Group 1 omits
+# the column list, so that `definition` doesn't mistake the clause for the definition of the column
+# title.
 KEY = re.compile(r"^((?:ADD )?(?:CONSTRAINT|INDEX|KEY|UNIQUE|FOREIGN)\b[^(]*).*", re.IGNORECASE)
 DEFINES = re.compile(rf"^(?:(?:ADD|MODIFY)(?: COLUMN)?|CHANGE(?: COLUMN)? {PART}) ", re.IGNORECASE)
 UNIQUE = re.compile(
@@ -48,7 +49,7 @@ def _with_schemas(migration: Migration) -> Iterator[tuple[str, str]]:
         if switch is not None:
             schema = switch
         elif (table := TABLE.match(statement)) and table["name"].startswith("public."):
-            # pg_dump qualifies table names with "public.", so the search path doesn't matter.
+            # The explicit "public." overrides the current search path. pg_dump writes such names.
             yield statement, DEFAULT_SCHEMA
         else:
             yield statement, schema
@@ -82,7 +83,11 @@ class MigrationHistory:
 
     @cached_property
     def _is_complete(self) -> bool:
-        """Whether the applied migrations created the whole schema, with names the kit can read."""
+        """Whether the SQL of the applied migrations can be assumed to name every existing table.
+
+        That is not the case if, for example, a migration is Java code, builds names dynamically, or
+        alters a table that no migration has created.
+        """
         if any(not each.text or each.shares_schema or each.unclear for each in self._migrations):
             return False
         builds_names = re.search(

@@ -19,8 +19,8 @@ def judge(
     if not migrations:
         return []
     worst = [Judgement(each, "compatible") for each in migrations]
-    # Each variant (a folder such as h2 or mysql) is for a different database. Rate the variants
-    # separately, so that a table or default that one variant adds can't hide a risk in another.
+    # An app may have one folder of migrations per database, such as h2 and mysql. Rate each such
+    # variant separately, so that a table or default in one variant can't hide a risk in another.
     variants = sorted({each.variant for each in (*earlier, *migrations) if each.variant})
     for variant in variants or [""]:
         own = {n: each for n, each in enumerate(migrations) if each.variant in ("", variant)}

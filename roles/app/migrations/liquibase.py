@@ -122,10 +122,10 @@ class Changelogs:
         self, written: Node, path: str, logical_path: str, applies: Applies
     ) -> Iterator[Migration]:
         unread = self._load_files(written, path)
-        # If the change set refers to an unreadable file, `unread` is a placeholder migration that
-        # is normally reported instead of the change set. The placeholder doesn't show up as pending
-        # if the file is outside the JAR, or if an earlier change set refers to the same file. In
-        # these two cases, yield the change set too.
+        # If the change set refers to an unreadable file, `unread` is a stand-in migration for that
+        # file, and normally replaces the change set. But a new change set would go unnoticed in two
+        # cases, so it is then yielded too. A stand-in for a file outside the JAR never counts as
+        # pending. A stand-in that an earlier change set shares may already count as applied.
         if not unread or unread.is_outside or unread.file in self._unread_files:
             yield self._migration(written, path, logical_path, applies)
         if unread:
@@ -135,7 +135,7 @@ class Changelogs:
     def _load_files(self, change_set: Node, path: str) -> Migration | None:
         """Load the file that each change refers to into the "body" of that change.
 
-        Return a placeholder migration for the first unreadable file, or None if all are readable.
+        Return a stand-in migration for the first unreadable file, or None if all are readable.
         """
         for change in _changes(change_set):
             attribute = "file" if change.tag in ("loadData", "loadUpdateData") else "path"
@@ -154,8 +154,9 @@ class Changelogs:
     ) -> Migration:
         """Convert a change set to a Migration.
 
-        The key and the base checksum come from the text before properties are substituted, so that
-        they match the lists of migrations that are stored on the hosts.
+        `written` is the change set before ${property} values are substituted. The key and the first
+        part of the checksum come from `written`. They must match the keys and checksums that
+        earlier deploys have computed in that way and stored on the hosts.
         """
         node = self._conditions.with_values(written)
         identity = f"{written['id']}::{written['author']}"
@@ -172,8 +173,9 @@ class Changelogs:
         unclear = next(unclear_parts(changes), "")
         if node.is_malformed or node["sql"] or node["sqlFile"] or node["body"]:
             unclear = "has a part that the kit can't read (changeSet)"
-        # If the `dbms` of a change is a ${property}, its value decides whether the change's file is
-        # part of the checksum. The checksum can then differ although nothing was edited.
+        # `_load_files` skips the file of a change whose `dbms` excludes the app's database. If
+        # `dbms` is a ${property}, a new value can therefore change the checksum. That must not be
+        # reported as an edit of the change set.
         has_optional_file = any(each["path"] and "${" in each["dbms"] for each in written.children)
         is_optional = _is_optional(node)
         return Migration(
@@ -194,9 +196,10 @@ class Changelogs:
         )
 
     def _unread(self, file: str) -> Migration:
-        """Return a placeholder migration for a file that is missing or too large.
+        """Return a stand-in migration for a file that is missing or too large.
 
-        A large file keeps its own checksum, so it is not reported again until its content changes.
+        For a large file, the stand-in gets the file's checksum. Once deployed, it is therefore not
+        pending again until the file changes.
         """
         try:
             return opaque(file, self._files.checksum(file))

@@ -18,10 +18,10 @@ CALLBACK_KEY = "callback:"
 class Migration:
     """A Flyway migration file or a Liquibase change set.
 
-    `key` identifies the migration in the tool's history table, `name` is for display, and `file` is
-    the path on the class path. If `repeats` is true, the migration runs again whenever its checksum
-    changes. If `is_opaque` is true, this object is a placeholder for a location or file that the
-    kit can't read.
+    `key` identifies the migration in the history table of the tool (Flyway or Liquibase). `name` is
+    for display, and `file` is the path on the class path. If `repeats` is true, the migration runs
+    again whenever its checksum changes. If `is_opaque` is true, this object is only a stand-in for
+    a location or file that the kit can't read.
     """
 
     key: str
@@ -29,12 +29,12 @@ class Migration:
     file: str
     checksum: str
     repeats: bool = False
-    # The SQL that judging.py analyses; "" for a Java migration or a placeholder.
+    # The SQL that judging.py analyses; "" for a Java migration or a stand-in.
     text: str = field(default="", repr=False)
     is_opaque: bool = False
     # Whether the tool accepts edits after the migration has run, as with Liquibase's validCheckSum.
     may_change: bool = False
-    # The database, by the name in its JDBC URL; "" if it isn't known.
+    # The database product as a JDBC URL names it, such as "postgresql"; "" if it isn't known.
     vendor: str = ""
     # Whether the migration runs at every start of the app.
     always_runs: bool = False
@@ -49,23 +49,24 @@ class Migration:
     # Whether the migration has a condition that the kit can't evaluate. Its risks are reported, but
     # the analysis of later migrations doesn't assume that it has run.
     may_be_skipped: bool = False
-    # The distinguishing folder name, such as "h2" or "mysql", if several folders have the same
-    # versions.
+    # If the app has a folder of migrations for each database: the name of this migration's folder,
+    # such as "h2" or "mysql". Otherwise "".
     variant: str = ""
     # Whether unqualified names refer to a schema other than `public`.
     has_own_schema: bool = False
 
     @property
     def is_callback(self) -> bool:
-        """True for Flyway's script for an event, such as afterMigrate.sql."""
+        """True for a Flyway callback script, such as afterMigrate.sql."""
         return self.key.startswith(CALLBACK_KEY)
 
     @property
     def keys(self) -> tuple[str, ...]:
-        """The keys under which the migration may have been recorded: without and with its folder.
+        """The keys under which an earlier release may have recorded this migration.
 
-        A key includes the folder only if another folder has a migration with the same version. So
-        the same migration may have had the other form of key in an earlier release.
+        A Flyway key includes the folder, as in "2@db/mysql", only while another folder has the same
+        version. If that other folder has since been removed, the key is now "2", but the recorded
+        key still has the folder.
         """
         return self.key, f"{self.key}@{dirname(self.file)}"
 
@@ -85,7 +86,10 @@ class Judgement:
 
 
 def opaque(place: str, checksum: str) -> Migration:
-    """Return a placeholder for an unreadable location, which is pending when `checksum` changes."""
+    """Return a stand-in migration for an unreadable file or location.
+
+    The stand-in counts as pending whenever `checksum` changes.
+    """
     return Migration(
         f"{UNREADABLE_KEY}{place}", place, place, checksum, repeats=True, is_opaque=True
     )

@@ -16,7 +16,10 @@ HARMLESS_FUNCTIONS = (
 
 
 def apply_query(batch: Batch, statement: str, mysql: bool) -> None:
-    """Record a query's risks in the batch. Filling new columns or NULL values is harmless."""
+    """Record a query's risks in the batch.
+
+    An UPDATE counts as harmless if it only writes to new columns, or only replaces NULL values.
+    """
     # Blank out the literals, so that consecutive UPDATEs that differ only in their values are
     # parsed only once.
     statement = re.sub(r"\b\d+\b", "0", MYSQL_STRING.sub("= ''", statement) if mysql else statement)

@@ -1,4 +1,4 @@
-"""Read from a JAR and its configuration how the app changes its database at start-up."""
+"""Reads from a JAR and its configuration how the app changes its database at start-up."""
 
 import re
 from collections.abc import Iterator
@@ -27,10 +27,10 @@ Locations = tuple[str, ...]
 def read_migrations(
     artifact: Artifact, configuration: Configuration, reported: Locations = ()
 ) -> tuple[Migration, ...]:
-    """Return the JAR's migrations in running order, with placeholders for unreadable ones.
+    """Return the JAR's migrations in execution order, with a stand-in for each unreadable one.
 
-    The configured locations are searched as well as the locations that the running app has
-    `reported`, because the new release may have changed them.
+    `reported` are the locations that the running app uses. The locations in `configuration` are
+    searched too, because the new release may use different locations.
     """
     places = {
         tool: [each.partition(" ")[2] for each in reported if each.startswith(f"{tool} ")]
@@ -53,7 +53,8 @@ def read_migrations(
         if schema_mode(configuration) == "update":
             each = replace(each, shares_schema=True)
         if key in unique and unique[key].checksum != each.checksum:
-            # Two different migrations have the same key. The tool runs only one, or rejects both.
+            # Two different migrations have the same key. Flyway or Liquibase runs at most one of
+            # them, so keep both under separate keys, and mark both as possibly skipped.
             unique[key] = replace(unique[key], may_be_skipped=True)
             each = replace(each, may_be_skipped=True)
             key = f"{key}#{each.checksum}"
@@ -116,7 +117,10 @@ def _default_schema(tool: str, configuration: Configuration) -> str:
 
 
 def _vendor(artifact: Artifact, url: str) -> str:
-    """Return the database vendor from the JDBC URL, or else the JAR's only driver; "" if unsure."""
+    """Return the database vendor, such as "mysql"; "" if it is unknown.
+
+    The vendor comes from the JDBC URL. The fallback is the JAR's JDBC driver, if it has only one.
+    """
     if found := re.match(r"jdbc:(?:[\w-]+:)*?(postgresql|mysql|mariadb|h2)[:+_]", url):
         return found[1]
     if OTHER_URL.match(url) or has_library(artifact, *OTHER_DRIVERS):

@@ -114,8 +114,8 @@ def apply_script(batch: Batch, migration: Migration) -> None:
     has_switched = False
     for statement, switch in statements_and_switches(placeholders_as_names(script), mysql):
         if migration.has_own_schema or batch.history.schema != DEFAULT_SCHEMA:
-            # Outside the default schema, public.loan and loan are different tables. Double the
-            # prefix, because `plain` removes one "public.".
+            # Outside the default schema, public.loan and loan are different tables, but `plain`
+            # would normalise both to loan. Double the prefix, so that one "public." remains.
             statement = PUBLIC.sub("public.public.", statement)
         _apply(batch, statement, mysql)
         if switch is not None:
@@ -181,7 +181,8 @@ def _drop_or_empty(batch: Batch, found: re.Match[str], verb: str) -> None:
         name = plain(target["name"]) if target else "something"
         if found.groupdict().get("perhaps") and _is_absent(batch, name, kind):
             batch.cleared.add(name)
-        # Even if a routine of this name is new, the DROP may target an existing overload.
+        # The pending migrations may have created only a new overload of a routine. A DROP with a
+        # parameter list may then target an older overload, which the running release uses.
         is_overloaded = kind in ROUTINES and "(" in part and batch.history.mentions(name)
         about = "" if is_overloaded or kind in CONTAINERS else _identity(name, kind)
         batch.report("breaking", f"{'drops' if verb == 'DROP' else 'empties'} {name}", about)
@@ -190,9 +191,9 @@ def _drop_or_empty(batch: Batch, found: re.Match[str], verb: str) -> None:
 
 
 def _is_absent(batch: Batch, name: str, kind: str) -> bool:
-    # Only for the following kinds of object is it safe to assume that the object doesn't exist if
-    # no applied migration names it. Schemas, extensions and the sequences of serial columns can
-    # exist without being named.
+    # An object of these kinds is assumed not to exist if no applied migration names it. That would
+    # be wrong for other kinds: schemas, extensions and the sequences of serial columns can exist
+    # although no migration names them.
     is_named = kind.upper() in (
         "TABLE",
         "VIEW",
@@ -225,7 +226,7 @@ def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
         batch.create(name, kind == "TABLE", identity)
     elif kind == "TABLE":
         batch.report("breaking", f"replaces {name}", name)
-    # Replacing a view is not reported for PostgreSQL, which rejects a replacement that lacks a
-    # column.
+    # CREATE OR REPLACE VIEW counts as a risk only for MySQL. PostgreSQL rejects the statement if
+    # the new view lacks a column of the old view.
     elif mysql or kind != "VIEW":
         batch.report("unknown", f"may replace {name}", identity)

@@ -62,7 +62,7 @@ def _tokens(mysql: bool, delimiter: str) -> re.Pattern[str]:
 
 
 def statements(script: str, mysql: bool) -> Iterator[str]:
-    """Yield each statement on one line, without comments, and with all strings emptied."""
+    """Yield each statement on one line, without comments, and with '' for each string literal."""
     tokens, position = _tokens(mysql, ";"), 0
     parts: list[str] = []
     while True:
@@ -123,8 +123,9 @@ def split_list(text: str) -> list[str]:
 
 
 def statements_and_switches(script: str, mysql: bool) -> Iterator[tuple[str, str | None]]:
-    """Yield each statement with the schema that it switches to; None if it doesn't."""
-    # Search the whole script for the arguments of set_config, because `statements` empties strings.
+    """Yield each statement, paired with the schema that it switches to, or with None."""
+    # set_config('search_path', …) also switches the schema. `statements` empties the string
+    # arguments, so search the original script for the name of such a setting.
     names_setting = SCHEMA_SETTING.search(script)
     may_be_local = False
     for statement in statements(SCHEMA_AS_STRING.sub(r"\1 \2", script), mysql):

@@ -12,11 +12,13 @@ from sqlglot.tokenizer_core import Token, TokenType
 
 PART = r'(?:"[^"]+"|`[^`]+`|[\w$]+)'
 NAME = rf"{PART}(?: ?\. ?{PART})*"
-# The maximum length of a statement to parse. Longer statements are bulk data, and take too long.
+# The maximum length of a statement to parse. A longer statement is usually bulk data, and parsing
+# it would take too long.
 LONGEST_PARSED = 20_000
-# Limits against exponential parsing time. sqlglot backtracks, which doubles its work with each
-# nesting level of some constructs. For example, it tries DATE(...) as a type, and then as a call.
-# Its max_nodes limit doesn't count the nodes of types, so nested types need a separate limit.
+# Limits that prevent exponential parsing time. sqlglot backtracks: for example, it tries DATE(...)
+# as a type, and then as a function call. Each level of nesting doubles that work. NODES_PER_TOKEN
+# sets sqlglot's max_nodes limit. That limit doesn't count the nodes of types, so MOST_NESTED_TYPES
+# is needed too.
 NODES_PER_TOKEN, MOST_NESTED_TYPES = 20, 5
 
 # Silence sqlglot, which would log the text of every statement that it doesn't support.

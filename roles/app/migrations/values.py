@@ -22,7 +22,8 @@ def map_entry(configuration: Configuration, prefix: str, key: str) -> str | None
     for name in (f"{prefix}.{key}", f"{prefix}[{key}]"):
         if entry := configuration.entries.get(canonical(name)):
             value = configuration.value(name)
-            # A text that resolves to "" refers to a variable whose value the kit doesn't know.
+            # If a non-empty text such as ${DB_USER} resolves to "", assume that it refers to a
+            # variable whose value the kit doesn't know.
             return None if entry.text and not value else value
     return None
 
@@ -51,8 +52,8 @@ def expanded(
 def placeholders_as_names(script: str) -> str:
     """Replace each unresolved ${placeholder} with an SQL identifier.
 
-    Most placeholders stand for names. If a placeholder stands for a whole statement, no rule
-    matches the identifier, and the risk is reported as unknown.
+    Most placeholders stand for names, such as a table name. If a placeholder stands for a whole
+    statement, rules.py doesn't recognise the result, and reports the risk as unknown.
     """
     # Add underscores, so that ${comment} isn't read as a keyword, or ${loan} as the table loan.
     return PLACEHOLDER.sub(lambda found: re.sub(r"\W", "_", f"_{found[1]}_"), script)

@@ -11,10 +11,11 @@ create() { # create FOLDER
     fi
 }
 
-# Exits unless the app's user can write to FOLDER. The owner is never changed, because an existing folder may belong to
-# another program.
+# Exits unless the app's user can write to FOLDER. The script doesn't fix that with chown, because an existing folder
+# may belong to another program.
 require() { # require FOLDER
-    # A folder below /home or /root is bind-mounted for the app, so the permissions of its parents don't matter.
+    # A folder below /home or /root is bind-mounted into the app's sandbox, so the permissions of its parents don't
+    # matter. Test such a folder as ".", which bypasses the parents.
     case $1 in /home/* | /root/*) path=. ;; *) path=$1 ;; esac
     ! (cd "$1" 2>/dev/null && setpriv --reuid="$user" --regid="${group:-$(id -g "$user")}" --init-groups \
         sh -c "[ -d $path/. ] && [ -w $path ]") || return 0

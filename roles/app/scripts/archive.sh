@@ -1,13 +1,14 @@
 # shellcheck shell=sh
 # Creates a class data sharing (CDS) archive of the classes that a release loads at start-up, so that later starts are
-# faster. Runs in the background once the release serves visitors.
+# faster. To record the classes, the script starts the app once in an extra, sandboxed JVM. The script runs in the
+# background once the release serves visitors.
 . engine/scripts/parts/common.sh
 . app/scripts/parts/confinement.sh
 . app/scripts/parts/java.sh
 
 give_up() { # give_up WHY
-    # Record the reason as a comment in java.options, which the JVM ignores. An empty java.options means that the
-    # archive is yet to be created, so the comment also keeps the next deploy from retrying.
+    # Record the reason in java.options, as a comment that the JVM ignores. This also keeps the next deploy from
+    # retrying, because only an empty java.options means that the archive is yet to be created.
     echo "# no class archive: $1" >"$release_folder/java.options"
     rm -rf "$release_folder/.app.jsa" "$release_folder/app.jsa" "$scratch"
     say "no class archive: $1"
@@ -28,8 +29,9 @@ awk '/^MemAvailable:/ { exit $2 < 512 * 1024 }' /proc/meminfo ||
 # The size limit of the archive. The extra 150 MB are for the JDK's classes, which the archive also contains.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))
 
-# The archive records the path of each JAR, so the JVM must run from the final release folder. The app could leave a
-# symlink or a named pipe in place of the archive, so dd neither follows links nor blocks.
+# `take` runs the command in the sandbox and prints its output, which is the archive. The JVM must run from the final
+# release folder, because the archive records the path of each JAR. The flags of dd protect against an app that leaves a
+# symlink or a named pipe in place of the archive.
 made=$release_folder/.app.jsa
 began=$(cut -d. -f1 /proc/uptime)
 if take "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Unpacks an uploaded JAR into its release folder. For a fast start, it extracts the JAR's layers. A WAR is not
-# extracted, because Boot's tools would omit files next to its classes.
+# Installs an uploaded JAR in its release folder. To make the app start faster, the script extracts the JAR with Spring
+# Boot's jarmode=tools. A WAR is not extracted, because that tool would omit the WAR's files outside the class path.
 . engine/scripts/parts/common.sh
 . app/scripts/parts/confinement.sh
 
@@ -37,7 +37,7 @@ if [ "$(sha256sum <"$incoming" | cut -d' ' -f1)" != "$sha256" ]; then
     exit 1
 fi
 layers=$unpacked.layers
-# The size limit for the extracted layers, which are normally about as large as their JAR.
+# The size limit for the extracted files, which together are normally about as large as the JAR.
 most=$((2 * $(stat -c %s "$incoming") + 1024 * 1024))
 rm -rf "$unpacked" "$unpacked.sums" "$layers"
 mkdir -m 0755 "$unpacked"
@@ -45,15 +45,17 @@ mkdir -m 0700 "$layers"
 mv "$incoming" "$unpacked/$jar"
 chmod 0644 "$unpacked/$jar"
 
-# Succeeds if FOLDER has only regular files and folders, within the size limit. Root could follow a symlink out of the
-# folder, and a sparse file can be far larger than the tar stream that it came from.
+# Succeeds if FOLDER has only regular files and folders, within the size limit. Symlinks are rejected because root could
+# follow them out of the folder. The size is checked again because a sparse file can be far larger than the tar stream
+# that it came from.
 holds_files_only() { # holds_files_only FOLDER
     [ -z "$(find "$1" ! -type d ! -type f -print -quit)" ] &&
         [ "$(du -s --apparent-size -B1 "$1" | cut -f1)" -le "$most" ]
 }
 
-# If the extraction fails, as it does before Spring Boot 3.3, the JAR is run unextracted. tar makes root the owner of
-# the files, and removes setuid and setgid bits, which would grant root's permissions.
+# The extraction runs code from the JAR, so `take` runs it in a sandbox. If it fails, as it does before Spring Boot 3.3,
+# the release keeps the unextracted JAR. The second tar makes root the owner of the files, and removes setuid and setgid
+# bits, which would otherwise grant root's permissions.
 if [ "$jar" = app.jar ] &&
     take "$java $confined_java -Djarmode=tools -jar $unpacked/app.jar extract \
     --destination $scratch/layers >/dev/null && tar -c -C $scratch/layers ." |

@@ -15,8 +15,8 @@ kernel_now() {
     (cd /proc/sys && grep -sH . $switches | sed 's/:/ = /') || true
 }
 
-# Prints the baseline's options that sshd would not use: another file overrides them, or sshd does not read
-# the baseline.
+# Prints the baseline's options that sshd would not use, either because another file overrides them or because
+# sshd_config doesn't include the baseline's file.
 ineffective_options() {
     sshd -T >"$work/options"
     printf '%s' "$sshd_text" | sed -n '/^[A-Z]/s/^[^ ]*/\L&/p' | grep -vxFf "$work/options" || true
@@ -27,7 +27,8 @@ ineffective_options() {
 unloaded_files() {
     # An sshd that isn't running (socket activation) reads the current files at the next connection anyway.
     systemctl is-active --quiet ssh || return 0
-    # systemd truncates this timestamp to whole seconds, while file times are exact. So find adds one second.
+    # systemd truncates this timestamp to whole seconds, so a file written just before sshd loaded it could look newer.
+    # The find command adds one second to prevent that.
     since=$(TZ=UTC systemctl show -p StateChangeTimestamp --value ssh)
     find /etc/ssh/sshd_config /etc/ssh/sshd_config.d -type f ! -path "$sshd_baseline" \
         -newermt "1 second $since" 2>/dev/null || true

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Stores the format version of the kit's state on this host. Kit versions before format 3 don't check that version, but
-# begin every change by writing the file `step`. Replacing that file with a folder makes them fail before they change
-# anything.
+# Stores the format version of the kit's state on this host, so that an older kit refuses to manage the host. Kits from
+# before format 3 don't check the format version, but they begin every change by writing the file `step`. Replacing that
+# file with a folder makes those kits fail before they change anything.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

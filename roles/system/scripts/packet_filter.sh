@@ -1,3 +1,3 @@
 # shellcheck shell=sh
-# Prints the rules of `iptables`, which include those of ufw.
+# Prints the host's firewall rules, including the rules of ufw. The variable `iptables` is iptables or ip6tables.
 "$iptables" -S 2>/dev/null || true

@@ -1,19 +1,20 @@
 # shellcheck shell=sh disable=SC2154
-# Runs code from a JAR: as the app's user, in a sandbox without network, for two minutes at most. The code can write
-# only to a scratch folder, which is also mounted over the app's own folders and is deleted afterwards. Root opens no
-# path that this code could change, and uses only what a command in the sandbox prints.
+# Runs code from a JAR as the app's user, in a sandbox without network, for two minutes at most. The code can write only
+# to a scratch folder, which is deleted afterwards. Inside the sandbox, subfolders of the scratch folder replace the
+# app's state, log and cache folders. Results leave the sandbox only through standard output, so that root never opens a
+# path that the code could have changed.
 
-# The heap is just large enough for a start, because the host is serving visitors. The only drawback is that some apps
-# get no usable class data sharing archive. This affects apps that need more heap to start, and apps that normally run
-# with 32 GB or more (uncompressed pointers). The optimizing compiler is off, because it would take CPU time from the
-# visitors without speeding up so short a run.
+# The options of the sandboxed JVM. The heap is small, because the host is serving visitors. As a result, two kinds of
+# apps get no usable class data sharing archive: apps that need more heap to start, and apps whose real heap is 32 GB or
+# more. Such a large heap uses uncompressed pointers, which don't match the archive. The optimizing compiler is off,
+# because it would take CPU time from the live app without speeding up such a short-lived JVM.
 confined_java="-Xmx256m -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1"
 
 # The time limit of a command, in seconds.
 longest=120
 
-# Runs COMMAND in the sandbox, with the same priority as this script. When the service that creates the class archive is
-# stopped, systemd stops COMMAND first.
+# Runs COMMAND in the sandbox, with the same priority as this script. COMMAND runs in a separate systemd unit. PartOf
+# and After make systemd stop that unit first when the background service that runs archive.sh is stopped.
 confined() ( # confined COMMAND
     command=$1
     set -f
@@ -40,8 +41,8 @@ take() { # take COMMAND: runs COMMAND in the sandbox, and prints up to `most` by
     rm -rf "$scratch" "$work/all"
     install -d -m 0700 -o "$app_name" "$scratch" "$scratch/state" "$scratch/logs" \
         "$scratch/cache" "$scratch/tmp"
-    # head has a timeout, because another process of the app's user could keep the pipe open forever. Its error messages
-    # are discarded, because the caller may stop reading early.
+    # head has a timeout, because another process of the app's user could keep the pipe open forever. The errors of head
+    # are discarded, because a broken pipe is expected if the caller stops reading early.
     { confined "$1" && : >"$work/all"; } | timeout -k 5 150 head -c "$most" 2>/dev/null
 }
 

@@ -11,8 +11,8 @@ java_of() { # java_of PACKAGE: prints nothing if the package contains no Java
     done
 }
 
-# Runs a command as the user `nobody`. The app's user may not exist yet, and root must not run a Java executable that
-# the account in the setting app_user could have modified.
+# Runs a command as the user `nobody`. The app's user is no option, because it may not exist yet. Root would be unsafe,
+# because an ordinary account, such as the one in the setting app_user, may be able to modify the Java executable.
 as_nobody() { setpriv --reuid=nobody --regid=nogroup --clear-groups -- "$@"; }
 
 # Succeeds if COMMAND is executable, and is not in a folder that the systemd sandbox hides from the app.
@@ -35,8 +35,8 @@ desired_java() { # desired_java COMMAND PACKAGE: prints the path of the configur
 }
 
 version_of_java() { # version_of_java COMMAND: prints the major version, such as 17
-    # Every JDK has a file with its version. If there is none, for example for a wrapper script, run the
-    # command.
+    # Read the version from the JDK's `release` file. If that file isn't found, for example because COMMAND is a wrapper
+    # script, fall back to `COMMAND -version`.
     leads_to=$(readlink -f "$1")
     said=$(as_nobody timeout 10 sed -n 's/^JAVA_VERSION="\(.*\)"$/\1/p' "${leads_to%/*}/../release" 2>/dev/null)
     [ -n "$said" ] || said=$(as_nobody timeout 10 "$1" -version 2>&1 | sed -n 's/.* version "\(.*\)".*/\1/p')
@@ -44,8 +44,9 @@ version_of_java() { # version_of_java COMMAND: prints the major version, such as
     echo "${said%%[!0-9]*}"
 }
 
-# Prints the path of a JDK's libjvm.so. A JDK silently ignores a class data sharing archive from another build, for
-# example after a security update. To detect that, the kit gives each archive the modification time of libjvm.so.
+# Prints the path of a JDK's libjvm.so, whose modification time identifies the JDK build. A JDK silently ignores a class
+# data sharing archive from another build, for example after a security update. So archive.sh copies that time to the
+# archive, and wants_archive treats an archive with a different time as stale.
 libjvm_path() { # libjvm_path COMMAND
     leads_to=$(readlink -f "$1")
     echo "${leads_to%/bin/java}/lib/server/libjvm.so"

@@ -20,7 +20,8 @@ reload_sshd() {
     systemctl is-active --quiet ssh || return 0
     before=$(sshd_sockets)
     systemctl "$(reload_command)" ssh
-    # With socket activation, the listening socket never changes, so reaching the end of this loop is not an error.
+    # Wait up to 5 s for a new listening socket. A timeout is not an error, because with socket activation the socket
+    # never changes.
     for _ in $(seq 50); do
         sockets=$(sshd_sockets)
         [ -z "$sockets" ] || [ "$sockets" = "$before" ] || return 0
@@ -28,7 +29,8 @@ reload_sshd() {
     done
 }
 
-# Prints the shell commands that remove the baseline. The host also runs them to revert an unconfirmed change.
+# Prints the shell commands that remove the baseline. A timer on the host also runs these commands if the kit doesn't
+# confirm, after installing the baseline, that SSH still works.
 removal_commands() {
     echo "rm -f $sshd_baseline $kernel_baseline
         [ ! -e $kernel_before ] || $set_kernel $kernel_before
@@ -44,7 +46,7 @@ leave_baseline() {
     reload_sshd
 }
 
-# retire.sh calls the following functions when it removes the app from a host.
+# The script of the `retire` command, which removes the app from a host, calls the following functions.
 
 has_baseline() { [ -e "$baseline_mark" ]; }
 

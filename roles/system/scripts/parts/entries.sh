@@ -4,8 +4,9 @@
 
 print_entries() {
     columns='entry %y\t%u\t%m\t%p\t%l\n'
-    # The kit's supervisor service and other commands may add or remove files while this function runs. A file that grep
-    # has missed would seem not to be made by the kit, so print only files that exist both before and after grep.
+    # The kit's services and other commands may add or remove files while this function runs. If a file appeared between
+    # grep and find, it would be listed without its mark, as if the kit had not made it. So first collect the files that
+    # exist, and pass only those files to grep and find.
     set --
     for named_file in $named_files; do
         if [ -e "$named_file" ] || [ -L "$named_file" ]; then
@@ -17,7 +18,7 @@ print_entries() {
         grep -L -d skip -D skip '[[:alnum:]]' "$@" | sed 's/^/empty /'
         find "$@" -maxdepth 0 -printf "$columns" || true
     fi
-    # A folder may be a link to another disk.
+    # -H follows a folder that is a symlink, for example to another disk.
     find -H $named_folders -maxdepth 0 -printf "$columns" || true
     for folder in $named_folders; do
         [ ! -d "$folder" ] || [ -n "$(find "$folder/" -mindepth 1 -name lost+found -prune -o -print -quit)" ] ||

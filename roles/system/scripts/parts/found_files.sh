@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Functions that several parts of facts.sh use. They start few processes, to be fast on hosts with many files.
+# Functions for the scripts that gather a host's facts. They start few processes, to be fast on hosts with many files.
 
 print_sum() { # print_sum KEY FILE...: prints the checksum of the concatenated files
     key=$1

@@ -5,7 +5,8 @@ interval=0.2
 lists_lock=/var/lib/apt/lists/lock
 locks="$lists_lock /var/cache/apt/archives/lock /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock"
 
-# Prints a process that holds one of the locks. apt uses fcntl locks, which flock doesn't see.
+# Prints a process that holds one of the locks. Reads /proc/locks, because apt uses fcntl locks, which the flock command
+# can't test.
 holder() {
     pids=$(awk '$2 == "POSIX" { print $5 }' /proc/locks | sort -un)
     for pid in $pids; do
@@ -44,7 +45,7 @@ refresh_package_lists() { # refresh_package_lists SECONDS
                 { say "$said" | grep '^[EW]:' || say "apt-get update failed"; } | tail -n 8
                 return 0
             fi
-            # Another process has locked the lists since the check.
+            # Another process took the lock between the call of `holder` and apt-get update.
             found="another process, which holds $lists_lock"
         fi
         if [ "$(now)" -ge "$limit" ]; then
