@@ -10,7 +10,7 @@ PERCENTAGE = re.compile(r"-XX:MaxRAMPercentage=([0-9]+(?:\.[0-9]*)?)")
 BYTES = {"": 1, "k": 2**10, "m": 2**20, "g": 2**30, "t": 2**40}
 
 
-def _last(pattern: re.Pattern[str], *options: str) -> re.Match[str] | None:
+def _last_matching_option(pattern: re.Pattern[str], *options: str) -> re.Match[str] | None:
     words = (word.strip("'\"") for word in reversed(" ".join(options).split()))
     return next(filter(None, map(pattern.fullmatch, words)), None)
 
@@ -19,9 +19,9 @@ def heap_mb(settings: AppSettings, memory_mb: int) -> int:
     """Return the maximum heap in MB on a host. As in the JVM, -Xmx overrides any percentage."""
     environment = {**settings.app_environment, **settings.env_file_variables}
     from_variables = (environment.get(name, "") for name in JVM_VARIABLES)
-    if size := _last(SIZE, *from_variables, settings.app_java_opts):
+    if size := _last_matching_option(SIZE, *from_variables, settings.app_java_opts):
         return int(size[1]) * BYTES[size[2].lower()] // BYTES["m"]
     # Ignore a percentage in variables such as JAVA_TOOL_OPTIONS. The systemd unit passes
     # app_heap_percent on the command line, which overrides these variables.
-    own = _last(PERCENTAGE, settings.app_java_opts)
+    own = _last_matching_option(PERCENTAGE, settings.app_java_opts)
     return int(memory_mb * (float(own[1]) if own else settings.app_heap_percent) / 100)

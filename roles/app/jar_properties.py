@@ -25,7 +25,9 @@ def active_properties(
     documents: tuple[Document, ...], spring_profiles: str, *settings: Mapping[str, Any]
 ) -> list[Property]:
     """Return the properties for profiles such as "prod,metrics", in ascending precedence."""
-    return _applying(documents, active_profiles(documents, spring_profiles, *settings))
+    return _properties_for_profiles(
+        documents, active_profiles(documents, spring_profiles, *settings)
+    )
 
 
 def active_profiles(
@@ -34,7 +36,7 @@ def active_profiles(
     """Return `spring_profiles`, plus the profiles that the JAR or the operator's `settings` add."""
     given = (Document("", "", tuple(flattened(each))) for each in settings)
     entries: dict[str, list[Property]] = defaultdict(list)
-    for each in _applying((*documents, *given), frozenset()):
+    for each in _properties_for_profiles((*documents, *given), frozenset()):
         # Remove brackets, so that spring.profiles.group[prod] equals spring.profiles.group.prod.
         entries[canonical(re.sub(r"[][]", "", INDEX.sub("", each.name)))].append(each)
     # Unlike other lists, spring.profiles.include is merged from all documents.
@@ -46,7 +48,9 @@ def active_profiles(
     return frozenset(profiles)
 
 
-def _applying(documents: tuple[Document, ...], profiles: frozenset[str]) -> list[Property]:
+def _properties_for_profiles(
+    documents: tuple[Document, ...], profiles: frozenset[str]
+) -> list[Property]:
     return [
         Property(name, value, document)
         for document in documents

@@ -47,7 +47,7 @@ def _other_units(paths: AppPaths) -> list[str]:
     return [*(unit for unit in units if unit != paths.unit_file), f"/etc/init.d/{paths.app_name}"]
 
 
-def _records(paths: AppPaths) -> list[str]:
+def _state_paths(paths: AppPaths) -> list[str]:
     return [paths.slots, paths.healthy, f"{paths.state}/revisions"]
 
 
@@ -58,7 +58,7 @@ def _data_folders(paths: AppPaths) -> list[str]:
 def named_files(paths: AppPaths) -> list[str]:
     """Return the paths and globs to look up on a host for this module's ownership checks."""
     releases = [paths.current, f"{paths.releases}/*", f"{paths.releases}/*/{RELEASE_MARK}"]
-    return [*_files(paths), *_links(paths), *_other_units(paths), *_records(paths), *releases]
+    return [*_files(paths), *_links(paths), *_other_units(paths), *_state_paths(paths), *releases]
 
 
 def named_folders(paths: AppPaths) -> list[str]:
@@ -67,7 +67,7 @@ def named_folders(paths: AppPaths) -> list[str]:
 
 def is_app_server(paths: AppPaths, entries: Entries) -> bool:
     """Return whether the kit has set up the app's service on a host."""
-    return any(path in entries for path in _records(paths)) or any(
+    return any(path in entries for path in _state_paths(paths)) or any(
         path in entries and entries[path].is_marked
         for path in (paths.unit_file, paths.environment_file)
     )

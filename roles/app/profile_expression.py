@@ -24,17 +24,17 @@ def _any_of(tokens: list[str], profiles: Collection[str]) -> bool:
 
 
 def _all_of(tokens: list[str], profiles: Collection[str]) -> bool:
-    found = [_one(tokens, profiles)]
+    found = [_operand(tokens, profiles)]
     while tokens and tokens[-1] == "&":
         tokens.pop()
-        found.append(_one(tokens, profiles))
+        found.append(_operand(tokens, profiles))
     return all(found)
 
 
-def _one(tokens: list[str], profiles: Collection[str]) -> bool:
+def _operand(tokens: list[str], profiles: Collection[str]) -> bool:
     token = tokens.pop()
     if token == "!":
-        return not _one(tokens, profiles)
+        return not _operand(tokens, profiles)
     if token == "(":
         found = _any_of(tokens, profiles)
         tokens.pop()

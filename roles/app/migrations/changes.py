@@ -110,34 +110,36 @@ def as_sql(change: Node) -> str:
             # separators, because the text between two delimiters may hold several statements.
             return re.sub(rf"(?m)(?<!\*){re.escape(delimiter)}[ \t]*$", ";", script)
         case "addColumn":
-            return _filled(ALTER, change) + ", ".join(map(_added, columns))
+            return _fill_template(ALTER, change) + ", ".join(map(_add_column_clause, columns))
         case "addDefaultValue" if not _has_default(change):
-            return _filled(TEMPLATES["dropDefaultValue"], change)
+            return _fill_template(TEMPLATES["dropDefaultValue"], change)
         case "createTable":
             # List the column names, because the analysis of later migrations looks them up.
-            return f"{_filled('CREATE TABLE {tableName}', change)} ({', '.join(names)})"
+            return f"{_fill_template('CREATE TABLE {tableName}', change)} ({', '.join(names)})"
         case "dropColumn":
             dropped = names or [_names(change["columnName"])]
-            return _filled(ALTER, change) + ", ".join(f"DROP COLUMN {name}" for name in dropped)
+            return _fill_template(ALTER, change) + ", ".join(
+                f"DROP COLUMN {name}" for name in dropped
+            )
         case "createIndex" if change.is_true("unique"):
-            return f"{_filled(ALTER, change)}ADD UNIQUE ({', '.join(names)})"
+            return f"{_fill_template(ALTER, change)}ADD UNIQUE ({', '.join(names)})"
         case "createView" if change.is_true("fullDefinition") and not change.is_true(
             "replaceIfExists"
         ):
             return change["body"] or change["selectQuery"]
         case "createView":
             verb = "CREATE OR REPLACE" if change.is_true("replaceIfExists") else "CREATE"
-            return _filled(verb + " VIEW {viewName}", change)
+            return _fill_template(verb + " VIEW {viewName}", change)
         case "modifySql" if change.children == change.all("append"):
             # Ignore appended text such as ENGINE InnoDB. `unclear_parts` reports risky additions.
             return ""
         case "update":
             where = change["where"] or "".join(each["body"] for each in change.all("where"))
             assignments = ", ".join(f"{name} = 0" for name in names)
-            update = f"{_filled('UPDATE {tableName}', change)} SET {assignments}"
+            update = f"{_fill_template('UPDATE {tableName}', change)} SET {assignments}"
             return f"{update} WHERE {where}" if where else update
     if change.tag in TEMPLATES:
-        return _filled(TEMPLATES[change.tag], change)
+        return _fill_template(TEMPLATES[change.tag], change)
     return "" if change.tag in HARMLESS else change.tag
 
 
@@ -161,7 +163,7 @@ def _is_required(column: Node) -> bool:
     return any(each.is_false("nullable") or each.is_true("primaryKey") for each in rules)
 
 
-def _added(column: Node) -> str:
+def _add_column_clause(column: Node) -> str:
     has_default = (
         _has_default(column)
         or column.is_true("autoIncrement")
@@ -182,7 +184,7 @@ def _added(column: Node) -> str:
     return " ".join(parts)
 
 
-def _filled(template: str, change: Node) -> str:
+def _fill_template(template: str, change: Node) -> str:
     def name(found: re.Match[str]) -> str:
         schema = change["schemaName"] or change["baseTableSchemaName"]
         schema = schema or change["catalogName"] or change["baseTableCatalogName"]

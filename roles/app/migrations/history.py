@@ -38,7 +38,7 @@ UNIQUE = re.compile(
 )
 
 
-def _word(name: str) -> re.Pattern[str]:
+def _whole_word_pattern(name: str) -> re.Pattern[str]:
     return re.compile(rf"(?<!\w){re.escape(name.rpartition('.')[2])}(?!\w)", re.IGNORECASE)
 
 
@@ -125,7 +125,7 @@ class MigrationHistory:
             r"(?i)\b(LIKE|INHERITS|PARTITION OF|RENAME|TABLE \S+ (AS|SELECT))\b", said
         )
         created = map(plain, re.findall("create" + TABLE_NAME, said.lower()))
-        return table in created and not has_others and not _word(name).search(said)
+        return table in created and not has_others and not _whole_word_pattern(name).search(said)
 
     def about(self, name: str) -> Iterator[str]:
         """Yield the statements that may define or alter the named object, newest first.
@@ -133,7 +133,7 @@ class MigrationHistory:
         The search stops where the history becomes uncertain: at a migration without SQL text, or at
         a matching statement that may have been skipped or may belong to another schema.
         """
-        word = _word(name)
+        word = _whole_word_pattern(name)
         for each in reversed(self._migrations):
             if not each.text:
                 return
@@ -148,7 +148,7 @@ class MigrationHistory:
 
     def definition(self, table: str, name: str) -> str:
         """Return the latest SQL clause that defines or alters a column or constraint, or ""."""
-        word = _word(name)
+        word = _whole_word_pattern(name)
         for statement in self.about(table):
             if READS_TABLE.match(statement):
                 continue

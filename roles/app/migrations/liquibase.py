@@ -50,7 +50,9 @@ class Changelogs:
             yield from self._read(path)
 
     def _configured_or_guessed(self) -> Iterator[Migration]:
-        guessed = [] if self._first != DEFAULT or self._files.has(DEFAULT) else self._masters()
+        guessed = (
+            [] if self._first != DEFAULT or self._files.has(DEFAULT) else self._root_changelogs()
+        )
         if not guessed:
             found = list(self._read(self._first)) or [opaque("liquibase:", "")]
             is_blind = all(each.is_opaque for each in found) and ":" not in self._first
@@ -63,7 +65,7 @@ class Changelogs:
         for path in guessed:
             yield from (replace(each, doubt=doubt) for each in self._read(path))
 
-    def _masters(self) -> list[str]:
+    def _root_changelogs(self) -> list[str]:
         """Return the valid changelogs whose file name suggests a root changelog."""
         found = []
         for path in self._files.own(MASTER):
@@ -146,7 +148,7 @@ class Changelogs:
                 try:
                     change.values["body"] = self._files.text(file)
                 except UnreadableError:
-                    return self._unread(file)
+                    return self._stand_in_for(file)
         return None
 
     def _migration(
@@ -195,7 +197,7 @@ class Changelogs:
             may_be_skipped=applies == Applies.PERHAPS or node.may_be_false("failOnError"),
         )
 
-    def _unread(self, file: str) -> Migration:
+    def _stand_in_for(self, file: str) -> Migration:
         """Return a stand-in migration for a file that is missing or too large.
 
         For a large file, the stand-in gets the file's checksum. Once deployed, it is therefore not

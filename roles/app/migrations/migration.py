@@ -128,12 +128,12 @@ def applied_checksum(migration: Migration, applied: Mapping[str, str]) -> str | 
 def _is_pending(migration: Migration, applied: str | None) -> bool:
     if applied is None:
         return True
-    if _is_other_text(migration, applied):
+    if _text_has_changed(migration, applied):
         return migration.repeats
     return "+" in applied and applied != migration.checksum
 
 
-def _is_other_text(migration: Migration, applied: str | None) -> bool:
+def _text_has_changed(migration: Migration, applied: str | None) -> bool:
     if applied is None:
         return False
     return applied.partition("+")[0] != migration.checksum.partition("+")[0]
@@ -145,5 +145,5 @@ def edited(migrations: Sequence[Migration], applied: Mapping[str, str]) -> list[
         each
         for each in migrations
         if not (each.repeats or each.may_change)
-        and _is_other_text(each, applied_checksum(each, applied))
+        and _text_has_changed(each, applied_checksum(each, applied))
     ]

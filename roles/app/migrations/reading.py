@@ -36,7 +36,9 @@ def read_migrations(
         tool: [each.partition(" ")[2] for each in reported if each.startswith(f"{tool} ")]
         for tool in ("flyway", "liquibase")
     }
-    tools = [tool for tool in places if _runs(tool, artifact, configuration, bool(places[tool]))]
+    tools = [
+        tool for tool in places if _app_runs_tool(tool, artifact, configuration, bool(places[tool]))
+    ]
     if not tools:
         return ()
     found: list[Migration] = []
@@ -94,7 +96,9 @@ def schema_mode(configuration: Configuration) -> str:
     return "update" if generates and mode in ("", "none") else mode
 
 
-def _runs(tool: str, artifact: Artifact, configuration: Configuration, is_reported: bool) -> bool:
+def _app_runs_tool(
+    tool: str, artifact: Artifact, configuration: Configuration, is_reported: bool
+) -> bool:
     is_enabled = configuration.value(f"spring.{tool}.enabled").strip().lower() != "false"
     is_modular = any(map(MODULAR_BOOT.match, artifact.libraries))
     has_module = has_library(artifact, f"spring-boot-{tool}-") or not is_modular

@@ -83,7 +83,7 @@ def alter_table(batch: Batch, table: str, actions: str, mysql: bool) -> None:
 def _apply_action(batch: Batch, table: str, action: exp.Expr | None) -> None:
     match action:
         case exp.ColumnDef():
-            _define(batch, table, action)
+            _add_column(batch, table, action)
         case exp.Drop() if action.kind == "COLUMN" and action.find(exp.Identifier):
             for column in action.args.get("tables") or [action.this]:
                 _remove(batch, table, column.name, "drops")
@@ -101,7 +101,7 @@ def _apply_action(batch: Batch, table: str, action: exp.Expr | None) -> None:
             if before and is_wider_column(before, action.this):
                 return
             if _remove(batch, table, old, verb):
-                _define(batch, table, action.this)
+                _add_column(batch, table, action.this)
         case exp.AlterColumn():
             _alter_column(batch, table, action)
         case exp.AddConstraint():
@@ -110,7 +110,7 @@ def _apply_action(batch: Batch, table: str, action: exp.Expr | None) -> None:
             batch.report("unknown", f"alters {table} in a way that the kit doesn't know", table)
 
 
-def _define(batch: Batch, table: str, column: exp.ColumnDef) -> None:
+def _add_column(batch: Batch, table: str, column: exp.ColumnDef) -> None:
     rules = [each.args.get("kind") or each for each in column.constraints]
     is_required = any(
         isinstance(rule, exp.PrimaryKeyColumnConstraint)
@@ -138,18 +138,18 @@ def _define(batch: Batch, table: str, column: exp.ColumnDef) -> None:
         batch.report("unknown", f"adds a constraint to {table}", table)
 
 
-def _bare(value: exp.Expr | None) -> exp.Expr | None:
+def _unwrapped(value: exp.Expr | None) -> exp.Expr | None:
     while isinstance(value, exp.Paren | exp.Cast | exp.Neg):
         value = value.this
     return value
 
 
 def _is_null(value: exp.Expr | None) -> bool:
-    return isinstance(_bare(value), exp.Null)
+    return isinstance(_unwrapped(value), exp.Null)
 
 
 def _is_constant(value: exp.Expr) -> bool:
-    return isinstance(_bare(value), exp.Literal | exp.Boolean)
+    return isinstance(_unwrapped(value), exp.Literal | exp.Boolean)
 
 
 def _may_refuse_rows(check: exp.Expr, column: str, has_default: bool) -> bool:
