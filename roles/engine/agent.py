@@ -1,8 +1,9 @@
 """Bundles the agent (roles/agent/, the kit's Python code on the hosts) into a single program.
 
-The program contains the requested entry points, the modules that they import, and their variables.
-The kit sends the program with each script that calls the agent, so the agent always has the kit's
-version. Only the agent's services are installed on the hosts.
+An entry point is a module of the agent with a `main` function, such as "steps.slot". The program
+contains the requested entry points, the modules that they import, and their input variables. The
+kit sends the program with each script that calls the agent, so the agent always has the kit's
+version. Only the agent's long-running services are installed on the hosts.
 """
 
 import re
@@ -95,7 +96,8 @@ def sources(entries: Iterable[str]) -> dict[str, str]:
 def program(entries: Iterable[str], variables: Mapping[str, str]) -> str:
     """Return the source of a program that is started as `PYTHON FILE ENTRY`.
 
-    A variable is only included if a class in the bundled modules has a field of the same name.
+    Entry points receive their inputs as named tuples, which are filled from `variables`. So the
+    program includes only the variables for which a bundled class has a field of the same name.
     """
     modules = sources(entries)
     fields = {field for module in modules for field in _fields(module)}

@@ -32,7 +32,8 @@ UNIT_OF = {unit: unit for unit in UNITS} | {
     word + ending: unit for unit, words in WORDS.items() for word in words for ending in ("", "s")
 }
 PART = re.compile(rf"({NUMBER}) *([a-z]+) *")
-# ISO 8601, as Spring reads it. An M before the T would be a month, which has no fixed length.
+# An ISO 8601 duration such as PT30M, in lower case. Months (an M before the T) are not accepted,
+# because a month has no fixed length.
 ISO = re.compile(
     rf"p(?:{NUMBER}w)?(?:{NUMBER}d)?(?:t(?=.)(?:{NUMBER}h)?(?:{NUMBER}m)?(?:{NUMBER}s)?)?"
 )
@@ -74,7 +75,10 @@ def _whole(seconds: Fraction, unit: str, least: str, most: str) -> int:
 
 
 def duration_in(unit: str, least: str, most: str) -> PlainValidator:
-    """Return a validator that converts a duration to a whole number of `unit`, the default unit."""
+    """Return a validator that converts a duration to a whole number of `unit`.
+
+    A bare number is also read as `unit`. For example, with the unit "s", both 120 and 2m give 120.
+    """
     return PlainValidator(lambda value: _whole(seconds_of(value, unit), unit, least, most))
 
 

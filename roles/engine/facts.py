@@ -1,7 +1,8 @@
-"""Parses a host's facts, which the host prints as lines of the form `name value`.
+"""Parses a host's facts: the state of the host, which a script prints as `name value` lines.
 
 Each role declares its facts as a dataclass, with fields made by the functions in this module. By
-default, a field is parsed from the lines that start with the field's name.
+default, a field is parsed from the lines that start with the field's name. For example, the line
+`worker_connections 768` sets a field declared as `worker_connections = number()` to 768.
 """
 
 from base64 import b64decode
@@ -71,7 +72,7 @@ def by_name(name: str = "", read: Callable[[str], Any] = str) -> Any:
         split = (value.partition(" ") for value in values)
         return {key: read(rest) for key, _, rest in split}
 
-    # Dataclasses allow no mutable defaults.
+    # `fact` can't be used, because dataclasses reject a dictionary as a field's `default`.
     return field(
         default_factory=dict,
         metadata={"read": lambda own, found: pairs(found.get(name or own, ()))},

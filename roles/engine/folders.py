@@ -4,7 +4,8 @@ from pathlib import Path
 
 # The root of the Git checkout, or site-packages if the kit is installed.
 _ROOT = Path(__file__).parents[2]
-# Contains deploy.py, templates/ and group_data/ with the defaults; see setup/wheel.py.
+# The folder with deploy.py, templates/ and the default settings in group_data/. In an installed
+# kit, these files are in session_cluster_kit/ (see setup/wheel.py).
 KIT = _ROOT / "session_cluster_kit" if (_ROOT / "session_cluster_kit").is_dir() else _ROOT
 # The packages that have scripts/ folders.
 PACKAGES = (_ROOT / "roles", _ROOT / "session_cluster")

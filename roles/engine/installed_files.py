@@ -48,7 +48,8 @@ def plain_files(texts: Mapping[str, str]) -> list[InstalledFile]:
 def environment(is_plain: Callable[[str], bool]) -> Mask:
     """Return a mask for environment files that shows a value only if `is_plain(name)` is true.
 
-    Any other variable may be a secret, even one that only the previous version of the file has.
+    Values are masked by default, because a diff also shows the host's previous file. That file may
+    contain secrets under names that the current settings no longer mention.
     """
 
     def mask(text: str) -> list[Line]:

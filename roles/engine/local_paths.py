@@ -8,7 +8,8 @@ from typing import Annotated
 
 from pydantic import PlainValidator
 
-# Limits in characters. Linux counts bytes, so `_is_too_long` also tests the path with lstat.
+# The longest file name and the longest path, in characters. Linux's real limits are in bytes, so
+# `_is_too_long` also checks whether lstat rejects the path as too long.
 LONGEST_NAME = 255
 LONGEST_PATH = 4095
 # An annotation for settings that name an existing file. The kit looks for such a file next to the
@@ -21,8 +22,9 @@ IS_FOLDER = object()
 def local_path(value: object) -> str:
     """Validate a string or pathlib path, and return it as a string with ~ expanded.
 
-    As in a shell, ~name is left unchanged if there is no such user. This is not an error, because
-    only some commands need the file. Raises ValueError with a description of the valid values.
+    As in a shell, ~name is left unchanged if there is no such user. An unknown user is not an
+    error, because the current command may not need the file. For an invalid value, raises
+    ValueError with a description of the valid values.
     """
     if not isinstance(value, str | PurePath):
         raise ValueError("a path on this machine, as a string")

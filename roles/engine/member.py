@@ -31,7 +31,7 @@ class Member:
 
 @dataclass(frozen=True)
 class InventoryHost:
-    """A host of an inventory, with its merged data."""
+    """A host of an inventory. `data` has the host's settings, merged with its groups' settings."""
 
     name: str
     groups: tuple[str, ...]
@@ -41,7 +41,7 @@ class InventoryHost:
 def host_address(name: str, data: Mapping[str, Any]) -> str:
     """Return a host's `address` setting, or else its `ssh_hostname` setting, or else its name.
 
-    Raises RefusedError if it is not an IP address, or one that other hosts can't reach.
+    Raises RefusedError unless that value is an IP address that other hosts can connect to.
     """
     try:
         return address_of(str(data.get("address") or data.get("ssh_hostname") or name))
@@ -50,9 +50,10 @@ def host_address(name: str, data: Mapping[str, Any]) -> str:
 
 
 def address_of(supplied: str) -> str:
-    """Return an IP address in its short form, and an IPv4-mapped IPv6 address as IPv4.
+    """Return an IP address in its short form. An IPv4-mapped IPv6 address is converted to IPv4.
 
-    Raises ValueError if it is not an IP address, or one that other hosts can't reach.
+    Raises ValueError if `supplied` is not an IP address. Addresses that other hosts can't connect
+    to, such as 127.0.0.1, are rejected too.
     """
     try:
         address = ip_address(supplied)

@@ -16,8 +16,8 @@ _TEXTS = (
     *("_sudo_password", "_sudo_user", "_temp_dir"),
 )
 _ENVIRONMENT = "_env"
-# The keys that define how to become root on a host, and that configure the shell, for example with
-# a proxy, another shell program, or a temporary folder that isn't mounted noexec.
+# The keys that tell pyinfra how to become root and how to run shell commands on a host. Users may
+# need these keys to set an HTTP proxy, another shell or another temporary folder.
 SHELL_KEYS = frozenset({*_FLAGS, *_TEXTS, _ENVIRONMENT})
 SSH_FILES = frozenset({"ssh_config_file", "ssh_key", "ssh_known_hosts_file"})
 SSH_NAMES = ("ssh_hostname", "ssh_user")
@@ -72,7 +72,8 @@ def shell_error(data: Mapping[str, Any]) -> str | None:
 
 
 def _is_environment(value: object) -> bool:
-    # pyinfra may have wrapped a string in an object that masks it.
+    # Reject the other plain types instead of requiring `str`, because pyinfra may have wrapped a
+    # secret string in an object that masks the secret.
     return isinstance(value, Mapping) and all(
         isinstance(name, str) and not isinstance(text, PLAIN_DATA) for name, text in value.items()
     )

@@ -28,8 +28,8 @@ _inventory_files: dict[Inventory, Path] = {}
 
 
 def _module(name: str) -> Any:
-    # Import late: pyinfra patches Python's standard library when it starts, and the modules of its
-    # command line must not be loaded before that.
+    # pyinfra's modules are imported only when needed. pyinfra monkey-patches Python's standard
+    # library at startup, and the pyinfra_cli modules must not be loaded before these patches.
     return importlib.import_module(name)
 
 
@@ -82,7 +82,8 @@ def before_disconnecting(act: Callable[[], None]) -> None:
 def keep_failed_hosts(state: State) -> None:
     """Make pyinfra treat unreachable hosts as active instead of failed.
 
-    Otherwise pyinfra would ask whether to continue, and wouldn't load the script if all hosts fail.
+    Otherwise pyinfra would ask the user whether to continue. If all hosts were unreachable, pyinfra
+    wouldn't even load the command's script, such as status.py.
     """
 
     def keep(hosts: set[Host], activated_count: int | None = None) -> None:
@@ -96,7 +97,8 @@ def keep_failed_hosts(state: State) -> None:
 def wrap_fail_hosts(state: State, fail: Callable[[Callable[[], None]], None]) -> None:
     """Wrap `state.fail_hosts` in `fail`, which receives the original call as a function.
 
-    `fail_hosts` may end the run with a PyinfraError that names neither the hosts nor the cause.
+    `fail_hosts` may raise a PyinfraError that names neither the hosts nor the cause. The wrapper
+    can catch that error and raise a more helpful one.
     """
     replaced: Any = state
     fail_hosts = state.fail_hosts
@@ -116,7 +118,8 @@ def limit_hosts(state: State, hosts: list[Host]) -> None:
 def skip_steps(host: Host) -> None:
     """Turn all operations of a host into no-ops.
 
-    Otherwise pyinfra would evaluate each operation again, and act on changes made since the plan.
+    pyinfra evaluates each operation again at execution time. So an operation that had nothing to do
+    during planning could otherwise still run commands, if the host has changed in the meantime.
     """
     for each in host.state.ops[host].values():
         each.command_generator = lambda: iter(())
@@ -134,7 +137,8 @@ def commands_of(operation: Any, **arguments: Any) -> Iterable[str | PyinfraComma
 def wrap_shell_commands(connector: Any, wrap: Callable[..., Any]) -> None:
     """Run a connector's commands through `wrap`, whose first argument is the original method.
 
-    On its own, pyinfra would put sudo's password into the command, where process lists show it.
+    The kit uses this to pass sudo's password through standard input. pyinfra would put the password
+    on the command line, where process lists show it.
     """
     connector.run_shell_command = partial(wrap, connector.run_shell_command)
 
@@ -148,7 +152,7 @@ def replace_connector(host: Host, connector: Any) -> None:
 
 
 def transport_of(host: Host) -> Transport:
-    """Return a host's SSH connection; pyinfra has no way to stream data or to forward a port."""
+    """Return a host's paramiko transport. pyinfra itself can't stream data or forward ports."""
     connector: Any = host.connector
     transport: Transport = connector.client.get_transport()
     return transport
@@ -178,9 +182,10 @@ def replace_ssh(
 
 
 def client_with_host_keys(keys: HostKeys, file_for_new_keys: str) -> SSHClient:
-    """Return an SSH client that trusts `keys`.
+    """Return an SSH client that trusts the already parsed host keys `keys`.
 
-    paramiko's API loads host keys from files, and its parser fails on some valid lines.
+    The private attributes are set directly, because `load_host_keys` would use paramiko's parser,
+    which fails on some valid known_hosts lines.
     """
     client = SSHClient()
     vars(client).update(_host_keys=keys, _host_keys_filename=file_for_new_keys)
@@ -225,7 +230,7 @@ def ssh_agent_keys(path: str) -> Iterator[list[PKey]]:
 
 
 def replace_execution(execute: Callable[[Callable[[], Any], Host], Any]) -> None:
-    """Run each remote command through `execute`. pyinfra exposes the exit code nowhere else."""
+    """Wrap each remote command in `execute`, which is the only way to see a command's exit code."""
     ssh = _module("pyinfra.connectors.ssh")
     with_retry = ssh.execute_command_with_sudo_retry
     ssh.execute_command_with_sudo_retry = lambda host, *others: execute(
@@ -308,8 +313,9 @@ def are_readers_replaced() -> bool:
 def cache_calculations() -> None:
     """Cache or skip repeated work in pyinfra, which dominates the run time with many hosts.
 
-    To order the operations, pyinfra reads the source code around each call. It also repeatedly
-    resolves the types of its global arguments, and searches all installed packages for connectors.
+    pyinfra orders operations by their call stacks, and needlessly reads the source code of each
+    frame. `_stack` and `_caller` skip the reading. Two more lookups are cached: the types of
+    pyinfra's global arguments, and the search for connectors in all installed packages.
     """
     util, arguments = _module("pyinfra.api.util"), _module("pyinfra.api.arguments")
     util.stack, util.getframeinfo = _stack, _caller

@@ -22,9 +22,9 @@ from roles.engine.agent import PYTHON, module_file, program
 from roles.engine.folders import PACKAGES
 from roles.engine.without_python import with_query_results
 
-# The maximum number of concurrent scripts per SSH connection. sshd allows ten sessions by default,
-# and fewer if hardened. Without a limit, the queries to a Redis host for a whole batch of app
-# servers could exceed that number.
+# The maximum number of concurrent scripts per SSH connection. Each script uses one SSH session, and
+# sshd allows ten sessions by default (MaxSessions), or fewer if hardened. The kit could exceed
+# MaxSessions when it updates many app servers at once, and queries one Redis host for each server.
 MAX_SSH_SESSIONS = 5
 # Matches a line `. path/file.sh`, which is replaced with that file's text before a script is sent.
 PART = re.compile(r"^\. ([\w/]+\.sh)$", re.MULTILINE)
@@ -58,11 +58,12 @@ class ScriptResult:
 
 
 def script_text(script: str, variables: Mapping[str, str]) -> str:
-    """Return a script's text, with included files inlined and the variables it uses assigned.
+    """Return a script's text: assignments of the variables that it uses, followed by its body.
 
-    The body is wrapped in a function, so that the shell has read the whole script before a command
-    can consume standard input. The umask gives new files the usual modes, even if root has a
-    stricter umask on a hardened host.
+    Included files are inlined. The shell reads the text from standard input, so a command that also
+    reads standard input could consume the rest of the script. Wrapping the body in a function
+    prevents that. The umask gives new files the usual modes, even if root has a stricter umask on a
+    hardened host.
     """
     body = _body(script)
     if entries := _agent_calls(body):
@@ -147,7 +148,8 @@ def run_script(
 
 def _run_text(host: Host, text: str, timeout: int | None) -> ScriptResult:
     connector_arguments = {**_connector_arguments(host), "_stdin": text}
-    # pyinfra's timeout only starts once the command runs, but a host may hang before then.
+    # Use gevent's timeout. pyinfra's timeout only starts once the command runs, but a host may hang
+    # before then.
     limit = Timeout(timeout, TimeoutError(f"no answer within {timeout} s"))
     try:
         with _sessions(host), limit:

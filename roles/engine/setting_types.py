@@ -13,7 +13,9 @@ from pydantic import (
     StringConstraints,
 )
 
-# The app's name is used for a user, units and folders, so it must not be in the next three lists.
+# The app's name also becomes the name of a system user, of systemd units and of folders. So the
+# names in the next three lists are reserved.
+#
 # Users and groups that exist on Debian hosts.
 ACCOUNTS = """
 root daemon bin sys sync games man lp mail news uucp proxy www-data backup list irc gnats nobody
@@ -75,7 +77,7 @@ ShellCommand = Annotated[str, StringConstraints(pattern=r"^[^\x00]*$")]
 EnvironmentName = Annotated[str, StringConstraints(pattern=r"^[A-Z_][A-Z0-9_]*$")]
 CookieName = Annotated[str, StringConstraints(pattern=r"^[!#$%&'*+.^_`|~0-9A-Za-z-]*$")]
 Network = Annotated[str, AfterValidator(_network)]
-# A build number is a valid label too, and --data turns it into an integer.
+# Integers are accepted too, because the --data option parses a label such as 123 as an integer.
 Label = Annotated[
     str, StringConstraints(pattern=r"^[A-Za-z0-9._-]{0,40}$"), BeforeValidator(_digits_as_text)
 ]
@@ -97,8 +99,10 @@ def setting(*, example: object, accepts: str | None = None, default: object = ..
     """Declare the pydantic field of a setting, whose default and explanation are in group_data/.
 
     docs/settings.md shows `example`. `accepts` describes the valid values in words, for that page
-    and for error messages. Pass `default` only if the setting belongs to an inventory group that
-    may have no hosts, because that group's file in group_data/ then applies to no host.
+    and for error messages.
+
+    Pass `default` only for a setting of an inventory group that may be empty. If a group has no
+    hosts, no host gets the defaults from the group's file in group_data/.
     """
     return Field(default, examples=[example], description=accepts)
 

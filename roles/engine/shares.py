@@ -13,9 +13,9 @@ SHARE = re.compile(rf"(-?{NUMBER}) ?(%?)")
 
 
 def _read(value: object) -> tuple[Fraction, str] | None:
-    """Parse a value into its number and its normalized percentage, or return None if invalid.
+    """Parse a number or a percentage, or return None if the value is neither.
 
-    The percentage is "" if the value has no percent sign.
+    For example, "25 %" gives (25, "25%"), and "25" gives (25, "").
     """
     found = SHARE.fullmatch(normalized_text(value))
     return found and (Fraction(found[1]), found[2] and f"{Decimal(found[1]):f}%")

@@ -12,7 +12,7 @@ LOGIN_IN_URL = re.compile(r"(?<=://)[^\s/]*@")
 
 
 def may_be_secret(key: str) -> bool:
-    """Return whether users are likely to put a password into this setting by mistake."""
+    """Return whether messages must hide a setting's value, in case a user put a password there."""
     names = ("app_secrets", "redis_address", "scratch_database_url")
     return key in names or key.endswith("_password_from")
 

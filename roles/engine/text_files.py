@@ -25,8 +25,9 @@ def read_text(path: Path) -> str:
 def decoded(content: bytes) -> str:
     """Decode the content of a text file, and normalize its line ends.
 
-    Each line and each # comment is decoded separately. Otherwise a single comment in ANSI would
-    garble the UTF-8 in the rest of the file.
+    Text that isn't valid UTF-8 is decoded as ANSI. This fallback applies to each line and each
+    # comment separately, so that one comment in ANSI doesn't garble the UTF-8 in the rest of the
+    file.
     """
     parts = re.split("([\n#])", with_undecoded_bytes(content))
     return "".join(as_ansi(part) if UNDECODED.search(part) else part for part in parts)

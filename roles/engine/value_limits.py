@@ -14,7 +14,7 @@ SURROGATE = re.compile("[\ud800-\udfff]")
 
 
 def beyond_limits(value: object, allows_any_text: bool = False) -> str | None:
-    """Return a phrase "has …" that names the limit which a value exceeds, or None."""
+    """Name the limit that a value exceeds, as in "has more than 1,000,000 values"; else None."""
     waiting, count = [(value, 0)], 0
     while waiting:
         each, level = waiting.pop()

@@ -17,13 +17,14 @@ from roles.lb.paths import LbPaths
 READ_LOG_TIMEOUT = 15
 # How much of the log is read to learn how pages responded before a deploy: about 5,000 requests.
 BASELINE_BYTES = 2 * 2**20
-# If no server responded, previous kit versions logged this page instead of the requested page.
+# Sites from previous kit versions logged this error page instead of the requested page if no app
+# server responded. For such a log entry, the requested page is unknown.
 UNKNOWN_PAGE = "GET /_errors/502.html"
 
 
 @dataclass(frozen=True)
 class OpenRequests:
-    """The requests that are in progress, and so not logged yet (the query `open_requests`)."""
+    """The output of the query `open_requests`: requests in progress, which aren't logged yet."""
 
     # How long each request has waited for an app server, in seconds.
     waits: tuple[float, ...] = all_of(read=float)
@@ -40,8 +41,8 @@ def parse_log(lines: list[str], now: float) -> tuple[list[RequestGroup], str]:
     from the host's clock to the control machine's clock.
     """
     found = facts_in(lines)
-    # The host prints whole seconds, and its output arrives with a delay, so a small skew is
-    # ignored.
+    # A clock skew of up to 3 s is ignored, because it may be a measuring error: the host prints
+    # whole seconds, and its output arrives with a delay.
     skew = now - int(found["now"][0])
 
     def read(value: str) -> RequestGroup:
@@ -62,10 +63,11 @@ class AccessLog:
         self.hosts, self.lb, self.position = hosts, lb, position
 
     def read(self, back: int = 0, since: int = 0, until: int = 0) -> list[RequestGroup] | None:
-        """Return the requests after `position`, and advance it; None if the host is down.
+        """Return the requests after `position` and advance `position`; None if the query fails.
 
-        With `back`, read that many bytes before `position` (or before `until`, if given), and don't
-        advance. `since` and `until` limit the result, as Unix times on the host's clock.
+        If `back` is set, read the last `back` bytes before `position` instead, and leave `position`
+        unchanged. If `until` is set too, these bytes end at the time `until`. Requests before
+        `since` or after `until` are omitted. Both are Unix times on the host's clock.
         """
         part = read_log.Part(self.paths.access_log, self.position, back, since, until)
         result = self.hosts.ask(self.lb, *call_of(read_log.main, part), READ_LOG_TIMEOUT)

@@ -7,15 +7,15 @@ from typing import Literal
 from roles.profile import Profile
 
 Balancing = Literal["ip_hash", "cookie", "round_robin"]
-# The length of a slot's ID, which visitors see instead of the slot's address. JVMs that were
-# started by a previous kit version may have shorter IDs.
+# The length of a slot's ID. Cookies contain the ID, so that they don't reveal the slot's address.
+# JVMs that were started by a previous kit version may have shorter IDs.
 ID_LENGTH = 10
 # The state of an app that was started by hand before the kit took over the site. Such a backend
 # gets only the visitors whose sessions it has.
 ADOPTED = "adopted"
-# In the text form of a Backend, this separator precedes `Backend.prefixes`. The hold service (see
-# Backend) splits the text at "+", and so reads the prefixes as one more entry of
-# `Backend.families`. The "@" keeps that entry from matching a slot's ID.
+# The first word of a serialized Backend is ID+FAMILY+FAMILY+@PREFIXES, where only the ID is
+# required. The hold service (see Backend) splits that word at "+", and so treats "@PREFIXES" as one
+# more family. This is harmless, because no slot ID starts with "@".
 PREFIXES_SEPARATOR = "+@"
 
 
@@ -23,10 +23,12 @@ PREFIXES_SEPARATOR = "+@"
 class Backend:
     """A slot, as stored in a comment line of nginx's upstream file.
 
-    The hold service, which delays requests while their slot restarts, parses these lines too.
+    An example is `# Backend: 3fa85f6457 10.0.0.11:8080 sticky active 0`. The hold service, which
+    delays requests while their slot restarts, parses these lines too.
     """
 
-    # The slot's ID, which appears in visitors' cookies. It changes with the slot's session profile.
+    # The slot's ID, which appears in visitors' cookies. The slot gets a new ID when its session
+    # profile changes.
     id: str
     # HOST:PORT.
     address: str
@@ -39,7 +41,8 @@ class Backend:
     until: int = 0
     # The ID of the run (execution of a command) that is restarting the slot; "" if there is none.
     held_by: str = ""
-    # The first characters of the IDs of earlier slots whose sessions this slot has taken over.
+    # A family is the first six characters of a slot ID. This slot has taken over the sessions of
+    # earlier slots from these families, so cookies with their IDs are routed to this slot.
     families: tuple[str, ...] = ()
     # When sessions move from Redis into memory, this slot gets the sessions whose IDs begin with
     # one of these characters.
@@ -63,8 +66,8 @@ class Backend:
         )
 
     def __str__(self) -> str:
-        # The ID, families and prefixes form one word, so that previous kit versions can parse the
-        # line.
+        # Append the families and prefixes to the ID without spaces. Previous kit versions identify
+        # the fields by position, and can then still parse the line.
         ids = "+".join([self.id, *self.families])
         if self.prefixes:
             ids += PREFIXES_SEPARATOR + self.prefixes

@@ -22,12 +22,13 @@ from roles.lb.settings import LbSettings
 from roles.lb.syntax import Directive, parse, word
 from roles.lb.upstream import INNER, variable_name
 
-# The headers that the kit sets in each location for the app, with the operator's values if
-# possible.
+# The headers that the kit sets in each location for the app. If the operator has set such a header
+# too, own_headers.py decides whether the operator's value is used.
 KITS_HEADERS = re.compile(
     r"(?i)host|connection|forwarded|x-real-ip|x-forwarded-(for|host|port|proto|prefix|ssl)"
 )
-# The directives that the kit overrides in each location for the app, with nginx's default values.
+# The directives that the kit overrides in each location for the app. The values are nginx's
+# defaults, which `_as_inherited` needs to undo the overrides in nested locations.
 REPLACED = {
     **dict.fromkeys(TIMEOUTS, "60s"),
     "proxy_next_upstream": "error timeout",
@@ -64,15 +65,17 @@ class CompletedSite:
 class OperatorErrorPages:
     """Makes nginx serve the operator's `error_page` if the app doesn't respond.
 
-    The operator's server block would pass on the kit's error page like any proxied response. So the
-    kit's block redirects internally to a named location in the operator's block. That location
+    The error occurs in the kit's server block. To the operator's block, the kit's error page is
+    just a proxied response, which doesn't trigger `error_page`. So the kit's block responds with an
+    X-Accel-Redirect to a named location, which the kit adds to the operator's block. That location
     repeats the operator's `error_page` directives and returns the same error status.
     """
 
     def __init__(self, own: OwnSite, settings: LbSettings) -> None:
         self.variable = variable_name(settings)
         self.statuses = () if "502" in settings.error_pages else GATEWAY_ERROR_STATUSES
-        # For each server block, a number for each distinct set of `error_page` directives.
+        # Locations can have different sets of `error_page` directives. The sets are numbered within
+        # each server block, and the number goes into the location's name, as in @shop_502_0.
         self.numbers: dict[Directive, dict[tuple[Directive, ...], int]] = {}
         for each in own.passes:
             of_server = self.numbers.setdefault(each.server, {})
@@ -83,7 +86,7 @@ class OperatorErrorPages:
         return {s: f"@{self.variable}_{s}_{number}" for s in self.statuses if s in handled}
 
     def of_location(self, each: AppProxyPass) -> dict[str, str]:
-        """Return the named location for each status that has a page."""
+        """Map 502 and 504 to their named locations, if the operator has pages for them."""
         pages = tuple(each.location.inherited("error_page"))
         return self._names(pages, self.numbers[each.server][pages])
 
@@ -156,9 +159,11 @@ def _without_duplicate_tls_options(text: str, server: Directive) -> str:
 def _to_socket(own: OwnSite, each: AppProxyPass, settings: LbSettings) -> Edit:
     """Return the edit that points a `proxy_pass` at the kit's server block.
 
-    Normally a variable selects the upstream, so that requests that are safe to retry use keepalive.
-    But with a variable, nginx treats a literal path in `proxy_pass` differently, and rejects
-    `proxy_redirect default`. Such locations get the upstream without keepalive.
+    Two upstreams lead to that block, one with keepalive connections and one without. Normally an
+    nginx variable selects the keepalive upstream for requests that are safe to retry. But if
+    `proxy_pass` contains a variable, nginx treats a literal path in the URL differently, and
+    rejects `proxy_redirect default`. So a location that uses either feature always gets the
+    upstream without keepalive.
     """
     url = f"http://{own.app_name}"
     start = own.text.index(url, each.directive.start)
@@ -176,7 +181,8 @@ def _is_replaced(directive: Directive) -> bool:
 def _without_replaced(location: Directive) -> Iterator[Edit]:
     """Yield edits that remove the operator's versions of the directives that the kit sets.
 
-    If an included file has such a directive, the file's other directives replace the `include`.
+    The kit doesn't edit included files. If an included file has such a directive, the `include`
+    line is replaced with a copy of that file's remaining directives.
     """
     for each in (each for each in location.children if not each.file):
         included = [other for other in location.children if other.include is each]
@@ -205,7 +211,8 @@ def _location_values(each: AppProxyPass, settings: LbSettings) -> dict[str, obje
     }
     return {
         "headers": {name: word(value) for name, value in headers.items()},
-        # A block that sets any header inherits no headers, so the inherited ones are repeated.
+        # Repeat the headers from the enclosing blocks. Once the kit adds a `proxy_set_header` to
+        # the location, nginx no longer lets the location inherit any.
         "inherited_headers": [
             header.written
             for header in location.inherited("proxy_set_header")
@@ -220,10 +227,11 @@ def _location_values(each: AppProxyPass, settings: LbSettings) -> dict[str, obje
 
 
 def _redirected_prefix(each: AppProxyPass) -> tuple[str, str] | None:
-    """Return the public path prefix and the app's prefix for `proxy_redirect`, or None.
+    """Return the public path prefix and the app's path prefix, for a `proxy_redirect` directive.
 
-    If only one prefix ends with a slash, the result is None, because replacing the prefix could
-    join two path segments.
+    Return None if the location doesn't change the prefix, or already has a `proxy_redirect`. Also
+    return None if only one prefix ends with a slash. For example, replacing / with /shop would turn
+    a redirect to /login into /shoplogin.
     """
     prefixes = moved_prefix(each)
     if not prefixes or each.location.inherited("proxy_redirect"):

@@ -47,7 +47,10 @@ def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
 
 
 def added_tls_error(settings: LbSettings, facts: LbFacts) -> str | None:
-    """Return an error if a deploy would undo HTTPS added on the host, as by `certbot --nginx`."""
+    """Return an error if a deploy would remove HTTPS that someone has configured on the host.
+
+    For example, `certbot --nginx` adds HTTPS to the site's file, which a deploy overwrites.
+    """
     own = own_files(settings.paths, facts.entries)
     if settings.paths.own_site_file not in facts.edited_by_hand:
         own.remove(settings.paths.own_site_link)
@@ -114,7 +117,8 @@ def _other_sites_on_port(settings: LbSettings, facts: LbFacts, port: int) -> lis
 def _clashes_of_own(settings: LbSettings, facts: LbFacts, ours: NginxSite) -> Iterator[str]:
     """Yield the conflicts of a server block in the operator's file (nginx_site) with other sites.
 
-    nginx would load such a configuration, but send one site's visitors to the other site.
+    `nginx -t` doesn't catch all of these conflicts. For example, nginx only warns about a duplicate
+    server name, and then sends one site's visitors to the other site.
     """
     for port in sorted(ours.ports):
         for site in _other_sites_on_port(settings, facts, port):

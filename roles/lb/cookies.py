@@ -16,8 +16,8 @@ from roles.profile import Profile
 SERVLET_COOKIE = "JSESSIONID"
 # The default name of Spring Session's session cookie.
 SPRING_COOKIE = "SESSION"
-# Matches Spring Session's default cookie value, a Base64-encoded UUID. Three of the UUID's hyphens
-# always produce the letters t, L and t.
+# Matches Spring Session's default cookie value, a Base64-encoded UUID. A UUID has its hyphens at
+# fixed positions, so the encoded value always has the letters t, L and t at the same positions.
 ENCODED_UUID = r"\w{11}t\w{12}L\w{6}t\w{16}"
 PLAIN_UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 COOKIE_START = "(^|[; ])"
@@ -32,8 +32,8 @@ class CookieNames:
     # The name that each slot (JVM instance) has reported, by slot ID. JVMs started by kit version
     # 0.4.0 or earlier report no name.
     of_slots: Mapping[str, str] = field(default_factory=dict)
-    # The name in each profile's newest revision (release plus settings). It is needed because
-    # visitors still send a cookie after the slot that set it has stopped.
+    # For each session profile, the name used by the newest revision (release plus settings) with
+    # that profile. Visitors still send this cookie after all slots with the profile have stopped.
     of_profiles: Mapping[Profile, str] = field(default_factory=dict)
 
 
@@ -57,7 +57,8 @@ class SessionCookies:
     def is_redis_name_reported(self) -> bool:
         """Return whether a JVM has reported the cookie name for sessions in Redis.
 
-        The name is lost when the last stored revision that uses Redis is deleted.
+        The hosts store the reported name with the revision. So the result becomes false again once
+        all revisions that used Redis have been deleted.
         """
         return bool(self._reported(Profile.CLUSTERED))
 
@@ -82,7 +83,8 @@ class SessionCookies:
         pair = (self.in_memory, self.in_redis)
         if self.in_memory == self.in_redis or not all(map(fits_nginx_variable, pair)):
             return False
-        # With a guessed name, nginx might delete the cookie of another site on this domain.
+        # Require names that JVMs have reported, or the two default names. With any other guess,
+        # nginx might delete the cookie of another site on this domain.
         are_reported = all(map(self._reported, (Profile.STICKY, Profile.CLUSTERED)))
         return are_reported or pair == (SERVLET_COOKIE, SPRING_COOKIE)
 
@@ -98,9 +100,10 @@ class SessionCookies:
     def _redis_value(self, name: str) -> str:
         """Return a pattern for the cookie value of a session in Redis; "" matches any value.
 
-        The session IDs of an adopted app (started by hand, before the kit took over) contain no
-        slot ID. If that app uses the same cookie name, only the UUID format identifies a session in
-        Redis.
+        Normally any value may match, because nginx has already recognised in-memory sessions by the
+        slot ID in their cookies. But the cookies of an adopted app (started by hand, before the kit
+        took over) contain no slot ID. If that app uses the same cookie name, only the UUID format
+        identifies a session in Redis.
         """
         has_adopted = any(each.state == ADOPTED for each in self.backends)
         return f"({ENCODED_UUID}|{PLAIN_UUID})" if has_adopted and name == self.in_memory else ""

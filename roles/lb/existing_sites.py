@@ -18,7 +18,7 @@ PORT = 80
 
 @dataclass(frozen=True)
 class NginxSite:
-    """A server block; `ports` are the ports on which it listens at all addresses.
+    """A server block. `ports` omits the ports that are bound to a specific IP address.
 
     `default_at`, `tls_at` and `proxied_at` are the subsets of `ports` with the options
     `default_server`, `ssl` and `proxy_protocol`.
@@ -33,7 +33,7 @@ class NginxSite:
 
     @property
     def is_for_any_name(self) -> bool:
-        """Return whether the site has no name, not even an empty one (`server_name "";`)."""
+        """Return whether the site has no `server_name` other than `_`. "" counts as a name."""
         return not set(self.names) - {"_"}
 
 
@@ -68,7 +68,7 @@ def read_nginx(text: str) -> Iterator[NginxSite | NginxUpstream]:
 
 
 def http_blocks(file: Directive, *names: str) -> list[Directive]:
-    """Return the blocks with these names, skipping unclosed blocks and `stream` and `mail`."""
+    """Return the blocks with these names, except if unclosed or inside `stream` or `mail`."""
     found = (block for block in file.below(*names) if block.inside and block.end)
     return [block for block in found if not (block.around("stream") or block.around("mail"))]
 

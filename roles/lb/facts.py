@@ -56,7 +56,8 @@ class LbFacts(SystemFacts, CertificateFacts):
             _printed(found.get("nginx_includes", ())) + _printed(found.get("nginx_files", ()))
         )
     )
-    # The undecoded output of `nginx -T`, so that edited files can keep their encoding.
+    # The output of `nginx -T` as bytes, so that the kit can edit a file without changing the file's
+    # encoding.
     nginx_output: bytes | None = content("nginx_files")
     # Whether the unmodified default site of Debian's package is enabled.
     debians_site: bool = flag()
@@ -79,8 +80,8 @@ class LbFacts(SystemFacts, CertificateFacts):
     # Whether nginx still routes some visitors to an app that was started by hand, before the kit
     # adopted (took over) the site. `backends` omits such apps.
     has_adopted_backends: bool = flag()
-    # The state of the adoption: "trial RUN_ID" while the host may still roll back to the old site,
-    # and then "done".
+    # The state of the adoption: "trial" and the ID of the adopting deploy while the host may still
+    # roll back to the old site, and "done" afterwards.
     adoption: str | None = text()
     # Whether the hold service, which delays requests during a restart, is installed but not
     # running.
@@ -89,8 +90,9 @@ class LbFacts(SystemFacts, CertificateFacts):
     maintenance: bool = flag()
     # Whether the site redirects to HTTPS, which it always does if the kit has set up TLS.
     redirects_to_tls: bool = flag()
-    # Traits of sites from previous kit versions. The first version set no connection limits and
-    # trusted every X-Forwarded-For header. Versions up to 0.4.0 could buffer responses.
+    # The next three flags detect a site that a previous kit version wrote. The first version set no
+    # connection limits and trusted every X-Forwarded-For header. Versions up to 0.4.0 could buffer
+    # responses.
     lacks_limits: bool = flag()
     buffers_responses: bool = flag()
     trusts_any_proxy: bool = flag()

@@ -64,9 +64,9 @@ def lb_files(
     own = render_own_site(settings, peers, nginx, site)
     texts = [
         upstream,
-        # `announced_file`, an advance copy of the next upstream file, must be gone after a reload.
-        # If an interrupted deploy leaves that file behind, the checksum differs, so the next deploy
-        # reloads nginx.
+        # None for `announced_file`, a temporary copy of the next upstream file that a deploy writes
+        # before it reloads nginx. If an interrupted deploy leaves the copy behind, the checksum of
+        # these files differs, so the next deploy removes the copy and reloads nginx.
         None,
         render_site(settings, peers, nginx, site),
         *pages,

@@ -55,16 +55,17 @@ def _included(include: Directive, files: Mapping[str, str], depth: int) -> Itera
 
 @cache
 def http_block(files: NginxFiles) -> Directive:
-    """Return the http block with its includes resolved; an empty block without nginx.conf."""
+    """Return the http block with its includes resolved. It is empty if `files` lacks nginx.conf."""
     texts, main = dict(files), LbPaths.nginx_conf
     whole = _add_included(parse(texts.get(main, ""), main), texts)
     return next(iter(whole.named("http")), Directive(["http"]))
 
 
 def in_configuration(text: str, files: NginxFiles, instead_of: str = "") -> Directive:
-    """Parse a site's file, resolve its includes, and add the directives of the http block.
+    """Parse a site's file, resolve its includes, and add what it inherits from the http block.
 
-    If `files` contains a version of the same file, pass its path as `instead_of` to leave it out.
+    `files` may contain the installed version of the same site file. Pass that version's path as
+    `instead_of`, so that its directives aren't added as well.
     """
     top = _add_included(parse(text), dict(files))
     shared = (each for each in http_block(files).children if each.name != "server")

@@ -7,8 +7,8 @@ so the kit's block resets the inherited directives.
 
 from roles.lb.own_site import OwnSite
 
-# Values that switch each directive off. The kit's block always sets them, so that the operator can
-# add such a directive to nginx.conf between deploys.
+# Values that switch each directive off. The kit's block sets them even if the http block doesn't
+# use the directive yet, because the operator may add the directive to nginx.conf after the deploy.
 NEUTRAL_VALUES = {
     "allow": "all",
     "auth_basic": "off",
@@ -29,8 +29,8 @@ NEUTRAL_VALUES = {
     "satisfy": "all",
     "ssi": "off",
 }
-# These directives are reset only if the http block uses them, because nginx may lack the module, or
-# because the reset has a cost.
+# These directives are reset only if the http block uses them. Some belong to optional modules, and
+# nginx rejects a directive whose module is missing. For others, the reset adds work to requests.
 IF_IN_USE = {
     "add_after_body": '""',
     "add_before_body": '""',
@@ -46,8 +46,9 @@ IF_IN_USE = {
     "sub_filter_types": "text/html",
     "userid": "off",
 }
-# These directives must move from nginx_site to the top of the kit's upstream file. nginx rejects
-# them after the first `map`, and reads the maps of the upstream file before nginx_site.
+# nginx rejects these directives after the first `map`. The kit's upstream file contains maps, and
+# nginx reads it before nginx_site. So the kit moves these directives from the installed copy of
+# nginx_site to the top of the upstream file.
 BEFORE_ALL_MAPS = ("map_hash_bucket_size", "map_hash_max_size")
 
 

@@ -2,8 +2,11 @@
 
 The setting nginx_site names the operator's file of server blocks. The installed copy is removed by
 the `retire` command, and when an adoption (the takeover of a hand-made site) is undone. The file
-can contain other sites, because kit version 0.4.0 adopted whole files, or because the operator
-added them. Since the adoption, other sites may also have been edited, or been adopted themselves.
+can also contain other sites: kit version 0.4.0 adopted whole files, and operators can add sites.
+These sites must move to another file.
+
+Undoing an adoption also restores the original nginx files. The other sites in these originals may
+be outdated, because such a site may have been edited or adopted in the meantime.
 """
 
 import re
@@ -72,7 +75,8 @@ class InstalledSite:
         is_used = re.search(rf"(//|\$\{{?){name}[-_](inner|static)\b", block.written)
         return bool(is_used) or self.paths.check_name in host_names([block])
 
-    # `retire` deletes nginx_site, so the other sites' part of it moves to a file of its own.
+    # The next methods are for `retire`, which deletes the installed nginx_site. The parts that
+    # other sites need move to a separate file.
 
     @cached_property
     def kept_text(self) -> str:
@@ -127,9 +131,10 @@ class InstalledSite:
     # The methods below are for undoing an adoption, which restores the original nginx files.
 
     def revised_originals(self, texts: Mapping[str, tuple[str, str]]) -> dict[str, str]:
-        """Return a corrected text for each file whose original text would break another site.
+        """Return the text to restore for each file whose original text would break another site.
 
-        `texts` has each file's original text and current text ("" if the file was removed).
+        `texts` maps the path of each file that the adoption changed to a pair: the original text
+        and the current text. The current text is "" if the adoption removed the file.
         """
         originals = {path: servers_in(original) for path, (original, _) in texts.items()}
         returning = self._blocks_to_restore(
@@ -178,8 +183,8 @@ class InstalledSite:
     def _base(self, original: str, current: str) -> str:
         """Return the text to which the restored server blocks are added.
 
-        That is the current text if other sites use the file, else the original without server
-        blocks.
+        Use the current text if it still has server blocks, or if another app's adoption has changed
+        the file in the meantime. Otherwise use the original text without its server blocks.
         """
         current = current.replace(f"{rewritten_mark(self.paths.adopted)}\n", "")
         if servers_in(current) or (current and _marks(current) != _marks(original)):
@@ -204,17 +209,21 @@ class InstalledSite:
 
 
 def installed_site(paths: LbPaths, nginx_output: bytes) -> InstalledSite:
-    """Parse the output of `nginx -T`. Encode the texts with ANY_ENCODING to write them back."""
+    """Parse the output of `nginx -T`.
+
+    A caller that writes a resulting text to a host must encode the text with ANY_ENCODING, which
+    reproduces the original bytes.
+    """
     return InstalledSite(paths, tuple(files_in(nginx_output.decode(ANY_ENCODING)).items()))
 
 
 def _marks(text: str) -> set[str]:
-    """Return the lines by which adoptions have marked a file as changed."""
+    """Return the "# Changed by session-cluster" lines. Each adoption that edits a file adds one."""
     return {line for line in text.splitlines() if line.startswith(REWRITTEN)}
 
 
 def _comparable_form(block: Directive) -> str:
-    """Return a form for comparing blocks that ignores `default_server` and the servers' order."""
+    """Return a normalized text of a block, ignoring `default_server` and the order of servers."""
     listens = [[w for w in each.values if w != "default_server"] for each in block.named("listen")]
     # `listen 80` alone means the same as no `listen`.
     ignored = block.named("listen") if listens == [[IMPLICIT_PORT]] else []

@@ -7,8 +7,8 @@ from roles.lb.includes import NginxFiles
 
 # The first nginx version with the `http2` directive. It deprecates the `http2` option of `listen`.
 HTTP2_DIRECTIVE_SINCE = (1, 25, 1)
-# Connections per megabyte of the host's memory. nginx allocates half a kilobyte for each possible
-# connection, so all workers together use less than one percent of the memory for this.
+# Connections per megabyte of the host's memory. nginx preallocates half a kilobyte for each
+# possible connection, so 16 connections per megabyte take less than one percent of the memory.
 CONNECTIONS_PER_MEGABYTE = 16
 FEWEST_CONNECTIONS, MOST_CONNECTIONS = 2048, 65536
 # File descriptors per connection: one for the visitor, and one for the app or a static file.

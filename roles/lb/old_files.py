@@ -1,7 +1,8 @@
 """Decides which nginx files an adoption (the takeover of a hand-made site) removes or edits.
 
-A file of the old site that is included through a wildcard is removed, unless it contains other
-sites too. Any other file, such as nginx.conf, must remain, and only loses the app's server blocks.
+A file of the old site is removed if nginx includes it through a wildcard, such as sites-enabled/*,
+and no other site needs it. All other files of the old site, such as nginx.conf, must continue to
+exist. The adoption only deletes the app's server blocks from them.
 """
 
 from posixpath import dirname
@@ -37,7 +38,8 @@ def keeps_debians_site(settings: LbSettings, facts: LbFacts) -> bool:
 
 
 def must_exist(path: str, files: NginxFiles) -> bool:
-    # Another app that was adopted from this file may still use the file's maps and zones.
+    # `REWRITTEN` marks a file that an adoption has already edited. The app from that adoption may
+    # still use the file's maps and zones.
     is_shared = REWRITTEN in dict(files).get(path, "")
     return path == LbPaths.nginx_conf or path in http_includes(files) or is_shared
 
@@ -80,8 +82,9 @@ def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
     """Return the `include` patterns that the http block lacks for reading the kit's files.
 
     The patterns match only the kit's files, so that adding them can't enable another site by
-    accident. They are globs rather than plain paths, because nginx accepts a glob that matches
-    nothing, for example after the `retire` command has deleted the files.
+    accident. Each path is written as a glob, such as sites-enabled/sho[p]. nginx rejects a plain
+    path to a missing file, but accepts a glob that matches nothing. So the configuration remains
+    valid after the `retire` command has deleted the files.
     """
     paths, patterns = settings.paths, http_includes(_files(facts))
     if not http_block(_files(facts)).children:
@@ -93,8 +96,9 @@ def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
     }
     if not settings.nginx_site:
         del needed[paths.own_site_link]
-    # The session-cluster-*.conf files matter only for long or unknown host names. So their pattern
-    # is returned only if one of the app's files also lacks an `include`.
+    # The session-cluster-*.conf files only add support for long host names, and default servers for
+    # unknown host names. They alone don't justify a change to nginx.conf, so their pattern is
+    # returned only if one of the app's files also lacks an `include`.
     unread = [
         path
         for path in needed
@@ -123,8 +127,9 @@ def _edits(
 ) -> list[Edit]:
     edits: list[Edit] = []
     if is_adopted and path not in removed_files(settings, facts):
-        # `known` has the same blocks as `blocks`, but with includes resolved and decoded as UTF-8.
-        # So the two lists are matched by position.
+        # `known` and `blocks` are the file's server blocks, parsed twice. `known` can be compared
+        # with `others`, but only `blocks` has the right offsets for editing `text`, which was
+        # decoded as Latin-1. The two lists are paired by position.
         known = [each for each in http_block(_files(facts)).named("server") if each.file == path]
         others, blocks = staying_servers(settings, facts), servers_in(text)
         staying = [block for block, same in zip(blocks, known, strict=False) if same in others]

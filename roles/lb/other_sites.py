@@ -51,7 +51,7 @@ def overlapping(servers: Iterable[Directive], others: Iterable[Directive]) -> li
 def other_sites(
     servers: Sequence[Directive], of_app: Collection[Directive], files: NginxFiles
 ) -> list[Directive]:
-    """Return the `servers` that other sites need. `of_app` are the app's known blocks."""
+    """Return the `servers` that other sites need. The blocks in `of_app` belong to the app."""
     app_names = host_names(of_app)
     app_names |= {n.removeprefix("www.") for n in app_names} | {f"www.{n}" for n in app_names}
     on_host = [*servers, *http_block(files).named("server")]
@@ -66,8 +66,8 @@ def other_sites(
         return bool(names & other_names) and not _redirect_targets(server) & app_names
 
     rest = [each for each in servers if each not in of_app]
-    # A block without host names serves all sites. It is assigned to the app only if `servers`
-    # contains no other site.
+    # A block without host names, such as a catch-all redirect to HTTPS, may serve any site. So if
+    # `servers` contains another site, assume that the other site needs such a block.
     has_others = any(map(is_other, rest))
     return [each for each in rest if is_other(each) or (has_others and not host_names([each]))]
 

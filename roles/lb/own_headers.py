@@ -12,14 +12,14 @@ from roles.lb.syntax import Directive
 # Matches the variables for incoming forwarded headers, which a visitor can forge.
 INCOMING_FORWARDED_HEADER = re.compile(r"(?i)\$\{?(http_(x_forwarded_\w+|x_real_ip|forwarded))\}?")
 APPENDS_FORWARDED_FOR = re.compile(r"\$\{?proxy_add_x_forwarded_for\b")
-# Matches header values such as $host or $scheme, which only describe the request as nginx received
-# it. The kit's nginx variables are more accurate, because they also use the headers forwarded by
-# the proxies in the setting trusted_proxies.
+# Matches the usual header values, such as $host, $scheme or $http_host, which only describe the
+# request as nginx received it. The kit prefers its own nginx variables to these values. The kit's
+# variables are also correct behind a proxy that is listed in the setting trusted_proxies.
 USUAL = re.compile(r"(?i)\$(host(:\$server_port)?|scheme|server_port|proxy_host)|.*\$\{?http_.*")
 
 
 def stated_headers(location: Directive) -> dict[str, str]:
-    """Return the values of the headers that apply in a location, by their names in lower case."""
+    """Return a location's `proxy_set_header` values, own or inherited, by lower-case name."""
     headers = location.inherited("proxy_set_header")
     return {header.value.lower(): "".join(header.values[1:2]) for header in headers}
 
@@ -33,7 +33,9 @@ def _custom_value(stated: Mapping[str, str], *names: str) -> str:
 def origin(stated: Mapping[str, str], variable: str) -> dict[str, str]:
     """Return nginx expressions for the scheme, host, port and prefix that a visitor requested.
 
-    If the port is "", the kit's server block derives it from the host and the scheme.
+    `stated` comes from `stated_headers`. `variable` is the prefix of the kit's nginx variables,
+    such as $shop. If the returned port is "", the kit's server block derives the port from the host
+    and the scheme.
     """
     scheme = _custom_value(stated, "x-forwarded-proto")
     host = _custom_value(stated, "x-forwarded-host", "host")
@@ -66,7 +68,8 @@ def forwarded_headers(
     headers = {
         name: _value(stated.get(name.lower()), value, has_proxies) for name, value in kits.items()
     }
-    # Replace $http_host: the Host header may be missing, or name another site than nginx selected.
+    # Replace $http_host with the kit's host variable. A request's Host header may be missing, or
+    # may name a different site from the server block that nginx has selected.
     headers |= {name: f"{variable}_host" for name in headers if headers[name] == "$http_host"}
     return headers | {"Host": headers["Host"] or kits["Host"]}
 

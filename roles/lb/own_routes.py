@@ -29,7 +29,10 @@ def visitors_path(own: OwnSite, path: str) -> str | None:
 
 
 def moved_prefix(each: AppProxyPass) -> tuple[str, str] | None:
-    """Return a location's prefix and the prefix that `proxy_pass` replaces it with, or None."""
+    """Return a location's prefix and the prefix that `proxy_pass` replaces it with, or None.
+
+    For example, `location /api/` with `proxy_pass http://shop/v1/` gives ("/api/", "/v1/").
+    """
     outer = "".join(each.location.values[-1:])
     is_moved = outer.startswith("/") and each.path.startswith("/") and "$" not in each.path
     return (outer, each.path) if is_moved and outer != each.path else None
@@ -47,7 +50,11 @@ def _prefixes(each: AppProxyPass) -> Iterator[tuple[str, str]]:
 
 
 def location_for(block: Directive, path: str) -> Directive | None:
-    """Return the location that nginx selects: exact match, else regex, else longest prefix."""
+    """Return the location in `block` that nginx would select for a path.
+
+    An exact match wins, then the first matching regex, then the longest prefix. If the longest
+    prefix has the modifier ^~, the block's regexes are skipped.
+    """
     kinds = [(*kind_of(each), each) for each in block.named("location") if each.values]
     for modifier, text, each in kinds:
         if modifier == "=" and text == path:

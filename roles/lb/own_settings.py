@@ -40,14 +40,18 @@ def _port(listens: list[Listen], configured: int, tls: bool) -> int:
 
 
 def _names(settings: LbSettings, own: OwnSite) -> list[str]:
-    """Return the host name for test requests, then the names that need the kit's certificate."""
+    """Return the default for the setting server_names.
+
+    The first name comes from the app's main server block, and the kit uses it for test requests.
+    The remaining names come from the server blocks that need the kit's certificate.
+    """
     others = [each for each in own.servers if settings.uses_tls and needs_certificate(each)]
     full = [name for name in _host_names(own.app_servers[0]) if not name.startswith("*.")]
     return list(dict.fromkeys([*full[:1], *(n for each in others for n in _host_names(each))]))
 
 
 def _host_names(server: Directive) -> Iterator[str]:
-    """Yield a block's names, except for patterns and `_`."""
+    """Yield a block's server names, except for values such as `_` and regular expressions."""
     for name in names_of(server):
         with suppress(ValidationError):
             yield NAME.validate_python(name.removeprefix("."))

@@ -31,7 +31,7 @@ class AppProxyPass:
 
 @dataclass(frozen=True)
 class OwnSite:
-    """The operator's nginx file, which refers to the app as the upstream `app_name`.
+    """The operator's nginx file, which reaches the app with `proxy_pass http://<app_name>`.
 
     If `files` has a load balancer's other nginx files, the parsed blocks also contain the
     directives that they include or inherit from those files.
@@ -90,7 +90,10 @@ class OwnSite:
 
     @cached_property
     def header_buffers(self) -> tuple[int, int]:
-        """The highest count of request header buffers, and the largest header buffer in KB."""
+        """The highest number of header buffers in the file, and the largest buffer size in KB.
+
+        The size covers both request headers and response headers (`proxy_buffer_size`).
+        """
         # Search all blocks, because nginx may use the buffers of the port's default server.
         limits = [each.values for each in self.tree.below("large_client_header_buffers")]
         counts = [int(each[0]) for each in limits if each and each[0].isdecimal()]

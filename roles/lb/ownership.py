@@ -1,4 +1,4 @@
-"""Finds files that the kit didn't create at the paths that it uses on a load balancer."""
+"""Detects someone else's files at the paths that the kit would write to on a load balancer."""
 
 from collections.abc import Iterator
 from posixpath import dirname
@@ -40,7 +40,10 @@ def foreign_to_lb(paths: LbPaths, entries: Entries) -> Iterator[str]:
 
 
 def own_files(paths: LbPaths, entries: Entries) -> set[str]:
-    """Return the names under which nginx reads the kit's own files for the app."""
+    """Return the paths of the kit's nginx files for the app.
+
+    A path is omitted if the file at that path wasn't created by the kit.
+    """
     foreign = set(foreign_to_lb(paths, entries))
     if paths.site_file in foreign:
         foreign.add(paths.site_link)

@@ -9,7 +9,8 @@ class LbPaths(CertificatePaths):
 
     site_file = AppPath("/etc/nginx/sites-available/{app}")
     site_link = AppPath("/etc/nginx/sites-enabled/{app}")
-    # The operator's server blocks (nginx_site), and their socket to the kit's server block.
+    # The installed copy of the operator's server blocks (the setting nginx_site). These blocks
+    # proxy to the kit's server block through the Unix socket `inner_socket`.
     own_site_file = AppPath("/etc/nginx/sites-available/{app}.session-cluster.conf")
     own_site_link = AppPath("/etc/nginx/sites-enabled/{app}.session-cluster.conf")
     inner_socket = AppPath("/run/session-cluster-{app}.socket")
@@ -25,9 +26,9 @@ class LbPaths(CertificatePaths):
     # A folder of marker files, which tell running nginx workers that their routes from cookies to
     # JVMs are outdated. Each marker is named by the ID of an outdated set of routes.
     outdated_routings = AppPath("/usr/share/{app}/session-cluster-outdated")
-    # A copy of the next upstream file, for routing sessions that were created through a load
-    # balancer that reloaded sooner. The copy is written before any load balancer reloads, and
-    # removed when this load balancer installs the new file.
+    # A copy of the next upstream file, written before any load balancer reloads. Another load
+    # balancer may reload first, and create sessions in a new JVM. The copy lets this load balancer
+    # route these sessions too, and is removed when the new upstream file is installed.
     announced_file = AppPath("/usr/share/{app}/session-cluster-announced.conf")
     error_pages = AppPath("/usr/share/{app}/errors")
     # The hold service, which delays requests while their JVM restarts.

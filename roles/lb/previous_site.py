@@ -8,16 +8,16 @@ from roles.lb.includes import matches
 from roles.lb.paths import nginx_default_file
 from roles.lb.settings import LbSettings
 
-# `nginx -T` doesn't show how many line breaks end its last file. So each count below this limit is
-# tried until the checksum matches.
+# A file's text is taken from the output of `nginx -T`, where the number of trailing line breaks is
+# unreliable. So `_with_checksum` tries each number below this limit until the checksum matches.
 MOST_LINE_BREAKS = 10
 
 
 def previous_site(settings: LbSettings, facts: LbFacts) -> dict[str, str | None]:
     """Return the previous text of each site file by path; None for a file that didn't exist.
 
-    The result is empty if a text can't be recovered. The operator's server blocks and the kit's
-    server block depend on each other, so they must be restored together.
+    If any text can't be recovered, the result is empty. A partial restore wouldn't work, because
+    the operator's server blocks (nginx_site) and the kit's server block depend on each other.
     """
     paths, texts = settings.paths, facts.nginx_files
     own = _with_checksum(texts.get(paths.own_site_link, ""), facts.own_site_sum)

@@ -23,21 +23,24 @@ def routes_to_slots(
 ) -> Iterator[CookieRoute]:
     """Yield the routes for cookies that lead to a specific slot. The first match wins.
 
-    Tomcat appends the slot's ID to the session ID. With other web servers, nginx's affinity cookie
-    contains the slot's ID. A session that has moved from Redis into memory is routed by the first
-    character of its ID, which is looked up in the slots' `prefixes`.
+    Tomcat appends the slot's ID to the session ID. If the app uses another web server, the slot's
+    ID comes from `affinity_cookie`, which nginx sets.
+
+    A session that has moved from Redis into memory is routed by the first character of its session
+    ID instead. Each slot's `prefixes` lists the first characters that are assigned to that slot.
     """
     affinity = f"{COOKIE_START}{affinity_cookie}="
     yield from _routes_by_slot_id(in_memory, r"\.")
     if owners := [slot for slot in in_memory if slot.prefixes]:
-        # If the session profile changes back to `clustered`, the IDs of new sessions in Redis also
-        # start with characters in `prefixes`. So the routes to slots that use Redis must precede
-        # the routes by prefix.
+        # Yield the routes to slots that use Redis before the routes by prefix. If the site switches
+        # back to Redis, the routes by prefix would otherwise also match the new sessions in Redis,
+        # and send them to slots that keep sessions in memory.
         for slot in in_redis:
             if slot.families:
                 yield CookieRoute(slot.id, rf"\.{_id_in_families(slot)}")
-            # If the slot has prefixes, sessions that it served may have moved into memory, so its
-            # affinity cookie doesn't imply a session in Redis.
+            # A slot that uses Redis only has `prefixes` if sessions have been moving from Redis
+            # into memory. A visitor with that slot's affinity cookie may then no longer have a
+            # session in Redis, and must be routed by prefix.
             if slot.state == "active" and not slot.prefixes:
                 yield CookieRoute(IN_REDIS, f"{affinity}{slot.id}(;|$)")
         yield from _routes_by_prefix(owners + [s for s in in_redis if s.prefixes], cookies)
@@ -64,7 +67,8 @@ def _id_in_families(slot: Backend) -> str:
 def _routes_by_prefix(slots: Sequence[Backend], cookies: SessionCookies) -> Iterator[CookieRoute]:
     """Yield the routes that select a slot by the first character of the session ID.
 
-    Spring Session's cookie takes precedence over Tomcat's cookie, as in the kit's OldCookies.java.
+    If a visitor has both Spring Session's cookie and Tomcat's cookie, Spring Session's cookie takes
+    precedence. The kit's Java code inside the app (OldCookies.java) uses the same order.
     """
     named = f"{COOKIE_START}{re.escape(cookies.in_redis)}="
     for slot in slots:
@@ -79,19 +83,21 @@ def _routes_by_prefix(slots: Sequence[Backend], cookies: SessionCookies) -> Iter
 
 def _encoded_uuid(prefixes: str) -> str:
     """Return a pattern for the UUIDs in base64 that begin with one of these characters."""
-    # The second Base64 character also depends on whether the UUID's second character is a digit or
-    # a letter.
+    # The UUID's first character is encoded in the first two Base64 characters. These two also
+    # depend on whether the UUID continues with a digit or a letter, so encode both cases ("0",
+    # "a").
     starts = (b64encode(f"{first}{second}".encode())[:2] for first in prefixes for second in "0a")
     return f"(?={b'|'.join(starts).decode()}){ENCODED_UUID}"
 
 
 def routes_to_redis(cookies: SessionCookies) -> list[CookieRoute]:
-    # A session that has moved into Redis keeps its Tomcat cookie, with the ID of a stopped slot.
+    # A session that has moved from memory into Redis keeps its Tomcat cookie, which names a stopped
+    # slot. So a Tomcat cookie that no earlier route has matched is treated as a session in Redis.
     moved = f"={TOMCAT_VALUE}"
     return [CookieRoute(IN_REDIS, pattern) for pattern in (*cookies.redis_patterns, moved)]
 
 
 def route_by_address(cookies: SessionCookies) -> CookieRoute:
-    """Return the route for a session in memory whose ID names no slot."""
+    """Return the route for in-memory sessions without a slot ID, which are routed by client IP."""
     name = re.escape(cookies.in_memory)
     return CookieRoute(BY_ADDRESS, rf"{COOKIE_START}{name}=(?![^;]*\.[0-9a-f]{{10}}(;|$))")

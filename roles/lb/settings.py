@@ -20,7 +20,7 @@ DEFAULT_PORTS: dict[Scheme, int] = {"http": 80, "https": 443}
 
 
 def _decoded(path: object) -> object:
-    """Return a path as nginx compares it with a location: without percent-encoding."""
+    """Percent-decode a path, because nginx matches locations against the decoded request path."""
     return unquote(path, errors="surrogateescape") if isinstance(path, str) else path
 
 
@@ -82,7 +82,7 @@ class LbSettings(CertificateSettings, VirtualIpSettings):
         return read_own_site(self.nginx_site, self.app_name) if self.nginx_site else None
 
     def public_path(self, path: str) -> str:
-        """Return the public path for a path of the app; nginx_site may make the two differ."""
+        """Convert a path of the app to the public path. They differ if nginx_site rewrites it."""
         return (self.own_site and visitors_path(self.own_site, path)) or path
 
     @property

@@ -22,9 +22,9 @@ from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 # The Retry-After header of error pages.
 RETRY_AFTER_SECONDS = 60
 ERROR_PAGES = (413, 429, 502, 503)
-# How long nginx's old workers get to finish open requests, as a multiple of drain_timeout. One
-# drain_timeout is enough for the requests to a draining server, but the workers may also carry long
-# uploads to other servers.
+# How long nginx's old workers get to finish open requests after a reload, as a multiple of the
+# setting drain_timeout. One drain_timeout is enough for the requests to a draining server, but the
+# workers may also carry long uploads to other servers.
 OLD_WORKERS_DRAINS = 10
 # How long a WebSocket may be idle.
 STREAM_SECONDS = 3600
@@ -75,7 +75,8 @@ def error_page(status: int, own: Mapping[PageStatus, str]) -> str:
     try:
         return content.decode("utf-8")
     except UnicodeDecodeError:
-        # ASCII with character references is valid in any encoding that the page declares.
+        # Convert the page to ASCII with HTML character references. The kit installs files as UTF-8,
+        # but the page may declare another charset, and ASCII displays correctly in both.
         return decoded(content).encode("ascii", "xmlcharrefreplace").decode("ascii")
 
 
@@ -83,10 +84,14 @@ def error_page(status: int, own: Mapping[PageStatus, str]) -> str:
 class SiteState:
     """The inputs of the site's templates that don't come straight from the settings.
 
-    `actuators` are Actuator's paths, which nginx blocks. The checksums of the certificate and the
-    TLS ticket key are written into the site's file, so that a new certificate or key causes a
-    reload. `holds_long` lets requests wait longer for a restart, during a breaking database
-    migration. `static` is the version of static_folder to serve.
+    `actuators` are Actuator's paths, which nginx blocks. `static` is the version of the static
+    files (the setting static_folder) to serve.
+
+    The checksums of the certificate and the TLS ticket key are written into the site's file. A new
+    certificate or key thus changes that file, which makes the deploy reload nginx.
+
+    nginx delays requests while the app restarts. `holds_long` extends the limit for that delay, for
+    a database migration during which the previous release must not run.
     """
 
     maintenance: bool
@@ -119,8 +124,8 @@ def _own_site(settings: LbSettings, nginx: HostNginx) -> OwnSite | None:
 def _inner_values(own: OwnSite) -> dict[str, object]:
     """Return the template variables for the kit's server block if nginx_site is set.
 
-    The operator's server blocks then proxy to the kit's block, which must accept every request that
-    they have accepted.
+    The operator's server blocks then proxy to the kit's block. So the kit's block needs limits at
+    least as high as the operator's, or it would reject requests that the operator allows.
     """
     count, size_kb = own.header_buffers
     return {
@@ -133,7 +138,11 @@ def _inner_values(own: OwnSite) -> dict[str, object]:
 
 
 def _request_variables(settings: LbSettings) -> dict[str, str]:
-    """Return the nginx variables that hold the original request's peer, scheme, host and port."""
+    """Return the nginx variables that describe the original request, such as its scheme and host.
+
+    "peer" is the address that connected to nginx, which may be a proxy. With nginx_site, the
+    operator's server block passes these values to the kit's block in request headers.
+    """
     variable = f"${variable_name(settings)}"
     if settings.nginx_site:
         return {name: f"$http_sessioncluster{name}" for name in ("peer", "scheme", "host")}

@@ -1,4 +1,7 @@
-"""Uploads a release's static files (`static_folder`) to the load balancers, in versions."""
+"""Uploads a release's static files (the setting static_folder) to the load balancers.
+
+Each version of the files gets a separate folder on the host.
+"""
 
 import os
 import tarfile
@@ -75,11 +78,12 @@ def pack(folder: StaticFolder, file: Path) -> None:
 
 
 def bridge_between(served: str, version: str) -> str:
-    """Return the name of the bridge: a version with the served files plus the new assets.
+    """Return the name of the bridge, an intermediate version between `served` and `version`.
 
-    Load balancers don't reload at the same moment, so a new page could request its assets from a
-    load balancer that still serves the old version. To avoid that 404, all load balancers serve the
-    bridge first.
+    The bridge contains the currently served files plus the new version's assets, such as scripts
+    and images. Load balancers don't reload at the same moment, so a new page could request its
+    assets from a load balancer that still serves the old version. To avoid a 404 for these assets,
+    all load balancers serve the bridge first.
     """
     return f"{served}+{version}"
 
@@ -93,7 +97,7 @@ def install(
     folder: StaticFolder | None,
     kept: Collection[str],
 ) -> Commands:
-    """Install `version` next to the version that nginx serves, and remove versions not `kept`.
+    """Install `version` next to the version that nginx serves; delete others unless in `kept`.
 
     Without a `folder`, as in a rollback, a missing version is copied from another load balancer.
     """
@@ -113,7 +117,8 @@ def install(
     )
     yield from _send(run, member, lbs, folder, versions)
     if needs_bridge:
-        # Refresh the facts, because the rollout uses the bridge only if the facts list it.
+        # Discard the host's cached facts. Later steps only switch nginx to the bridge if the facts
+        # list the bridge among the installed versions.
         yield FunctionCommand(_read_facts_again, (run, member), {})
 
 

@@ -38,13 +38,15 @@ LbRun = RoleRun[LbSettings, LbFacts]
 
 @dataclass(frozen=True)
 class Routing:
-    """The backends that the load balancers `lbs` should have, and the options for that reload.
+    """The backends to configure on the load balancers `lbs`, and the options for nginx's reload.
 
-    With `drains`, the reload waits until open requests have finished. `is_final` means that all
-    servers run the desired release and settings. With `holds_long`, nginx delays requests long
-    enough for several JVM starts in a row. `static` is the version of static_folder to serve; ""
-    keeps the current version. `restored` maps paths to previous texts, which are installed instead
-    of the rendered texts.
+    With `drains`, the step waits after the reload until the old workers have finished their
+    requests. `is_final` means that all app servers run the desired release and settings. With
+    `holds_long`, nginx may delay requests long enough for several JVM starts in a row.
+
+    `static` is the version of the static files (the setting static_folder) to serve; "" keeps the
+    current version. For a rollback, `restored` maps paths to previous texts, which are installed
+    instead of the rendered texts.
     """
 
     lbs: Sequence[Member]
@@ -60,7 +62,8 @@ class Routing:
 def _in_maintenance(run: LbRun, routing: Routing) -> bool:
     """Return whether to serve the maintenance page.
 
-    Maintenance is switched on at once, but switched off only after the servers have restarted.
+    If a deploy switches the setting `maintenance` on, the page appears with the first reload. If a
+    deploy switches the setting off, the page remains until all app servers have been updated.
     """
     found = any(run.facts(member).maintenance for member in routing.lbs)
     return run.settings.maintenance or (found and not routing.is_final)
@@ -152,7 +155,10 @@ def loaded_fingerprint(facts: LbFacts) -> str | None:
 
 
 def _file_line(mode: str, path: str, content: bytes) -> str:
-    """Return a line for lb.sh with a file's mode, path and content. No content removes the file."""
+    """Return a line for lb.sh with a file's mode, path and content.
+
+    If the content is empty, lb.sh removes the file.
+    """
     return f"{mode} {path} {b64encode(content).decode()}\n"
 
 
@@ -214,9 +220,10 @@ def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
 
 
 def announce(run: LbRun, member: Member, routing: Routing | None) -> ScriptResult:
-    """Send a load balancer the next routing ahead of its reload; None withdraws the routing.
+    """Send a load balancer the next upstream file ahead of its reload; None deletes that copy.
 
-    The host can then route sessions that were created through a load balancer that reloaded sooner.
+    Another load balancer may reload first, and create sessions in a new JVM. The copy lets this
+    load balancer route these sessions too.
     """
     upstream = render_upstream(run.settings, routing.backends, routing.app) if routing else ""
     timeout = BUSY_TIMEOUT + LOAD_TIMEOUT
@@ -235,7 +242,8 @@ def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
         "reload_timeout": str(RELOAD_TIMEOUT),
         "drain_timeout": str(drain_timeout),
     }
-    # The script may wait for two locks: this app's lock, and the nginx lock that all apps share.
+    # The script may wait twice for up to BUSY_TIMEOUT: for a running script of this app, and for
+    # another app's deploy that is changing the same nginx.
     timeout = 2 * BUSY_TIMEOUT + LOAD_TIMEOUT + drain_timeout
     return _with_operator_line_numbers(
         run, member, routing, change(run, run.host(member), "lb", variables, timeout)

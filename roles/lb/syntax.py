@@ -57,8 +57,8 @@ class Directive:
     def _places(self) -> dict[str, list[int]]:
         """The indexes of the children, by name.
 
-        Without this cache, each of possibly a thousand locations would scan its server block
-        repeatedly.
+        This index keeps `named` fast. A server block can have a thousand locations, and `inherited`
+        searches the server block several times for each location.
         """
         places: dict[str, list[int]] = {}
         for place, child in enumerate(self.children):

@@ -26,7 +26,8 @@ TEMPLATES = (
 )
 # The suffix of upstreams without keepalive connections.
 NO_KEEPALIVE_SUFFIX = "-once"
-# The suffix of the upstream from the operator's server blocks (nginx_site) to the kit's block.
+# The suffix of the upstream through which the operator's server blocks (the setting nginx_site)
+# proxy to the kit's server block.
 INNER = "-inner"
 # Appended to INNER for the variant of that upstream with keepalive connections.
 KEEPALIVE_SUFFIX = "-kept"
@@ -73,7 +74,8 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     adopted = [each for each in backends if each.state == ADOPTED]
     with_assets = [e for e in backends if e.state not in ("out", "removed") and not e.held_by]
     cookies = SessionCookies(backends, app.cookies, settings.session_cookie)
-    # Prefer a server in rotation. If there is none, new visitors wait for a restarting server.
+    # `first` decides the default route for new visitors. If any server is in rotation, they are
+    # load-balanced. Otherwise their requests wait for a restarting server, if there is one.
     first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
     in_memory = [each for each in backends if each.profile.pins_visitors and each.state != STANDBY]
     in_redis = [each for each in backends if each.profile.in_redis and each.state != "out"]
@@ -87,8 +89,9 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     render_part = partial(
         render,
         app_name=settings.app_name,
-        # With nginx_site, no upstream has the app's plain name. Otherwise a `proxy_pass` that the
-        # kit hasn't rewritten would bypass the kit's server block.
+        # With nginx_site, the kit rewrites each `proxy_pass http://<app_name>` to go through the
+        # kit's server block. The upstream gets another name, so that a `proxy_pass` which the kit
+        # has missed can't bypass that block and reach the app directly.
         pool=f"{settings.app_name}-servers" if settings.nginx_site else settings.app_name,
         variable=variable_name(settings),
         v=f"${variable_name(settings)}",

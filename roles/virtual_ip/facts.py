@@ -8,7 +8,7 @@ from roles.system.facts import SystemFacts
 
 @dataclass(frozen=True)
 class VirtualAddress:
-    """An address that keepalived manages under a router ID, and the apps that use it."""
+    """A virtual IP address in keepalived, with its VRRP router ID and the apps that use it."""
 
     address: str
     router: int
@@ -24,12 +24,13 @@ def _virtual_address(value: str) -> VirtualAddress:
 class FoundKeepalived:
     """The state of keepalived on a host.
 
-    `runs` means that the service is active and enabled, with no unconfirmed change. `files` are the
-    checksums of the files for the app's address. `answers` is the MAC address of another host that
-    has the virtual address.
+    `runs` means that the service is active and enabled. It is false while the host may still revert
+    a configuration change that a deploy hasn't confirmed. `files` are the checksums of keepalived's
+    files for the app's virtual address. `answers` is the MAC address of another host that has the
+    virtual address.
 
-    `conf` is the checksum of keepalived.conf if the kit wrote that file. Otherwise `conf` is
-    "joined" if the file includes the kit's files, and "others" if it doesn't.
+    `conf` is the checksum of keepalived.conf if the kit wrote that file. If someone else wrote it,
+    `conf` is "joined" if the file has an `include` for the kit's files, and "others" if it doesn't.
     """
 
     runs: bool = flag("keepalived", "runs")

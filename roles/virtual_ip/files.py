@@ -15,8 +15,8 @@ FIRST_PRIORITY = 200
 def keepalived_files(
     address: str, lbs: Sequence[Member], lb: Member, links: VrrpInterfaces
 ) -> dict[str, str]:
-    # A single load balancer gets the loopback address as its peer. Without peers, keepalived would
-    # use multicast, which reaches other routers on the network.
+    # If there is only one load balancer, use the loopback address as a dummy unicast peer. Without
+    # peers, keepalived would use multicast, which reaches other VRRP routers on the network.
     loopback = "127.0.0.1" if ip_address(address).version == 4 else "::1"
     peers = [other.address for other in lbs if other != lb]
     return {

@@ -1,7 +1,8 @@
 """Moves the virtual address to another load balancer without breaking connections.
 
-The new holder of the address forwards packets of unknown connections to the old holder. The old
-holder keeps the address, without announcing it, until these connections have closed.
+After the move, packets of existing connections arrive at the new holder of the address, which
+forwards them to the old holder. The old holder keeps the address on its loopback interface until
+these connections have closed.
 """
 
 from collections.abc import Sequence
@@ -13,8 +14,8 @@ from roles.engine.steps.changes import command, required
 from roles.virtual_ip.plan import has_virtual_ip
 from roles.virtual_ip.steps import VirtualIpRun
 
-# Packets are forwarded for the setting drain_timeout plus this margin, which covers the steps
-# before and after the drain.
+# The new holder forwards packets for drain_timeout (a setting) plus this many seconds. The margin
+# covers the steps before and after the drain.
 SPARE_SECONDS = 60
 # The timeout for another load balancer to take the address. A keepalived that has only just started
 # needs a few seconds to do so.

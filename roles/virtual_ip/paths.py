@@ -4,7 +4,7 @@ from roles.engine.paths import EnginePaths
 
 
 class VirtualIpPaths(EnginePaths):
-    """keepalived's main file, which may exist already, and the kit's own files."""
+    """The paths of keepalived.conf, which may be the operator's, and of the kit's files."""
 
     keepalived_conf = "/etc/keepalived/keepalived.conf"
     keepalived_folder = "/etc/keepalived/session-cluster"
@@ -13,7 +13,8 @@ class VirtualIpPaths(EnginePaths):
     # The script that closes the connections to an address that has moved to another host.
     keepalived_let_go = "/etc/keepalived/session-cluster/let-go"
     keepalived_unit_options = "/etc/systemd/system/keepalived.service.d/session-cluster.conf"
-    # Exists while a change is unconfirmed, and holds the files with which the host would revert it.
+    # The host reverts a change to keepalived unless the deploy confirms the change in time. Until
+    # then, this folder holds the previous files and the script that restores them.
     virtual_ip_trial = "/run/session-cluster/virtual-ip"
 
 

@@ -82,7 +82,7 @@ def virtual_address_error(address: str, member: Member, facts: VirtualIpFacts) -
 
 
 def address_in_use(address: str, all_facts: Iterable[VirtualIpFacts]) -> str | None:
-    """Report that a host other than the load balancers has the virtual address; None if not."""
+    """Return an error if a host other than the load balancers has the virtual address."""
     found = list(all_facts)
     if not address or any(has_virtual_ip(facts, address) for facts in found):
         return None

@@ -82,7 +82,7 @@ def hold(
 
 
 def apply(run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit) -> None:
-    """Configure the virtual address; the host reverts unless the site responds at that address."""
+    """Queue both passes of `hold`. A host reverts its change if `visit` returns an error."""
     name = "Configure the virtual address, and keep it if the site answers there"
     for newcomers in host.loop((False, True)):
         which = " (new load balancers)" if newcomers else ""

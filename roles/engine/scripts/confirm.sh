@@ -3,14 +3,15 @@
 # timer has already reverted the change.
 . engine/scripts/parts/common.sh
 wait_for_other_runs "$state" "$busy_timeout"
-# The timer renames the same folder. Only one rename can succeed, so a change is never both confirmed and reverted.
+# The timer also renames the trial's folder before it reverts the change. Only one of the two renames can succeed, so a
+# change is never both confirmed and reverted.
 mv -T "$trial" "$trial.over" 2>/dev/null || {
     say "the host reverted the change: it was not confirmed in time"
     exit 1
 }
 systemctl stop "session-cluster-trial-$(basename "$trial").timer" 2>/dev/null || true
 sh "$trial.over/keep.sh" >"$work/said" 2>&1 9>&- || {
-    # Revert the change now, because the timer can no longer do so.
+    # Revert the change now, because the timer has already been stopped.
     sh "$trial.over/take-back.sh" >>"$work/said" 2>&1 9>&- || true
     say "the change could not be made permanent and was reverted: $(cat "$work/said")"
     exit 1

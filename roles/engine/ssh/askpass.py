@@ -1,4 +1,7 @@
-"""Sends ssh's prompt to the running kit (prompts.py), and prints the answer. askpass.sh runs it."""
+"""Sends ssh's prompt to the running kit (prompts.py), and prints the answer for ssh to read.
+
+ssh starts this program through askpass.sh.
+"""
 
 import os
 import socket

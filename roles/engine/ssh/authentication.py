@@ -96,7 +96,8 @@ class Authentication:
         if key := inventory_key(data):
             self._named_files = [key]
             return
-        # Without an IdentityFile, `ssh -G` lists its default files.
+        # If no IdentityFile is configured, `ssh -G` lists ssh's default key files instead. Don't
+        # mistake these defaults for keys that the user has configured.
         lists_defaults = set(DEFAULT_KEYS) <= set(route.options.get("identityfile", ()))
         files = route.paths("identityfile")
         self._named_files = [] if lists_defaults else files
@@ -124,7 +125,10 @@ class Authentication:
     def _attempts(
         self, transport: Transport, agent_keys: Sequence[PKey]
     ) -> Iterator[tuple[str, Iterator[Callable[[], Sequence[str]]]]]:
-        """Yield each login method with its attempts, which are lazy to avoid needless prompts."""
+        """Yield pairs of a login method and an iterator over the attempts with that method.
+
+        The iterators are lazy, so the user is only prompted if the earlier attempts have failed.
+        """
         user = self._route.user
 
         def offers(keys: Iterator[PKey]) -> Iterator[Callable[[], Sequence[str]]]:
@@ -137,7 +141,8 @@ class Authentication:
         # prompts for a method that the server doesn't accept.
         yield "password", iter([partial(transport.auth_none, user)])
         if password := self._data["ssh_password"]:
-            # paramiko also sends the password to a server that only offers keyboard-interactive.
+            # Try the password once, with whichever of the two methods the server allows.
+            # `auth_password` falls back to keyboard-interactive by itself.
             once = iter([partial(transport.auth_password, user, password)])
             yield from (("password", once), ("keyboard-interactive", once))
         yield "publickey", offers(self._unlocked_keys())
@@ -204,7 +209,8 @@ class Authentication:
     def _answer_server(
         self, title: str, text: str, questions: Sequence[tuple[str, bool]]
     ) -> list[str]:
-        # The prefix keeps a server from imitating the prompt for a passphrase.
+        # Prefix each question with user@host, so that a malicious server can't imitate the local
+        # prompt for a key's passphrase.
         login = f"({self._route.user}@{self._route.address})"
         return [PROMPTS.ask(self, f"{login} {question}") for question, _ in questions]
 

@@ -32,8 +32,9 @@ from roles.engine.ssh.prompts import PROMPTS
 from roles.engine.ssh.route import SSH_PORT, SshRoute, read_route, unsupported_connector
 from roles.engine.ssh.transport import ProxyError, open_socket
 
-# Keys in `host.connector_data`. `LAST_ADVICE` holds the error message of the latest failed attempt.
-# `ADVICE` is only set after the final attempt, and so marks the host as unreachable.
+# Keys in `host.connector_data`. `LAST_ADVICE` holds the error message of the latest failed
+# connection attempt. The message is copied to `ADVICE` when pyinfra stops retrying, so a host with
+# `ADVICE` is unreachable.
 ADVICE, LAST_ADVICE = "session_cluster_connection_advice", "session_cluster_last_advice"
 # The entries of ssh_paramiko_connect_kwargs that override one of pyinfra's settings.
 SETTING_OF_OPTION = {
@@ -81,7 +82,8 @@ def _connect(host: Host, route: SshRoute, data: Mapping[str, Any]) -> SSHClient:
     if not any(map(options.get, OWN_CREDENTIALS)):
         options.setdefault("auth_strategy", authentication)
     if route.option("hostkeyalias") and keys.lookup(route.known_name):
-        # paramiko gets an open socket, so it uses the hostname and port only to find the host key.
+        # Make paramiko look up the host key under the HostKeyAlias. This doesn't change where the
+        # connection goes, because paramiko is given an already connected socket.
         options |= {"hostname": route.known_name, "port": SSH_PORT}
     try:
         policy = get_missing_host_key_policy(data["ssh_strict_host_key_checking"])

@@ -14,8 +14,9 @@ from paramiko.hostkeys import HostKeyEntry, InvalidHostKey
 from roles.engine.text_files import read_text
 
 SYSTEM_KNOWN_HOSTS = ("/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2")
-# The signature algorithm to request for an RSA host key. paramiko would request ssh-rsa (SHA-1),
-# receive a key of another type instead, and treat the host as unknown.
+# The signature algorithm to request for an RSA host key. By default, paramiko would request ssh-rsa
+# (SHA-1), which current servers disable. The server would then present a key of another type, which
+# may not be in known_hosts.
 SIGNATURES = {"ssh-rsa": "rsa-sha2-512"}
 
 

@@ -61,7 +61,8 @@ def write_login(host: InventoryHost, config: Path, sudo_password: str | None = N
 def _render_config(host: InventoryHost, route: SshRoute, folder: Path) -> str:
     """Return an ssh_config that multiplexes one connection, with its control socket in `folder`."""
     lines = [
-        # Use the same name as pyinfra, so that the same Host blocks of the user's file apply.
+        # Use the same host name as for pyinfra's connection, so that the same Host blocks of the
+        # user's ssh configuration apply.
         f'Host "{route.name}"',
         *_options(host.data, folder),
         # Multiplex only this host's connection. If the connection to a jump host were shared, one
@@ -75,7 +76,8 @@ def _render_config(host: InventoryHost, route: SshRoute, folder: Path) -> str:
         "Host *",
         *([] if can_prompt() or PROMPTS.answers else ["    BatchMode yes"]),
         "    LogLevel ERROR",
-        # Behind a jump host, ConnectTimeout would also count the jump host's login and prompts.
+        # Omit ConnectTimeout behind a jump host, where the timeout would include the time to log in
+        # to the jump host and to answer its prompts.
         *([] if route.proxy_command else ["    ConnectTimeout 5"]),
         f'    Include "{_ssh_safe_path(route.configuration, folder)}"',
         *([] if host.data.get("ssh_config_file") else ["    Include /etc/ssh/ssh_config"]),
@@ -94,14 +96,15 @@ def _options(data: Mapping[str, Any], folder: Path) -> list[str]:
 def _value(key: str, value: Any, folder: Path) -> str:
     if key not in ("ssh_key", "ssh_known_hosts_file"):
         return str(value)
-    # In paths, ssh expands tokens such as %h.
+    # Escape %, because ssh expands tokens such as %h in paths.
     return _ssh_safe_path(BASE / expanduser(value), folder).replace("%", "%%")
 
 
 def _ssh_safe_path(file: Path, folder: Path) -> str:
     """Return a path to `file` that is safe to write into ssh's configuration.
 
-    If the file's directory has characters that ssh can't escape, the path uses a link in `folder`.
+    If the file's directory has special characters (`SPECIAL`), create a symlink to that directory
+    in `folder`, and return the path through the symlink.
     """
     if not SPECIAL.search(str(file.parent)):
         return str(file)
@@ -122,18 +125,18 @@ class SshLogin:
     sudo_password: str | None = field(default=None, repr=False)
 
     def command(self, *options: str) -> list[str]:
-        """Return the ssh command, to which a command for the host can be added."""
+        """Return ssh's command line. The caller can append a command to run on the host."""
         return ["ssh", "-F", str(self.config), *options, self.route.name]
 
     def connect(self) -> str | None:
-        """Open the shared connection; return the error if that fails."""
+        """Open the master connection that later ssh calls share; return an error or None."""
         name = self.route.name
         destination = shlex.quote(f"{self.user}@{name}" if self.user else name)
         error = self.run("-fN")
         return error and f"{error.rstrip('.')}. Debug it with: ssh -v {destination}"
 
     def output(self, script: str, sudo: bool = False) -> list[str]:
-        """Run a script over the shared connection; return its lines."""
+        """Run a shell script over the master connection, and return its output lines."""
         shell = "sudo /bin/sh -s" if sudo else "sh -s"
         if sudo and self.sudo_password:
             shell, script = f"{SUDO_WITH_PASSWORD} /bin/sh -s", f"{self.sudo_password}\n{script}"
@@ -145,8 +148,9 @@ class SshLogin:
         self.run("-O", "exit")
 
     def run(self, *options: str) -> str | None:
-        """Run ssh; return its output in one line if it failed."""
-        # Use a file, because the ssh process for a jump host would keep a pipe open.
+        """Run ssh. Return None on success, or else ssh's output joined into one line."""
+        # Capture the output in a file. Reading a pipe would block, because the background ssh
+        # process for a jump host would keep the pipe open.
         with TemporaryFile("w+", encoding="utf-8", errors="replace") as output:
             try:
                 process = subprocess.Popen(
@@ -161,7 +165,8 @@ class SshLogin:
             if not _ends_in_time(process):
                 return f"ssh did not finish within {LIMIT_SECONDS} s"
             output.seek(0)
-            # ssh prints nothing if a ProxyCommand has closed the pipe before ssh writes to it.
+            # Fall back to the exit status, because ssh can fail without any output if its
+            # ProxyCommand exits early.
             said = " ".join(output.read().split()) or f"ssh ended with status {process.returncode}"
             return said if process.returncode else None
 

@@ -20,7 +20,8 @@ from threading import Lock, Thread
 
 from roles.engine.ssh.route import SshRoute
 
-# Matches the OpenSSH prompts whose answer can be reused, unlike a one-time code.
+# Matches OpenSSH's prompts for passphrases and passwords, whose answers are cached. Any other
+# prompt may ask for a one-time code, which can't be reused.
 REUSABLE = re.compile(r"Enter passphrase for key .*|\S+@\S+ [Pp]assword: ")
 HOST_KEY_QUESTION = "(yes/no"
 
@@ -104,7 +105,7 @@ def _ask_user(prompt: str) -> str:
 
 
 def ssh_folder() -> "TemporaryDirectory[str]":
-    """Return a private folder for ssh's files.
+    """Return a private temporary folder for ssh's configuration files and Unix sockets.
 
     /tmp is preferred, because a socket's path is limited to about 100 characters, and macOS's
     TMPDIR takes up half of that.

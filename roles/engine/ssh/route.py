@@ -113,7 +113,7 @@ def read_route(name: str, data: Mapping[str, Any]) -> SshRoute:
         )
     hostname = str(data.get("ssh_hostname") or name)
     user, port = str(data.get("ssh_user") or ""), str(data.get("ssh_port") or "")
-    # A name such as @local stands for another of pyinfra's connectors.
+    # A name such as @local selects a pyinfra connector other than SSH, so don't pass it to ssh.
     options = {} if hostname.startswith("@") else _options(hostname, file, user, port)
     route = SshRoute(hostname, options, file, str(data.get("ssh_known_hosts_file") or ""))
     _refuse_jump_cycle(route)
@@ -133,7 +133,7 @@ def _options(name: str, file: str, user: str, port: str) -> Found:
             check=False,
         )
     except FileNotFoundError:
-        # A deploy to directly reachable hosts also works without ssh.
+        # ssh is not installed. paramiko can still connect to hosts that need no jump host.
         return {"user": [user], "port": [port]}
     if ended.returncode:
         error = " ".join(ended.stderr.decode(errors="replace").split())

@@ -14,7 +14,8 @@ from roles.engine.pyinfra_internals import transport_of
 from roles.engine.scripts import script_text
 from roles.engine.ssh.sudo import CONNECTOR_ONLY_KEYS, as_root, sudo_password
 
-# The channel's idle timeout in seconds. A host may send nothing while it writes a snapshot.
+# The channel's idle timeout in seconds. The timeout is long, because a host may send nothing while
+# Redis writes a snapshot for a backup.
 CHANNEL_IDLE_TIMEOUT = 2 * BUSY_TIMEOUT
 # Reads the script from the start of standard input, and runs it. The script can then read the
 # remaining input from file descriptor 3.

@@ -26,18 +26,19 @@ SUDO_ADVICE = (
     "Check that its SSH user may use sudo, that `_sudo` is True in the inventory, and that "
     f"{SETTING} is set if sudo needs a password."
 )
-# sudo gets the password by calling the SUDO_ASKPASS program with the prompt as its argument. With
-# printenv as the program and the variable's name as the prompt, no helper script is needed in /tmp,
-# which may be mounted noexec. The command receives the rest of standard input, whether or not sudo
-# needed the password.
+# The shell code for the original sudo. sudo gets the password by calling the SUDO_ASKPASS program
+# with the prompt as its argument. The program is printenv and the prompt is the variable's name, so
+# sudo runs `printenv SESSION_CLUSTER_SUDO`. This avoids a helper script in /tmp, which may be
+# mounted noexec. sudo never reads standard input, so all input after the password's line reaches
+# the command.
 WITH_ASKPASS = (
     f'export {VARIABLE}; SUDO_ASKPASS=/usr/bin/printenv exec sudo -H -A -k -p {VARIABLE} "$@"'
 )
-# The variant for sudo-rs, the Rust implementation of sudo. sudo-rs alters the prompt, so printenv
-# can't serve as the askpass program. With -S, sudo-rs may consume the command's input. So a first
-# sudo call only authenticates, and a second call runs the command with the cached credentials.
-# These are only valid for children of the same shell, so the final `exit` prevents the shell from
-# replacing itself with the second sudo.
+# The shell code for sudo-rs, the Rust implementation of sudo. sudo-rs alters the prompt, so
+# printenv can't serve as the askpass program. With -S, sudo-rs may consume the command's input. So
+# a first sudo call only authenticates, and a second call runs the command with the cached
+# credentials. The cache only applies if both calls have the same parent process. The final `exit`
+# ensures this, because a shell may otherwise exec its last command instead of forking.
 WITH_TIMESTAMP = (
     f'printf "%s\\n" "${VARIABLE}" | sudo -S -v 2>/dev/null || '
     '{ echo "sudo refuses this user or its password" >&2; exit 1; }; sudo -H -n "$@"; exit'
@@ -48,7 +49,8 @@ SUDO_WITH_PASSWORD = (
 )
 # The prefix that pyinfra gives a command when it uses sudo without a password.
 WITHOUT_PASSWORD = ("sudo", "-H", "-n")
-# Arguments for pyinfra's connector, not for the shell.
+# The arguments that pyinfra's connector handles itself. They must not be passed to
+# `make_unix_command`, which builds the shell command.
 CONNECTOR_ONLY_KEYS = {"_stdin", "_timeout", "_get_pty", "_success_exit_codes"}
 # The key in `host.connector_data` for the connections that `reconnect` has replaced. They are kept
 # open, because forwarded ports may still use them.

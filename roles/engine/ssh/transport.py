@@ -28,7 +28,7 @@ def open_socket(route: SshRoute, seconds: float) -> socket.socket:
     # paramiko's own ProxyCommand class ignores short writes to its pipe, which corrupts uploads.
     connection, other_end = socket.socketpair()
     with other_end, TemporaryFile("a+", errors="replace") as errors:
-        # gevent's sockets are non-blocking, which the command doesn't expect.
+        # Make the socket blocking, as the proxy command expects. gevent's sockets are non-blocking.
         os.set_blocking(other_end.fileno(), True)
         shell = os.environ.get("SHELL") or "sh"
         process = subprocess.Popen(
@@ -40,8 +40,9 @@ def open_socket(route: SshRoute, seconds: float) -> socket.socket:
         )
         atexit.register(process.kill)
         other_end.close()
-        # Allow `seconds` for the host and for each jump host. Polling in steps of one second means
-        # that a prompt, which blocks this process, uses up only one second of the timeout.
+        # Allow `seconds` for the host and for each jump host. Count one-second polls instead of
+        # using a deadline, because a password prompt blocks this whole process. However long the
+        # user takes to type, the prompt then uses up only one poll.
         hosts = 2 + route.option("proxyjump").count(",")
         is_ready = any(
             select.select([connection], [], [], 1)[0] for _ in range(int(hosts * seconds))
@@ -52,7 +53,7 @@ def open_socket(route: SshRoute, seconds: float) -> socket.socket:
         process.kill()
         process.wait()
         errors.seek(0)
-        # ssh frames some warnings with @ signs.
+        # Remove the rows of @ signs that ssh prints around some warnings.
         message = " ".join(word for word in errors.read().split() if word.strip("@"))
         reason = "the proxy command has ended" if is_ready else "no answer in time"
         raise ProxyError(message or reason)

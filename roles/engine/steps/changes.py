@@ -53,10 +53,11 @@ def change(
     variables: Mapping[str, str],
     timeout: int | None = None,
 ) -> ScriptResult:
-    """Run a script that changes a host; if the lock is lost, the script changes nothing.
+    """Run a script that changes a host; if the deploy lock is lost, the script changes nothing.
 
-    The script checks the lock on the host, because the control machine may have been suspended, or
-    may not know yet that someone has released the lock.
+    The script checks the lock again on the host, because `run.lease` may be out of date. For
+    example, someone may have just run the `unlock` command, or another deploy may have taken the
+    lock while the control machine was suspended.
     """
     if run.lease.lost_on is None:
         result = run_script(host, script, {**step_variables(run), **variables}, timeout)
@@ -122,8 +123,8 @@ def steps(
 ) -> Commands:
     """Convert the commands of a pyinfra operation to steps that check the deploy lock.
 
-    `around` wraps each shell command. Other commands, such as uploads, can't check the lock, so
-    each is preceded by a no-op step that does.
+    `around` can rewrite the text of each shell command. Other commands, such as uploads, can't
+    check the lock themselves. So an extra step checks the lock before each such command.
     """
     for each in commands:
         text = each.get_raw_value() if isinstance(each, StringCommand) else each
@@ -190,7 +191,7 @@ def on_trial(
     variables: Mapping[str, str],
     find_error: Callable[[], str | None] = lambda: None,
 ) -> bool:
-    """Run a script whose change is on trial, and confirm it."""
+    """Run a script that makes a change on trial, and confirm the change if the host still works."""
     trial = trial_folder(script.replace("_", "-"))
     supplied = {**variables, "trial": trial, "trial_seconds": str(TRIAL_SECONDS)}
     tried = change(run, host, script, supplied, TRIAL_TIMEOUT)

@@ -30,7 +30,10 @@ Validate = Callable[[Inventory], object]
 
 
 class NoHostReached(BaseStateCallback):
-    """Prints advice if no host could be connected, because pyinfra then ends the run."""
+    """Prints the connection errors if all hosts are unreachable.
+
+    pyinfra then exits without calling `stop_run`, which normally reports these errors.
+    """
 
     @staticmethod
     def host_connect_error(state: State, host: Host, error: Exception) -> None:
@@ -59,9 +62,10 @@ def _sudo_passwords(state: State) -> dict[str, str | None]:
 
 
 def disable_retries(state: State) -> None:
-    """Disable pyinfra's --retry, because a failed step has already rolled its servers back.
+    """Disable pyinfra's --retry option, because it isn't safe to repeat a failed step.
 
-    A retry would roll the servers back by one more release.
+    A failed step has already rolled its servers back. A retry would roll the servers back again, to
+    an even older release.
     """
     if state.config.RETRY:
         state.config.RETRY = 0
@@ -77,8 +81,8 @@ def _watch_connections(
         # Disable pyinfra's prompts if there is no terminal, or if pyinfra is running one of the
         # kit's scripts. Only the kit's scripts pass `validate`.
         if validate or not can_ask():
-            # Register `stop_run` again. Without -y, pyinfra replaces the handler that the kit's
-            # config.py has registered with a confirmation prompt.
+            # Register `stop_run` again. The kit's config.py has registered it once, but without the
+            # -y option, pyinfra has since replaced it with a confirmation prompt.
             on_failed_hosts(state, stop_run)
             replace_password_prompt(refuse_prompt)
         passwords = SudoPasswords(_sudo_passwords(state))
@@ -119,7 +123,7 @@ def _fail_hosts_by_name(state: State, fail_hosts: Callable[[], None]) -> None:
 
 
 def stop_at_failures(state: State, validate: Validate | None = None) -> None:
-    """Stop the run if a host fails, with or without -y.
+    """Make pyinfra stop as soon as a host fails, instead of asking whether to continue.
 
     `validate` checks the inventory before any host is connected. Raises RefusedError if a host has
     already failed.
@@ -142,5 +146,5 @@ def keep_unreached_hosts(state: State, validate: Validate) -> None:
 
 
 def skip_unreached_hosts(state: State) -> None:
-    """Prepare the connections of a run that reports its failed hosts itself."""
+    """Prepare the connections for an ad hoc shell command, whose caller reports failed hosts."""
     _watch_connections(state, None)

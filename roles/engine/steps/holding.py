@@ -105,9 +105,11 @@ class HeldLocks:
             return
         self._released = True
         entry = self._entry(failure) if failure or _changed(state) else ""
-        # A rollout creates the marker file `moved` on each server that it updates. Delete the
-        # markers if this run's rollout has ended, with or without success. If this run failed
-        # before its rollout, any markers belong to an earlier, interrupted run, and must remain.
+        # A rollout (the update of the app servers) creates the marker file `moved` on each server
+        # that it updates. If the rollout is interrupted, the markers tell the next run which
+        # servers were updated. So delete the markers once this run's rollout has succeeded or has
+        # recorded a failure in `run.failure`. If this run failed before its rollout, any markers
+        # belong to an earlier, interrupted run, and must remain.
         rollout_ended = failure is None or self.run.failure is not None
         ended = self.run.paths.moved if rollout_ended and self.run.command.changes_revision else ""
         self._release_all(entry, ended)
@@ -118,8 +120,9 @@ class HeldLocks:
     def give_up(self) -> None:
         """Release the locks after an interruption such as Ctrl-C.
 
-        The hosts can then finish a pending restart without waiting for the locks to expire. The
-        `moved` markers are kept, so that the next run knows which servers were updated.
+        A host recovers from an interrupted JVM restart by itself, but only once the lock is
+        released or has expired. The `moved` markers (see `release`) are kept, so that the next run
+        knows which servers were updated.
         """
         if self._taken and not self._released:
             self._released = True
@@ -173,9 +176,11 @@ def under_own_lock(
 ) -> ScriptResult:
     """Take one host's deploy lock, call `work`, release the lock, and write the audit log.
 
-    This is for commands without a `LockedRun`. The lock isn't renewed, because even after it
-    expires, other runs wait for the step in progress. If another run holds the lock, `work` is not
-    called.
+    This is for commands without a `LockedRun`, such as `retire`. If another run holds the lock,
+    `work` is not called.
+
+    The lock isn't renewed, so it may expire during `work`. That is safe, because another run's
+    scripts still wait until the script that is running on the host has ended.
     """
     lock = new_lock(f"{what} of {paths.app_name}")
     taken = lock_script(host, paths, lock, LockAction.TAKE, abandoned=_abandoned(host, paths))

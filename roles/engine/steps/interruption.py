@@ -34,7 +34,8 @@ def _say(text: str) -> None:
     try:
         print(text, file=sys.stderr)
     except OSError:
-        # The terminal or the pipe is gone, and each further line would raise an exception.
+        # The terminal or the pipe is closed. Redirect all output to /dev/null, so that later
+        # messages don't raise exceptions during the cleanup.
         nowhere = os.open(os.devnull, os.O_WRONLY)
         for stream in (sys.stdout, sys.stderr):
             os.dup2(nowhere, stream.fileno())
@@ -43,7 +44,8 @@ def _say(text: str) -> None:
 def handle_interruptions(state: State, advice: str = "") -> None:
     """Install signal handlers that clean up and exit with 128 plus the signal's number.
 
-    pyinfra's own handler exits with 0. `advice` is printed if the steps have begun to execute.
+    pyinfra's own handler exits with 0, which would look like success. `advice` is printed only if
+    pyinfra has started to execute operations.
     """
     received: list[int] = []
 
@@ -56,13 +58,14 @@ def handle_interruptions(state: State, advice: str = "") -> None:
         begun = state.initialised and state.current_stage == StateStage.Execute
         _say(f"\nInterrupted. {advice if begun else ''}".rstrip(" "))
         if state.initialised:
-            # Free the pool. pyinfra needs it to disconnect, and all its greenlets may be blocked.
+            # Kill the greenlets in pyinfra's pool. pyinfra needs room in the pool to disconnect,
+            # and the pool may be full of blocked greenlets.
             state.pool.kill(block=False)
         hub, end = gevent.get_hub(), SystemExit(128 + number)
         if hub.parent is None or gevent.getcurrent() in (hub, hub.parent):
             raise end
-        # Raise SystemExit in the main greenlet. In a host's greenlet, the exception would be lost
-        # if that greenlet blocks during its cleanup.
+        # The signal has interrupted a host's greenlet, so throw SystemExit into the main greenlet.
+        # If raised in the host's greenlet, the exception could get stuck in a blocking cleanup.
         hub.loop.run_callback(hub.parent.throw, end)
 
     before_disconnecting(lambda: _clean_up() if received else None)

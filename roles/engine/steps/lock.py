@@ -19,8 +19,9 @@ from uuid import getnode
 
 from roles.agent.limits import LEASE_SECONDS
 
-# The prefixes of lock.sh's output lines. They mean that another run holds the lock, that a dead run
-# has left the lock behind, and that the `unlock` command has freed the lock.
+# The prefixes of lock.sh's output lines. `HELD` means that another run holds the lock. `ABANDONED`
+# means that a dead run's lock was taken over. `FREED` means that the `unlock` command has removed
+# the lock.
 HELD, ABANDONED, FREED = "held ", "abandoned ", "freed "
 # Printed by every script that finds the lock missing or held by another run.
 LOST = "lost the deploy lock"
@@ -149,7 +150,8 @@ class Lease:
     def __init__(self) -> None:
         self.id = new_id()
         # The time of the last renewal, by host. The monotonic clock stops while this machine is
-        # suspended, so only the check on the host detects a lock that was lost during that time.
+        # suspended, so `lost_on` misses a lock that expires during a suspension. To cover that
+        # case, each script that changes a host also checks the lock on the host.
         self._renewed: dict[str, float] = {}
         self._lost: list[str] = []
 

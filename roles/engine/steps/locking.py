@@ -46,7 +46,8 @@ class DueSteps:
     def _is_due(self, member: Member) -> bool:
         if self.run.was_interrupted(member):
             return True
-        # Start with the last steps: they belong to the rollout and need no query to the host.
+        # Check the steps in reverse order, to save SSH round trips. The last steps update the app
+        # servers, and can tell whether they are needed without querying the host.
         steps = reversed(host.state.ops[host].values())
         try:
             return any(step.operation_meta.will_change for step in steps)
@@ -149,7 +150,8 @@ def take_lock(run: LockedRun, member: Member) -> Commands:
         return
     result = _lock_acquirer_of(run).take(member)
     if result is None:
-        # The lock on the first host couldn't be taken, and that host's step reports the error.
+        # `LockAcquirer` locks the run's first host before all others, and has failed to do so. The
+        # first host's step reports the error.
         return
     for line in result.lines:
         lock = read_lock(line.removeprefix(ABANDONED).removeprefix(HELD))
@@ -166,7 +168,7 @@ def take_lock(run: LockedRun, member: Member) -> Commands:
 
 @step("Release the deploy lock")
 def release_lock(run: LockedRun, member: Member) -> Commands:
-    """Release the deploy lock everywhere, once, and write the audit log."""
+    """Release the lock on all hosts, and write the audit log. Only the first call has an effect."""
     if host.state.current_stage == StateStage.Execute:
         _held_locks_of(run).release(host.state)
     yield from ()

@@ -16,11 +16,12 @@ class Once(Generic[Result]):
     """Starts a function in a greenlet, and gives its result to every caller of `get`."""
 
     def __init__(self, work: Callable[[], Result]) -> None:
-        # `_try` returns a RefusedError, because gevent prints a traceback if a greenlet raises.
+        # `_try` returns a RefusedError instead of raising it, because gevent prints a traceback for
+        # any exception that ends a greenlet.
         self._job: Greenlet[..., Result | RefusedError] = spawn(_try, work)
 
     def get(self) -> Result:
-        """Wait for the result, or raise the work's RefusedError."""
+        """Wait for the function, and return its result or re-raise its RefusedError."""
         result = self._job.get()
         if isinstance(result, RefusedError):
             raise result
@@ -28,7 +29,7 @@ class Once(Generic[Result]):
 
 
 def once(work: Callable[[Owner], Result]) -> Callable[[Owner], Result]:
-    """Make a function run once for each argument, such as a run; all callers get its result."""
+    """Decorate a function so that it runs once per argument, even if greenlets call it at once."""
     start = cache(lambda owner: Once(partial(work, owner)))
     return lambda owner: start(owner).get()
 

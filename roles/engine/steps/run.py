@@ -19,7 +19,8 @@ from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.setting_types import RoleSettings
 from roles.engine.steps.lock import FoundLock, Lease, Lock
 
-# Attributes that mark a log record as a line of the plan, or as the run's measurements.
+# Names of log record attributes, which are set with `extra=`. `PLAN` marks a line of the plan (the
+# list of intended changes). `MEASURED` marks the summary of measurements at the end of a run.
 PLAN, MEASURED = "plan", "measured"
 # The attribute `PHASE` marks a log record as progress within a long step. Its value is the title of
 # a new phase, "" if the current phase continues, or `FAILED`.
@@ -37,7 +38,7 @@ class Hosts:
 
     @property
     def stage(self) -> StateStage:
-        """pyinfra's current stage, such as Execute. Each stage reads the hosts' facts anew."""
+        """pyinfra's current stage, such as Execute. The hosts' facts are cached per stage."""
         return self.inventory.state.current_stage
 
     def ask(
@@ -92,7 +93,7 @@ class LockedRun(Hosts, ABC):
 
     @abstractmethod
     def found_lock(self, member: Member) -> FoundLock:
-        """Return a host's lock as it was read; raises RefusedError if the host is unusable."""
+        """Return the lock from a host's cached facts; raises RefusedError for an unusable host."""
 
     @abstractmethod
     def was_interrupted(self, member: Member) -> bool:
@@ -121,4 +122,4 @@ class RoleRun(LockedRun, Generic[Settings, Facts]):
 
     @abstractmethod
     def facts(self, member: Member) -> Facts:
-        """Return a host's facts in this stage; raises RefusedError if they can't be read."""
+        """Return a host's facts, cached per stage; raises RefusedError if they can't be read."""

@@ -17,8 +17,8 @@ from roles.engine.steps.run import LockedRun
 def upload(run: LockedRun, file: Path, incoming: str, uploads: str) -> Commands:
     """Upload `file` to the host's path `incoming`, without exposing it to other users.
 
-    A non-root SSH user uploads to a private temporary folder whose path starts with `uploads`,
-    because /tmp may be too small. root uploads directly.
+    If the SSH user isn't root, pyinfra first uploads to a temporary file. The default location,
+    /tmp, may be too small, so that file goes into the private folder `<uploads>-<lock ID>`.
     """
     folder = f"{uploads}-{run.lease.id}"
     make = f'install -d -m 0700 -o "${{SUDO_UID:-0}}" {folder}'
@@ -31,7 +31,7 @@ def upload(run: LockedRun, file: Path, incoming: str, uploads: str) -> Commands:
 def download(
     run: LockedRun, source: Member, script: str, variables: Mapping[str, str], file: Path
 ) -> bool:
-    """Write the output of a script to a file, and return whether it is complete."""
+    """Write the output of a script on `source` to a local file; return whether that succeeded."""
     try:
         with (
             streaming_script(

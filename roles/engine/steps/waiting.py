@@ -20,7 +20,10 @@ LOCK_POLL_SECONDS = 1
 
 
 class Waiting:
-    """The timeout for waiting for the lock, shared by all hosts and by planning and execution."""
+    """A run's deadline for getting the deploy lock, which starts with the first call of `wait`.
+
+    The same deadline covers all hosts, and the waits both before and after planning.
+    """
 
     def __init__(self, seconds: int) -> None:
         self.seconds = seconds
@@ -56,9 +59,10 @@ def _found_holder(run: LockedRun, member: Member) -> Lock | None:
 
 
 def current_holder(run: LockedRun, member: Member) -> Lock | None:
-    """Return the lock that a live run holds on a host. This is cheaper than polling all facts.
+    """Return a host's lock if its holder is alive, else None.
 
-    Also returns None if the host doesn't respond. The next read of its facts reports that error.
+    Only the lock is read, which is cheaper than reading all of the host's facts. The result is also
+    None if the host doesn't respond. The next read of the host's facts reports that error.
     """
     return read_holder(run.ask(member, "lock_holder", timeout=SCRIPT_TIMEOUT).lines).holder
 
@@ -82,9 +86,10 @@ def wait_until_free(run: LockedRun, waiting: Waiting) -> None:
 
 
 class LockAcquirer:
-    """Takes a run's lock on the first host before the others.
+    """Takes a run's deploy locks, always starting with the first host in `run.members`.
 
-    Otherwise several runs that start at once could each hold some hosts, and none all of them.
+    If several runs start at once, only the run that locks the first host goes on to the other
+    hosts. Otherwise each run could lock some of the hosts, and the runs would block each other.
     """
 
     def __init__(

@@ -1,9 +1,12 @@
 # shellcheck shell=sh
 # Stores a copy of the next upstream file before any load balancer reloads. Load balancers don't reload at the same
-# moment, so this host may get requests for sessions that were created through a load balancer that has already
-# reloaded. The script marks nginx's routes as outdated, so that the hold service (the kit's helper process next to
-# nginx) routes such requests with the copy. The balancing of new visitors doesn't change. If `upstream` is empty, the
-# script removes the copy and the mark instead.
+# moment. Another load balancer may reload first, and create sessions in a JVM that this host's nginx doesn't know yet.
+#
+# The script also marks the routes that nginx has loaded as outdated (see parts/routings.sh). nginx then asks the hold
+# service (the kit's helper process next to nginx) where to send such sessions, and that service reads the copy. The
+# balancing of new visitors doesn't change.
+#
+# If the variable `upstream` is empty, the script removes the copy and the marker instead.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/routings.sh

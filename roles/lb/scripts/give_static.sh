@@ -1,3 +1,4 @@
 # shellcheck shell=sh
-# Prints a version of the static files as an archive, for a load balancer that lacks it.
+# Writes one version of the site's static files to standard output as a tar.gz archive. The kit copies the archive to
+# another load balancer that lacks this version.
 tar -cz -C "$static_releases/$version" .

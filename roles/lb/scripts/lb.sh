@@ -10,7 +10,7 @@
 interval=0.05
 # The time at which this script reloaded or restarted nginx; empty until then.
 told=
-# Set once systemd has read the new unit options.
+# Set once this script has made systemd reload its unit files, so that go_back reloads them again.
 units_read=
 
 # Lists only the children of the service's master process, because the host may run a second nginx.
@@ -54,8 +54,8 @@ disable_old_site() {
     done
     while read -r path text; do
         ! grep -qF "$rewritten_mark" "$path" || continue
-        # Edit a link's target instead of replacing the link in sites-enabled. Otherwise the operator's later edits
-        # of other sites in the target would have no effect.
+        # If the path is a symlink to a file in nginx's folder, edit that file. Replacing the link in sites-enabled with
+        # a copy would make nginx ignore the operator's later edits in sites-available.
         target=$(readlink -f "$path")
         case "$target" in "${nginx_conf%/*}"/*) path=$target ;; esac
         set_aside "$path"
@@ -63,8 +63,8 @@ disable_old_site() {
     done <"$work/rewritten_lines"
 }
 
-# Fails if the old site is enabled, so that the new site isn't installed next to it. This can happen because the host
-# restores the old site by itself if the adopting command has been unresponsive for too long.
+# Fails if the old site is enabled although no adoption is in progress, so that nginx never gets both sites. This
+# happens if the adopting deploy was unresponsive for so long that the host has restored the old site by itself.
 refuse_next_to_old_site() {
     in_use=$(while read -r path _; do grep -LF "$rewritten_mark" "$path" || true; done <"$work/rewritten_lines")
     for path in $removed_files $in_use; do
@@ -72,7 +72,7 @@ refuse_next_to_old_site() {
     done
 }
 
-# Returns when the old workers accept no more connections.
+# Reloads nginx, and waits until the old workers have stopped accepting connections.
 reload_nginx() {
     master=$(systemctl show -p MainPID --value nginx)
     before=$(workers)

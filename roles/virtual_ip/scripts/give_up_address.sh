@@ -7,8 +7,9 @@ connections() {
 }
 is_idle() { [ "$(connections)" = 0 ]; }
 
-# Succeeds once another load balancer has taken the address and announced it to the network. keepalived makes that
-# announcement between its first two VRRP advertisements, so the test requires two advertisements.
+# Succeeds once another load balancer has taken the address and announced it to the network (gratuitous ARP, for IPv4).
+# keepalived makes that announcement between its first two VRRP advertisements. So the test requires that the nftables
+# counter below has seen two advertisements.
 is_taken_over() { nft list table inet session_cluster_adverts | grep -qE 'packets ([2-9]|[0-9]{2})'; }
 
 clean_up() {
@@ -32,8 +33,8 @@ table arp session_cluster_move {
     }
 }
 END
-# Counts the VRRP advertisements for the address, which only the current holder sends. In an advertisement, the
-# address follows an 8-byte header.
+# Counts the incoming VRRP advertisements (IP protocol 112) for the address, which only the address's holder sends. The
+# rule looks for the address at bit 64, after the 8-byte VRRP header.
 nft -f - <<END
 table inet session_cluster_adverts
 delete table inet session_cluster_adverts
@@ -46,7 +47,7 @@ table inet session_cluster_adverts {
 END
 ip address replace "$virtual_ip" dev lo
 systemctl stop keepalived
-# New connections arrive here until the other load balancer has announced the address.
+# Wait before draining, because this host gets new connections until another load balancer has announced the address.
 await "$takeover_seconds" is_taken_over || say "no load balancer has announced the address within $takeover_seconds s"
 # A reload makes nginx close its idle keepalive connections.
 systemctl reload nginx

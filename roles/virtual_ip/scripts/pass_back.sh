@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# For a limited time (`seconds`), forwards packets of existing connections to the load balancer that had the virtual
-# address before. The rule recognizes such a packet because it has no SYN flag and matches only a listening socket
-# on this host.
+# Runs on a load balancer that may be about to take over the virtual address. For a limited time (`seconds`), the host
+# forwards the packets of existing connections to the previous holder of the address. The rule recognises such a packet
+# by two properties: it has no SYN flag, and on this host it matches a listening socket but no connection.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

@@ -2,7 +2,8 @@
 # Functions that call the agent (roles/agent/, the kit's Python code on the hosts). roles/engine/scripts.py finds the
 # entry points that a script calls, and bundles their code into agent_program.
 
-# Test for pydoc3, because python3-minimal provides python3 but lacks pydoc and much of the standard library.
+# Tests for a complete Python. The package python3-minimal also provides python3, but lacks much of the standard
+# library. That package has no pydoc3, so pydoc3 indicates a complete installation.
 has_python() { [ -x /usr/bin/pydoc3 ]; }
 
 # Python reads the program from standard input, so that process lists don't show the variables.

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Shared by all scripts, including those that don't change a host.
+# Functions for both read-only scripts and scripts that change a host.
 
 is_marked() { grep -qs 'Made by the deploy' "$@"; } # is_marked FILE...: true if the kit wrote any of the files
 

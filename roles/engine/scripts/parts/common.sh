@@ -1,10 +1,10 @@
 # shellcheck shell=sh disable=SC2154
-# Shared by all scripts that change a host.
+# Setup and functions for the scripts that change a host.
 set -eu
 . engine/scripts/parts/basics.sh
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# Finish even if the control machine has disconnected.
+# Ignore SIGPIPE, so that the script finishes even if the control machine has disconnected.
 trap '' PIPE
 
 say() { printf '%s\n' "$*" 2>/dev/null || true; }
@@ -26,9 +26,12 @@ last_lines() { # last_lines UNIT SINCE: prints the end of the unit's log; SINCE 
     journalctl -q -u "$1" --since "@$2" -o cat | grep -v '^[[:space:]]*at ' | tail -n 12
 }
 
-# Waits until no other step is running on this host, then exits unless the caller holds the deploy lock. A step of an
-# earlier deploy may still be running after its control machine has died. The flock is held until this script ends, so
-# anyone who takes over the deploy lock after the check must wait for this step too.
+# Waits until no other step (a script that changes the host) is running for this app. For example, a step of an earlier
+# deploy may still be running after its control machine has died. The function then exits the script unless the calling
+# command still holds the deploy lock.
+#
+# Steps exclude each other with a flock, which is separate from the deploy lock and is held until the script ends. So
+# even a command that takes over the deploy lock in the meantime must wait for this script.
 wait_for_other_runs() { # wait_for_other_runs STATE_FOLDER SECONDS
     mkdir -p "$1"
     [ -e "$1/step" ] || : >"$1/step"

@@ -17,7 +17,8 @@ print_nginx() {
         echo "worker_connections $connections"
         echo "worker_rlimit_nofile $open_files"
         ! is_debians_site "$default_site_link" || echo "debians_site yes"
-        # This prints nothing if the configuration is already broken; lb.sh reports that.
+        # If nginx's configuration is broken, `nginx -T` prints no files. The error is ignored for now, because lb.sh
+        # reports it when the deploy tests the configuration.
         nginx_reads=$(timeout 10 nginx -T 2>/dev/null || true)
         echo "nginx_files $(printf '%s\n' "$nginx_reads" |
             awk '/^# configuration file /{ shown = !/mime\.types:$/ } shown' | base64 -w 0)"
@@ -44,7 +45,7 @@ print_nginx() {
             "$upstream_file"
         ! grep -q '^# Maintenance: on' "$site_file" 2>/dev/null || echo "maintenance yes"
         ! grep -qs 'return 308 https://' "$site_file" || echo "redirects_to_tls yes"
-        # Up to kit version 0.4.0, the site had these buffers only if it buffered responses.
+        # This directive identifies a site that buffers responses and was written by kit version 0.4.0 or earlier.
         ! grep -qs 'proxy_buffers 16 ' "$site_file" || echo "buffers_responses yes"
         # The kit's first version set no connection limits, and trusted every X-Forwarded-For header.
         grep -qs limit_conn "$site_file" || echo "lacks_limits yes"

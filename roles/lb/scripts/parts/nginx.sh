@@ -15,14 +15,14 @@ lock_nginx() { # lock_nginx SECONDS
 
 is_site_enabled() { [ -e "$site_link" ] && { [ -e "$own_site_link" ] || [ ! -e "$own_site_file" ]; }; }
 
-# Prints the site's files that are newer than the stored checksum. A deploy writes that checksum last, so a newer
-# file was changed by someone else.
+# Prints the site's files that someone has edited since the last deploy. A deploy writes the checksum file `lb` after
+# all of the site's files, so any newer file was changed by someone else.
 edited_by_hand() {
     find "$site_file" "$own_site_file" "$upstream_file" -newer "$state/lb" 2>/dev/null || true
 }
 
-# Tests for the default site of Debian's package: its file is unchanged, and its folder has only the package's
-# welcome page.
+# Tests whether a link leads to the unused default site of Debian's package. The site's file must be unmodified. If
+# nginx is running, the document root must also contain nothing but the package's welcome page.
 is_debians_site() { # is_debians_site LINK
     [ -f "$1" ] || return 1
     file=$(readlink -f "$1")
@@ -35,8 +35,8 @@ is_debians_site() { # is_debians_site LINK
 # Tests whether to disable Debian's default site. A default site that was modified is never disabled.
 drops_debians_site() { [ -z "$keeps_debians_site" ] && is_debians_site "$default_site_link"; }
 
-# Tests whether a file is already up to date. Switching to a new release changes few files, and rewriting the
-# unchanged files would delay the switch.
+# Tests whether a file is already up to date, so that install_site can skip it. Switching to a new release changes few
+# files, and rewriting the unchanged files would delay the switch.
 is_installed() { # is_installed PATH MODE BASE64_TEXT
     [ -f "$1" ] && [ "$(stat -c '0%a %u:%g' "$1")" = "$2 0:0" ] && [ "$(base64 -w 0 "$1")" = "$3" ]
 }
@@ -56,7 +56,8 @@ install_site() {
     size_server_name_buckets "$nginx_names_file" "$nginx_conf" "$(dirname "$site_link")"
 }
 
-# Worker limits, which can only be set in nginx's main file.
+# The next functions read and set the worker limits, which nginx only accepts outside the http block. So these functions
+# work on nginx.conf itself.
 
 # Matches what may precede a directive on its line: anything but the start of a comment.
 before_directive='([^#]*[[:space:];{}])?'
@@ -107,9 +108,10 @@ server_names_hash_bucket_size 512;
     fi
 }
 
-# Limits how long old workers may keep their connections after a reload. Without a limit, they would run as long as any
-# WebSocket is open. The directive applies to all sites, so it gets the longest time in any site's "Old workers"
-# comment. The directive is not written if another file already sets it.
+# Sets worker_shutdown_timeout, which limits how long old workers may keep their connections after a reload. Without a
+# limit, old workers would run as long as any WebSocket is open. Each of the kit's sites states the time that it needs
+# in a comment such as "Old workers: 300 s". The directive applies to all sites, so the longest time is used. The
+# directive is not written if another file already sets it.
 
 limit_shutdown() { # limit_shutdown FILE NGINX_CONF SITES
     longest=$(cat "$3"/* 2>/dev/null | sed -n 's/^# Old workers: \([0-9]*\) s$/\1/p' | sort -n | tail -n 1)

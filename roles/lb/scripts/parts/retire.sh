@@ -18,7 +18,8 @@ unused_defaults() {
     done
 }
 
-# Releases virtual addresses that no site uses; another load balancer takes over at once.
+# Removes from keepalived the virtual addresses that no site on this host uses any more. If another load balancer is
+# configured for such an address, it takes the address over at once.
 leave_virtual_ips() {
     [ -e "$keepalived_folder" ] || return 0
     for file in "$keepalived_folder"/*.conf; do
@@ -34,8 +35,8 @@ print_lb() {
         say "serves nginx's site $app_name: it has answered requests within the last minute"
     fi
     say "delete nginx's site $app_name"
-    # `nginx -T` prints nothing if the configuration is broken, so always append the file with the operator's server
-    # blocks (the setting nginx_site).
+    # The kit must check the operator's server blocks (the setting nginx_site) for other sites before it deletes them.
+    # Print that file explicitly, because `nginx -T` prints nothing if the configuration is broken.
     [ ! -e "$own_site_link" ] || say "nginx_files $({
         nginx -T 2>/dev/null || true
         echo "# configuration file $own_site_link:"

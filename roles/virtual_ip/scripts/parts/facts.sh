@@ -45,8 +45,8 @@ print_keepalived() {
         number=$(sed -n 's/^ *virtual_router_id //p' "$file")
         echo "virtual_address $address $number$(apps_with "$address")"
     done
-    # Don't report keepalived as running while a change is unconfirmed, because the host may still revert the
-    # change.
+    # The host reverts a change to keepalived unless a deploy confirms the change (see virtual_ip.sh). While a change is
+    # unconfirmed, don't report keepalived as running, so that the next deploy applies the change again.
     if [ ! -e "$virtual_ip_trial" ] && systemctl is-enabled --quiet keepalived 2>/dev/null &&
         systemctl is-active --quiet keepalived; then
         echo "keepalived runs"

@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
 # Functions for keepalived, which all apps on a host share. An address stays configured while any site uses it.
 
-# Takes the lock for changing keepalived, and waits until any earlier change is confirmed or reverted.
+# Takes the lock for changing keepalived. If an earlier change is still unconfirmed (see virtual_ip.sh), waits until its
+# deploy has confirmed the change or the host has reverted it.
 lock_keepalived() {
     mkdir -p "$(dirname "$virtual_ip_trial")"
     exec 7>"$virtual_ip_trial.step"
@@ -13,7 +14,8 @@ lock_keepalived() {
     while [ -e "$virtual_ip_trial" ]; do sleep 0.2; done
 }
 
-# Prints the shell commands that make keepalived load its files, or stop it if no address is left.
+# Prints the shell commands that make keepalived load its files. If no virtual address is left and the kit wrote
+# keepalived.conf, the commands remove the configuration and stop keepalived instead.
 loading() {
     cat <<END
 [ "\$(systemctl show -p NeedDaemonReload --value keepalived)" != yes ] || systemctl daemon-reload
