@@ -121,7 +121,7 @@ def complete(own: OwnSite, settings: LbSettings, values: Mapping[str, object]) -
     for location, each in passes.items():
         location_values = _location_values(each, settings)
         text = rendered("location", **location_values, own_pages=pages.of_location(each))
-        edits += [added(location, text), *_without_replaced(location)]
+        edits += [added(location, text), *_removal_edits(location)]
         for nested in other_backends_in(location, passes):
             edits.append(added(nested, "\n".join(_as_inherited(nested))))
     edits += [_to_socket(own, each, settings) for each in own.passes]
@@ -178,7 +178,7 @@ def _is_replaced(directive: Directive) -> bool:
     return bool(is_header) or directive.name in REPLACED
 
 
-def _without_replaced(location: Directive) -> Iterator[Edit]:
+def _removal_edits(location: Directive) -> Iterator[Edit]:
     """Yield edits that remove the operator's versions of the directives that the kit sets.
 
     The kit doesn't edit included files. If an included file has such a directive, the `include`

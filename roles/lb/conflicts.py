@@ -22,7 +22,7 @@ def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
     """Yield an error message, with a remedy, for each conflict with existing nginx files."""
     if settings.own_site:
         for ours in settings.own_site.sites:
-            yield from _clashes_of_own(settings, facts, ours)
+            yield from _operator_block_clashes(settings, facts, ours)
         own_site = with_host_files(settings.own_site, remaining_files(settings, facts))
         yield from filter(None, [certificate_error(settings, own_site)])
     else:
@@ -114,7 +114,7 @@ def _other_sites_on_port(settings: LbSettings, facts: LbFacts, port: int) -> lis
     return [site for site in facts.nginx_sites if site.file not in own and port in site.ports]
 
 
-def _clashes_of_own(settings: LbSettings, facts: LbFacts, ours: NginxSite) -> Iterator[str]:
+def _operator_block_clashes(settings: LbSettings, facts: LbFacts, ours: NginxSite) -> Iterator[str]:
     """Yield the conflicts of a server block in the operator's file (nginx_site) with other sites.
 
     `nginx -t` doesn't catch all of these conflicts. For example, nginx only warns about a duplicate

@@ -23,9 +23,9 @@ def _contradictions(settings: LbSettings) -> Iterator[str]:
             'add the one that visitors use, such as ["shop.example"].'
         )
     if settings.tls == "acme":
-        yield from _not_for_acme(settings)
+        yield from _acme_name_errors(settings)
     yield from _certificate_file_errors(settings)
-    yield from _static_files(settings)
+    yield from _static_folder_errors(settings)
     if settings.adopt_nginx and not settings.nginx_site:
         yield (
             "adopt_nginx is set, but nginx_site is not, so the old site's rules would be gone: set "
@@ -58,7 +58,7 @@ def challenges_error(settings: LbSettings, load_balancers: int) -> str | None:
     )
 
 
-def _static_files(settings: LbSettings) -> Iterator[str]:
+def _static_folder_errors(settings: LbSettings) -> Iterator[str]:
     own, name = settings.own_site, f"{variable_name(settings)}_static"
     words = (
         (word for each in own.tree.below("root", "alias") for word in each.values) if own else ()
@@ -73,7 +73,7 @@ def _static_files(settings: LbSettings) -> Iterator[str]:
         yield f"{settings.nginx_site} serves ${name}, but static_folder is not set: set it."
 
 
-def _not_for_acme(settings: LbSettings) -> Iterator[str]:
+def _acme_name_errors(settings: LbSettings) -> Iterator[str]:
     for name in settings.server_names:
         if name.startswith("*.") or name.replace(".", "").isdecimal():
             kind = "a wildcard" if name.startswith("*.") else "an address"

@@ -26,7 +26,7 @@ def _server(value: str) -> FoundServer:
     return FoundServer(address, mark == "down")
 
 
-def _printed(values: Sequence[str]) -> str:
+def _from_base64(values: Sequence[str]) -> str:
     return b64decode(values[0]).decode(errors="replace") if values else ""
 
 
@@ -34,7 +34,7 @@ def _in_nginx(kind: type[NginxSite] | type[NginxUpstream]) -> Any:
     """Declare a fact with the sites or upstreams in nginx's configuration."""
 
     def read(values: Any) -> tuple[Any, ...]:
-        return tuple(found for found in read_nginx(_printed(values)) if isinstance(found, kind))
+        return tuple(found for found in read_nginx(_from_base64(values)) if isinstance(found, kind))
 
     return fact(read, "nginx_files")
 
@@ -53,7 +53,8 @@ class LbFacts(SystemFacts, CertificateFacts):
     # nginx_site) includes.
     nginx_files: dict[str, str] = facts(
         lambda found: files_in(
-            _printed(found.get("nginx_includes", ())) + _printed(found.get("nginx_files", ()))
+            _from_base64(found.get("nginx_includes", ()))
+            + _from_base64(found.get("nginx_files", ()))
         )
     )
     # The output of `nginx -T` as bytes, so that the kit can edit a file without changing the file's

@@ -177,7 +177,7 @@ def _file_lines(run: LbRun, member: Member, routing: Routing) -> list[str]:
     ]
 
 
-def _old_site(run: LbRun, member: Member) -> dict[str, str]:
+def _old_site_variables(run: LbRun, member: Member) -> dict[str, str]:
     """Return the script variables for disabling a hand-made site that the kit is taking over."""
     settings, facts = run.settings, run.facts(member)
     rewritten = rewritten_files(settings, facts).items()
@@ -214,7 +214,7 @@ def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     """Have nginx test the new files in a copy of its configuration."""
     inside = f" {dirname(LbPaths.nginx_conf)}/"
     lines = "".join(line for line in _file_lines(run, member, routing) if inside in line)
-    variables = {"file_lines": lines, **_old_site(run, member)}
+    variables = {"file_lines": lines, **_old_site_variables(run, member)}
     result = run.ask(member, "try_nginx", variables, LOAD_TIMEOUT)
     return _with_operator_line_numbers(run, member, routing, result)
 
@@ -235,7 +235,7 @@ def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     drain_timeout = run.settings.drain_timeout if routing.drains else 0
     variables = {
         "file_lines": "".join(_file_lines(run, member, routing)),
-        **_old_site(run, member),
+        **_old_site_variables(run, member),
         "rewritten_mark": rewritten_mark(run.settings.paths.adopted),
         **worker_sizes(run, member),
         "fingerprint": fingerprint(run, member, routing),

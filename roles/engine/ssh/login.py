@@ -162,7 +162,7 @@ class SshLogin:
                 )
             except FileNotFoundError:
                 return "ssh is not installed on this machine"
-            if not _ends_in_time(process):
+            if not _wait_or_kill(process):
                 return f"ssh did not finish within {LIMIT_SECONDS} s"
             output.seek(0)
             # Fall back to the exit status, because ssh can fail without any output if its
@@ -171,7 +171,7 @@ class SshLogin:
             return said if process.returncode else None
 
 
-def _ends_in_time(process: "subprocess.Popen[bytes]") -> bool:
+def _wait_or_kill(process: "subprocess.Popen[bytes]") -> bool:
     """Return whether ssh exits within `LIMIT_SECONDS`, and kill it otherwise.
 
     The time that the user takes to answer a prompt doesn't count.

@@ -78,7 +78,7 @@ def password_prompts(route: SshRoute) -> tuple[str, str]:
 
 
 def can_prompt() -> bool:
-    return _has_terminal() or bool(_own_askpass())
+    return _has_terminal() or bool(_user_askpass())
 
 
 def _has_terminal() -> bool:
@@ -87,7 +87,7 @@ def _has_terminal() -> bool:
     return False
 
 
-def _own_askpass() -> str:
+def _user_askpass() -> str:
     """Return the user's SSH_ASKPASS program if ssh would use it (ssh(1)), or else ""."""
     required = os.environ.get("SSH_ASKPASS_REQUIRE")
     is_preferred = required == "prefer" or (required != "never" and not _has_terminal())
@@ -97,7 +97,7 @@ def _own_askpass() -> str:
 
 def _ask_user(prompt: str) -> str:
     with suppress(EOFError, OSError):
-        if program := _own_askpass():
+        if program := _user_askpass():
             ended = subprocess.run([program, prompt], capture_output=True, text=True, check=False)
             return ended.stdout.partition("\n")[0]
         return getpass(prompt)

@@ -183,7 +183,9 @@ def under_own_lock(
     scripts still wait until the script that is running on the host has ended.
     """
     lock = new_lock(f"{what} of {paths.app_name}")
-    taken = lock_script(host, paths, lock, LockAction.TAKE, abandoned=_abandoned(host, paths))
+    taken = lock_script(
+        host, paths, lock, LockAction.TAKE, abandoned=_abandoned_lock_id(host, paths)
+    )
     if not taken.succeeded:
         other = read_lock(next(iter(taken.lines), "").removeprefix(HELD))
         return ScriptResult(False, [refusal(other)] if other else taken.lines, refused=True)
@@ -200,7 +202,7 @@ def under_own_lock(
     return result
 
 
-def _abandoned(host: Host, paths: EnginePaths) -> str:
+def _abandoned_lock_id(host: Host, paths: EnginePaths) -> str:
     answer = run_script(host, "lock_holder", paths.variables, timeout=SCRIPT_TIMEOUT)
     found = read_holder(answer.lines)
     return found.lock.id if found.lock and not found.holder else ""
