@@ -31,7 +31,8 @@ def backup_line(hour: int, minute: int, folder: str, inventory: str, age: str | 
         command = f'PATH="$PATH":{shlex.quote(os.path.dirname(age))} {command}'
     # cron mails any output, so print the output only if the backup fails.
     quiet = f'output=$(cd {shlex.quote(folder)} && {command} 2>&1) || echo "$output"'
-    # cron reads % as a line break, and some versions read two backslashes as one.
+    # Escape %, which cron reads as a line break. Also put empty quotes after each backslash,
+    # because some cron versions read two adjacent backslashes as one.
     line = f"{minute} {hour} * * * " + quiet.replace("\\", "\\''").replace("%", r"\%")
     if "\n" in line or len(os.fsencode(line)) > LONGEST_LINE:
         raise RefusedError(
@@ -42,7 +43,7 @@ def backup_line(hour: int, minute: int, folder: str, inventory: str, age: str | 
 
 
 def inventory_in(line: str) -> str | None:
-    """Return the inventory of a line that `schedule` has written; None for any other line."""
+    """Return the inventory path in a line that `backup_line` rendered; None for any other line."""
     found = OWN_LINE.match(line)
     try:
         words = shlex.split(found[1].replace(r"\%", "%")) if found else []
@@ -52,7 +53,7 @@ def inventory_in(line: str) -> str | None:
 
 
 def job_environment(lines: Sequence[str]) -> dict[str, str]:
-    """Return the variables that a job at the end of a crontab gets."""
+    """Return the environment that cron would give a job appended to the crontab `lines`."""
     given = {name: os.environ[name] for name in ("HOME", "LOGNAME") if name in os.environ}
     own = {found[1]: found[3] for found in map(VARIABLE.fullmatch, lines) if found}
     return {"PATH": ":".join(CRON_PATH), **given, **own}

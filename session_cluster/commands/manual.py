@@ -4,7 +4,8 @@ import click
 
 from roles.engine.folders import KIT
 
-# For each page, the names that its content had in previous kit versions. `docs` accepts them too.
+# Maps each page to the former pages that were renamed to it or merged into it. The `docs` command
+# still accepts the former names.
 OLD_NAMES = {
     "benchmarks": ("evidence",),
     "commands": ("hooks", "lock", "operations"),

@@ -29,8 +29,8 @@ def load_pyinfra() -> None:
     # Cache the entry points, or gevent rescans all installed packages for each module it patches.
     installed = cache(entry_points)
     metadata.entry_points = lambda **chosen: installed().select(**chosen)
-    # Block paramiko's optional import of `invoke`, which it only needs for `Match exec`. pyinfra
-    # replaces that use of `invoke` anyway.
+    # Skip paramiko's optional import of the package `invoke`. paramiko needs it only for `Match
+    # exec` in an SSH configuration, and pyinfra has its own replacement for that.
     modules: Any = sys.modules
     modules.setdefault("invoke", None)
     # Imports create hardly any garbage, so garbage collection would only waste time.
@@ -138,9 +138,9 @@ def journal_command(app_name: str, follows: bool, lines: int | None, since: str 
 
     If `lines` is None, the command prints everything after `since`, or 100 lines without `since`.
     """
-    # Each of the app's two JVM instances (slots) has a unit, and its log lines name the slot and
-    # the release. Also match Java's output in <app_name>.service, where previous kit versions
-    # (before `HOST_FORMAT` 3) ran the JVM.
+    # Match the units of the app's two JVM instances (slots), whose log lines name the slot and the
+    # release. Also match Java's output in <app_name>.service, the unit in which previous kit
+    # versions ran the JVM. In journalctl's matches, "+" means OR.
     slots = [f"{app_name}@{slot}.service" for slot in ("blue", "green")]
     matches = [
         *(f"_SYSTEMD_UNIT={unit}" for unit in slots),
@@ -166,6 +166,7 @@ def _run_shell(arguments: Sequence[str], command: Sequence[str]) -> None:
     from session_cluster.shared.output.shell_run import is_problem
     from session_cluster.shared.startup.invocation import SHELL_PROGRAM
 
-    # Add the filter here, because pyinfra logs its first line before it loads config.py.
+    # Hide pyinfra's progress messages. Adding this filter in config.py would be too late, because
+    # pyinfra logs its first line before it loads that file.
     logger.addFilter(is_problem)
     run_pyinfra([*arguments, "-y", "exec", "--", *command], SHELL_PROGRAM)

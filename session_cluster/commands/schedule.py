@@ -23,14 +23,16 @@ from session_cluster.shared.cluster.cluster import build_cluster
 def _path(inventory: str) -> str:
     """Return an inventory's absolute path, resolving symlinks only in its folder.
 
-    If the file itself is a symlink, the link's name selects the settings in group_data/.
+    A symlinked inventory file isn't resolved, because the name of the link, not of its target,
+    selects the settings file in group_data/.
     """
     path = expanduser(inventory)
     return os.path.join(realpath(dirname(path)), basename(path))
 
 
 def _lines_of_inventory(lines: Sequence[str], inventory: str) -> list[str]:
-    # Previous kit versions wrote the target of a symlinked inventory into the crontab.
+    # Also match the target of a symlinked inventory, because previous kit versions wrote that path
+    # into the crontab.
     paths = (_path(inventory), realpath(_path(inventory)))
     return [line for line in lines if inventory_in(line) in paths]
 

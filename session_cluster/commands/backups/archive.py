@@ -1,6 +1,6 @@
 """The format of a backup: a tar with a manifest, the Redis snapshot and the certificates.
 
-It is read and written in pieces, so that large backups need little memory.
+A backup is read and written as a stream, so that even a large backup needs little memory.
 """
 
 import io
@@ -44,7 +44,10 @@ class Snapshot(BaseModel):
 
 
 class Manifest(BaseModel):
-    """A backup's app and content; `certificates` has a checksum for each load balancer."""
+    """Describes a backup: the app that it belongs to, and what it contains.
+
+    `certificates` maps each load balancer's name to the checksum of its archive of certificates.
+    """
 
     model_config = ConfigDict(frozen=True)
 
@@ -54,7 +57,7 @@ class Manifest(BaseModel):
 
 
 def read_snapshot(host: str, lines: list[str]) -> Snapshot:
-    """Read the lines that give_sessions.sh prints before a snapshot."""
+    """Parse the metadata that give_sessions.sh prints, in lines such as `bytes 1024`."""
     said = dict(line.split(" ", 1) for line in lines)
     return Snapshot.model_validate(
         {
@@ -114,8 +117,8 @@ def write_archive(
             try:
                 add(SESSIONS, manifest.sessions.bytes, summed)
             except OSError as error:
-                # An error with an errno comes from the local disk. tarfile reports truncated input
-                # without an errno.
+                # An error with an errno, such as a full disk, comes from writing the backup. An
+                # error without an errno is how tarfile reports that the download ended early.
                 if error.errno:
                     raise
                 raise RefusedError(
@@ -179,7 +182,7 @@ def read_archive(file: Path, private_key: Path | None) -> tuple[Manifest, dict[s
 
 
 def give_sessions(file: Path, private_key: Path | None, send: Callable[[bytes], None]) -> None:
-    """Send a backup's Redis snapshot, piece by piece."""
+    """Read the Redis snapshot from a backup, and call `send` with each chunk."""
     with _entries(file, private_key) as entries:
         for name, part in entries:
             while name == SESSIONS and (data := part.read(CHUNK)):

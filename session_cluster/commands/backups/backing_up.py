@@ -40,8 +40,8 @@ from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.settings import Settings
 
 SCRIPT_TIMEOUT = 30
-# A snapshot without sessions is accepted if Redis had at most this many sessions shortly before,
-# because so few sessions may all have expired in between.
+# A backup fails if its test restore recovers no sessions although Redis had sessions shortly
+# before. The exception is a Redis that had at most this many sessions, which may all have expired.
 MAY_EXPIRE = 5
 # A glob for the timestamp in a backup's name. A plain * would also match the backups of another app
 # whose name begins with this app's name.
@@ -92,7 +92,10 @@ def _sessions(stored: BackupHosts) -> Iterator[tuple[Snapshot | None, Readable |
 
 
 def _head(output: ChannelFile) -> tuple[list[str], bool]:
-    """Return the lines before the snapshot, and whether a snapshot follows."""
+    """Read the text that give_sessions.sh prints; return its lines and whether a snapshot follows.
+
+    An empty line separates the text from the snapshot.
+    """
     lines = []
     while (line := output.readline()) not in (b"\n", b""):
         lines.append(line.decode(errors="replace").rstrip("\n"))
@@ -113,7 +116,7 @@ def backup_error(cluster: Cluster) -> str | None:
 
 
 def plan(stored: BackupHosts) -> str:
-    """Describe the backup in one sentence; raises RefusedError if none can be made."""
+    """Describe the planned backup in one sentence; raises RefusedError if it is impossible."""
     if error := backup_error(stored.cluster):
         raise RefusedError(error)
     settings, key = stored.settings, stored.settings.backup_public_key
@@ -189,14 +192,18 @@ def _files_of_app(settings: Settings) -> list[Path]:
 def backup_files(settings: Settings, all_facts: Iterable[object]) -> list[Path]:
     """Return the backup files that this site's hosts have recorded, oldest first.
 
-    Another site of the same app, such as staging, may use the same folder and name pattern.
+    The file name alone doesn't identify the site, because another site of the same app, such as
+    staging, may use the same folder and name pattern.
     """
     names = {name for each in all_facts if isinstance(each, HostFacts) for name in each.backups}
     return [file for file in _files_of_app(settings) if file.name in names]
 
 
 def remove_old(settings: Settings, all_facts: Iterable[object], new: Path) -> Iterator[str]:
-    """Delete backups beyond keep_backups and yield messages; raises RefusedError on failure."""
+    """Delete all but the newest `settings.keep_backups` backups, and yield messages for the user.
+
+    Raises RefusedError if an old backup can't be deleted.
+    """
     if not settings.keep_backups:
         return
     own = [*(each for each in backup_files(settings, all_facts) if each != new), new]

@@ -58,7 +58,8 @@ def written(file: Path, part: Path, public_key: Path | None) -> Iterator[IO[byte
 def _refuse_second(output: IO[bytes], part: Path) -> None:
     with suppress(BlockingIOError, FileNotFoundError):
         fcntl.flock(output, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        # Another run may have completed and renamed the file since it was opened here.
+        # Check that the locked file is still `part`. A concurrent backup may have finished and
+        # renamed the file after this process opened it.
         if os.path.samestat(os.fstat(output.fileno()), part.stat()):
             return
     raise RefusedError(f"Another backup is being written to {part}. Wait until it has ended.")
@@ -76,7 +77,10 @@ def _encrypted(output: IO[bytes], public_key: Path | None) -> Iterator[IO[bytes]
 
 @contextmanager
 def opened(file: Path, private_key: Path | None) -> Iterator[IO[bytes]]:
-    """Yield a file's decrypted content; age reports damage only after it was read to the end."""
+    """Yield a stream of a file's content, decrypted if there is a `private_key`.
+
+    The caller must read the stream to its end, so that age can detect a damaged file.
+    """
     if private_key is None:
         with file.open("rb") as content:
             yield content

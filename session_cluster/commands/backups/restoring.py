@@ -32,7 +32,7 @@ COPY_TIMEOUT = 1800
 
 @dataclass(frozen=True, eq=False)
 class Backup:
-    """A complete backup; `certificates` has an archive for each load balancer, by its name."""
+    """A validated backup; `certificates` maps each load balancer's name to a tar archive."""
 
     file: Path
     private_key: Path | None

@@ -66,7 +66,7 @@ def certificate_paths(settings: Settings, paths: Paths) -> list[str]:
 
 
 def second_redis(settings: Settings, purpose: str) -> dict[str, str]:
-    """Return the variables of a script that loads a snapshot (parts/second_redis.sh)."""
+    """Return the variables for parts/second_redis.sh, which loads a backup in a temporary Redis."""
     return {
         "folder": f"{settings.paths.redis_state}/{purpose}-{new_id()}",
         "sessions": settings.session_keys,

@@ -1,9 +1,11 @@
 """`session-cluster check`: tests on this machine whether an app works on two servers.
 
-command, settings, checking, stages, report   the check from its options to its output
+The modules, grouped by purpose:
+
+command, settings, checking, stages, report   parse the options, run the check, print the result
 databases, scratch                            keep the app away from the site's database
 previous, history                             test the previous release with the new migrations
-processes, unpacking, instance, nginx, redis  the site, as local processes
-browser, probe/                               watch the app from outside and from inside
-attributes, races, size, local_state, proxy   each finds one kind of problem
+processes, unpacking, instance, nginx, redis  run the app, nginx and Redis as local processes
+browser, probe/                               send test requests, and inspect the app in its JVM
+attributes, races, size, local_state, proxy   find one kind of problem each
 """

@@ -65,7 +65,7 @@ class Browser(Visitor):
             raise StepFailedError(1, last, "the same session", "a new one", is_retryable=False)
 
     def visit_and_reject_error_pages(self) -> None:
-        """Like visit, but also fail on error pages with status 200."""
+        """Like `visit`, but also fail if the app returns an error page with status 200."""
         self.visit()
         # `rule_out_error_page` deliberately requests a page that doesn't exist. Don't record that
         # request, so that it causes no findings.

@@ -35,7 +35,7 @@ def check_app(settings: Settings, servers: int, previous: Settings | None) -> Re
     """Check an app and return the report; raises RefusedError if the check can't run.
 
     `servers` is the number of the site's app servers, or 0 if unknown. `previous` holds the
-    settings with the JAR that --previous names.
+    settings for the previous release, whose JAR the option --previous names.
     """
     began, artifact = monotonic(), read_artifact(settings.jar)
     secrets = [*journey_secrets(settings.journey).values()]
@@ -91,8 +91,9 @@ def _findings_before_start(
         problem = "The app has no Spring Session, so it can't run in clustered."
         yield Finding("redis", problem, f"Add {' and '.join(starters)} to its build.")
     if not keeps_own_sessions(artifact):
-        # Only warn, because the app's Redis connection factory may belong to an inactive Spring
-        # profile. If the factory is active, the test visitor's requests fail as well.
+        # Problems with a Redis connection factory that the app defines are only warnings, because
+        # the factory may belong to an inactive Spring profile. If the factory is active, the check
+        # still fails later, when it sends test requests.
         for change in factory_changes(artifact, settings):
             yield Finding("redis", change.problem, change.fix, severity="warning")
         for change in cache_changes(artifact, settings):

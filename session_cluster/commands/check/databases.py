@@ -24,7 +24,7 @@ CONSENT = "add --allow-database if the app may change this database."
 
 
 def configuration_of(settings: Settings) -> Configuration:
-    """Return an app's properties; secrets that this machine lacks are empty."""
+    """Return the app's Spring properties, using "" for secrets missing from the environment."""
     secrets = {name: os.environ.get(name, "") for name in settings.app_secrets}
     return Configuration(read_artifact(settings.jar), settings, secrets)
 
@@ -34,8 +34,9 @@ def refuse_site_database(
 ) -> None:
     """Raise RefusedError if the checked app would use the deployed site's database.
 
-    `checked` is `site` with --data applied. `replaced` holds the canonical names of the properties
-    that the scratch (disposable) database overrides.
+    `site` holds the deployed site's settings, and `checked` holds the same settings with the --data
+    overrides applied. `replaced` holds the canonical names of the Spring properties that already
+    point to the scratch (disposable) database.
 
     A database at localhost is accepted as a development database only if there is no inventory.
     With an inventory, the local port could be a tunnel to the site's database, or this machine
@@ -60,7 +61,8 @@ def refuse_site_database(
             )
     has_driver = has_library(artifact, *DRIVERS, MONGO_DRIVER)
     if has_driver and not (used or replaced or has_library(artifact, *EMBEDDED_DRIVERS)):
-        # Report a missing secret first, because that secret may hold the database's URL.
+        # `app_secrets` raises RefusedError for a missing secret. Report that error first, because
+        # the missing secret may hold the database's URL.
         app_secrets(checked)
         raise RefusedError(
             f"{artifact.path.name} has a database driver, but its configuration names no database, "

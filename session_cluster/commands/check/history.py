@@ -41,7 +41,11 @@ def _matches_history_row(migration: Migration, row: str) -> bool:
 
 
 def _read_history(settings: Settings, arguments: Sequence[str]) -> set[str]:
-    """Return the paths or classes of Flyway's migrations, and Liquibase's file::id::author."""
+    """Return an identifier for each applied migration.
+
+    A Flyway migration is identified by its script path or class name, and a Liquibase change set by
+    `file::id::author`.
+    """
     configuration, url = configuration_of(settings), settings.scratch_database_url
     tables = [configuration.value(name) or default for name, default in TABLES.items()]
     password = scratch_password(settings)

@@ -40,7 +40,8 @@ REPLY_SECONDS = 60
 # JVM options to omit, because they can name files on the real servers, or ports that two local
 # instances can't share.
 SERVER_ONLY_OPTIONS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
-# These exceptions may not name the target address, so `last_error` adds the database's address.
+# These network exceptions don't always name the unreachable address. If the log also shows an error
+# of a database driver, `last_error` adds the database's address to the message.
 UNREACHABLE = re.compile(r"java\.net\.(Connect|NoRouteToHost|SocketTimeout|UnknownHost)Exception")
 DRIVER_ERROR = re.compile(r"SQL\w*Exception|SQLServerException|CommunicationsException")
 REJECTED_HISTORY = re.compile(r"FlywayValidateException|liquibase.*ValidationFailedException")
@@ -103,7 +104,10 @@ class LocalApp:
         return text.replace(self._settings.paths.app_files_folder, f"{self.folder}/files")
 
     def _write_configuration(self) -> str:
-        """Write app_files and spring_properties; return their locations for Spring."""
+        """Write the files for the settings app_files and spring_properties.
+
+        Returns the value for spring.config.additional-location.
+        """
         files, properties = self.folder / "files", self.folder / "application.yml"
         on_servers = self._settings.paths.app_files_folder.encode()
         for name, content in read_app_files(self._settings.app_files).items():

@@ -16,7 +16,8 @@ LOCAL_CACHE = re.compile(r"ConcurrentMap|SimpleCacheManager|caffeine|ehcache|cac
 IGNORED_FILES = re.compile(
     r"(^|/)logs?/|\.(log|jfr|class|java|so|mv\.db|trace\.db)$|/upload_\w+\.tmp$"
 )
-# Maps each local folder to the name by which the app knows it, for use in findings.
+# Maps each subfolder of `LocalApp.disk` to the name that the report shows for it. For example,
+# "state" is the app's working directory, and is shown as ".".
 FOLDERS = {"state": ".", "tmp": "/tmp", "cache": "$CACHE_DIRECTORY", "home": "~"}
 
 
@@ -70,7 +71,8 @@ def state_findings(states: Sequence[LocalState]) -> Iterator[Finding]:
             yield _warning(f"Requests write files to {folder}/", "shared storage", place)
         for kind, name, detail in sorted(state.instance.ask("components")):
             if kind == "database" and EMBEDDED_DATABASE.match(name):
-                # Spring Boot gives a database in memory a random name.
+                # Remove the random name that Spring Boot gives an in-memory database, so that both
+                # app instances produce the same warning.
                 url = re.sub(r":[0-9a-f-]{36}$", "", name)
                 yield _warning(f"The app uses the embedded database {url}", "a database server")
             elif kind == "cache" and LOCAL_CACHE.search(detail):

@@ -116,7 +116,10 @@ class Trial:
         return True
 
     def visit_again(self) -> str:
-        """Test the existing visitor, then a new visitor; return the first failure, or ""."""
+        """Test the previous release after the migrations; return the first failure, or "".
+
+        The visitor whose session predates the migrations is tested first, then a new visitor.
+        """
         failure = self._failure(self._early.look)
         self._early.leave()
         return failure or self._failure(self._late.visit_and_reject_error_pages)

@@ -1,4 +1,4 @@
-"""Starts programs on this machine, and always stops them."""
+"""Runs local processes for `session-cluster check`, and kills them even if the check fails."""
 
 import os
 import random
@@ -15,9 +15,11 @@ from tenacity import Retrying, retry_if_not_result, stop_after_delay, wait_fixed
 from roles.engine.errors import RefusedError
 
 LOOPBACK = "127.0.0.1"
-# Below the ephemeral range, so the kernel can't assign a chosen port to another program.
+# The ports to choose from. They are below the ephemeral range, so that the kernel doesn't assign a
+# chosen port to another program's connection.
 PORTS = range(20_000, 32_000)
-# How many ports stay reserved: enough for one check, and far below the limit of open files.
+# The maximum number of reserved ports. Each reservation keeps a socket open, so the oldest is
+# released beyond this number. One check needs fewer ports than this.
 MAX_RESERVED_PORTS = 64
 START_SECONDS = 20
 PROGRAMS = ("java", "javac", "nginx", "redis-server", "redis-cli")
@@ -101,7 +103,7 @@ def running(
 def serving(
     name: str, arguments: Sequence[str], folder: Path, has_started: Callable[[], bool]
 ) -> Iterator[None]:
-    """Run a server; raises RefusedError unless it starts."""
+    """Run a server during the `with` block; raises RefusedError if the server doesn't start."""
     log = folder / f"{name}.out"
     with running([program(name), *arguments], folder, log) as process:
         wait_until(lambda: process.poll() is not None or has_started(), START_SECONDS)

@@ -1,8 +1,9 @@
 """Finds requests of one session that overwrite each other's attributes.
 
-Each request works on its own copy of the session. The probe (the check's Java code in the app)
-pauses one request after it has loaded the session, until a second request has saved a change. The
-result therefore doesn't depend on timing.
+With sessions in Redis, each request works on its own copy of the session. The probe (the check's
+Java code in the app) pauses one request, called `held`, after it has loaded the session. The pause
+lasts until a second request, called `overtaking`, has saved a change. The result therefore doesn't
+depend on timing.
 """
 
 from collections.abc import Iterator, Sequence
@@ -67,7 +68,8 @@ def _wait_until_held(request: Future[None], instances: Sequence[LocalApp]) -> No
 def _repeat(browser: Browser, sent: httpx.Request, tag: str) -> None:
     """Resend a request with different input, so that it changes the session again.
 
-    The test visitor submits a unique text, which is replaced by a new text of the same length.
+    The original request may contain `browser.name`, the unique text that the test visitor enters in
+    forms. That text is replaced by a new text of the same length.
     """
     old, new = browser.name, Unique().text
     url, body = str(sent.url).replace(old, new), sent.read().replace(old.encode(), new.encode())

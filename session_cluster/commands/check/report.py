@@ -33,7 +33,7 @@ class Finding:
 
 @dataclass(frozen=True)
 class SessionCost:
-    """A session's size in Redis, and what the journey's last request costs with it."""
+    """A session's size in Redis, and the Redis traffic and response time of a request using it."""
 
     bytes: int
     attributes: dict[str, int]

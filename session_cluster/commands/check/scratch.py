@@ -28,12 +28,13 @@ LOGINS = (
 # An unresolvable value for the variables from which the site's database URL is built, such as
 # DB_HOST. App code that reads such a variable directly then can't reach the real database.
 NOWHERE = "replaced-by-the-check.invalid"
-# Properties that name a schema. In MySQL and MariaDB, a schema is a database and overrides the URL.
+# Matches properties that name a schema, such as spring.flyway.schemas. In MySQL and MariaDB, a
+# schema is a database, so such a property could select the site's database despite the scratch URL.
 SCHEMA = re.compile(r"spring.*(schemas?|catalog)")
 
 
 def scratch_password(settings: Settings) -> str:
-    """Return the password, or "" if none is set; raises RefusedError."""
+    """Return the scratch database's password, or "" if none is configured; raises RefusedError."""
     names = filter(None, [settings.scratch_database_password_from])
     return "".join(read_secrets(names, "scratch_database_password_from").values())
 
@@ -41,7 +42,8 @@ def scratch_password(settings: Settings) -> str:
 def safe_settings(site: Settings, checked: Settings, has_inventory: bool, allows: bool) -> Settings:
     """Return the settings to start the app with; raises RefusedError if they could harm the site.
 
-    `checked` is `site` with --data applied. `allows` is --allow-database.
+    `site` holds the deployed site's settings, and `checked` holds the same settings with the --data
+    overrides applied. `allows` is true if the user passed --allow-database.
     """
     safe, replaced = checked, set[str]()
     if checked.scratch_database_url:
@@ -86,7 +88,7 @@ def _refuse_same_name(url: str, configuration: Configuration) -> None:
 
 
 def _with_scratch(settings: Settings) -> tuple[Settings, set[str]]:
-    """Return the settings with the scratch database, and the properties that this changes."""
+    """Return settings that use the scratch database, and the names of the overridden properties."""
     before = configuration_of(settings)
     login = (settings.scratch_database_url, settings.scratch_database_user)
     values = {
@@ -140,7 +142,8 @@ def _with_referenced_variables(
         name: value
         for name, value in found.items()
         if name in values or canonical(name) not in shared
-        # Keep ports and database names: they identify no server, and the app may parse them.
+        # Set only secrets and server addresses to NOWHERE. Other variables, such as a port or a
+        # database name, identify no server, and the app might fail to parse NOWHERE in them.
         if value != NOWHERE or canonical(name) in secrets or _is_address(name, configuration)
     }
 

@@ -68,7 +68,7 @@ def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
 def checked_site(jar: str | None, inventory: str, data: Sequence[str], allows: bool) -> Cluster:
     """Return the site with the settings that the app is started with; raises RefusedError.
 
-    `allows` is --allow-database.
+    `allows` is true if the user passed --allow-database.
     """
     checked, others = _read_site(jar, inventory, data), _without_app_overrides(data)
     site = checked if others == [*data] else _read_site(jar, inventory, others)
@@ -84,8 +84,8 @@ def _without_app_overrides(data: Sequence[str]) -> list[str]:
 
 def local_cluster(settings: Settings, profile: Profile, redis_port: int) -> Cluster:
     """Return a site on this machine; its two servers use app_port and second_port."""
-    # Also test with HTTPS if the site is behind a proxy (the setting trusted_proxies), because such
-    # a proxy usually terminates TLS.
+    # Use HTTPS if the site has TLS, or if the site is behind a proxy (the setting trusted_proxies),
+    # because such a proxy usually terminates TLS.
     uses_tls = settings.uses_tls or settings.trusted_proxies
     local = {
         "session_profile": profile,

@@ -16,7 +16,7 @@ LEAST_GROWTH = 100
 
 
 def stored_sizes(browser: Browser, redis: LocalRedis) -> dict[str, int]:
-    """Return the size of each field of a visitor's session; none if it isn't in Redis."""
+    """Return the bytes in each field of a visitor's session hash; {} if Redis has no such hash."""
     keys = session_keys(browser.settings, browser.cookies)
     return next(filter(None, map(redis.field_sizes, keys)), {})
 
@@ -37,7 +37,10 @@ def measure(browser: Browser, redis: LocalRedis, sticky_ms: float | None) -> Ses
 
 
 def size_findings(before: dict[str, int], cost: SessionCost) -> Iterator[Finding]:
-    """Report a session that is large, or that has grown since `before` by page views alone."""
+    """Report a session that is large, or that grows when a page is merely reloaded.
+
+    `before` holds the sizes of the session's fields before the reloads.
+    """
     sizes = cost.attributes
     if cost.bytes > LARGE:
         name = max(sizes, key=sizes.__getitem__)

@@ -61,7 +61,10 @@ class Stages:
         self.sticky_ms: float | None = None
 
     def run(self, profile: Profile) -> None:
-        """Start the site in a profile, and test it."""
+        """Start and test the site with a session profile.
+
+        For `sticky`, the one-server stage runs first.
+        """
         click.echo(f"Starting two instances in {profile} …", err=True)
         cluster = local_cluster(self.settings, profile, self.redis.port)
         folder = self.folder / profile
@@ -94,7 +97,8 @@ class Stages:
             log = f" The app logged {min(logged)}" if logged else ""
             first = next(name for name in STAGES if self.report.stages[name] == FAILED)
             finding = Finding("journey", f"{stage}: {error}.{log}", FIXES[first])
-            # Without nginx, only warn: the app may need the site's host name instead of localhost.
+            # A failure in the one-server stage is only a warning. That stage requests localhost
+            # without nginx, and the app may work only under the site's host name.
             self.report.add([replace(finding, severity="warning") if stage == ALONE else finding])
 
     def _visit_without_nginx(self, instance: LocalApp) -> None:

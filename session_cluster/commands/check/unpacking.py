@@ -19,7 +19,7 @@ SOURCES = sorted(Path(__file__).with_name("probe").glob("*.java"))
 
 
 def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
-    """Return Java's arguments that start the app with the probe; raises RefusedError."""
+    """Return the JVM arguments that start the app with the probe; raises RefusedError."""
     app = folder / "app"
     try:
         with open_archive(artifact.path) as archive:

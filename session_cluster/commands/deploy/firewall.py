@@ -42,7 +42,11 @@ def block_other_hosts(run: Run, member: Member) -> None:
 
 
 def _still_needs_second_port(run: Run, member: Member) -> bool:
-    """Return whether a server still runs a second, draining JVM despite restarts = "in_place"."""
+    """Return whether a draining JVM is still running, although the setting restarts is "in_place".
+
+    With "in_place", the firewall closes the second app port. But an earlier blue-green deploy may
+    have left two JVMs running, which need both ports.
+    """
 
     def is_draining() -> bool:
         return run.facts(member).slot("draining").state == "draining"
@@ -56,9 +60,10 @@ def _still_needs_second_port(run: Run, member: Member) -> bool:
 
 
 def _draining_slot_needs_redis(run: Run, member: Member) -> bool:
-    """Return whether a draining JVM still uses this host's Redis, which the new settings omit.
+    """Return whether only a draining JVM still needs the Redis on this host.
 
-    The host may have been removed from the group `redis`, and still have another role.
+    This happens after a change to `sticky`, while old JVMs still have sessions in Redis. The host
+    may even have left the inventory group `redis`, and remain in another group.
     """
 
     def has_such_slot(server: Member) -> bool:

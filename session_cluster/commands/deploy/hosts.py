@@ -53,13 +53,13 @@ def _forwarding_error(server: tuple[Run, Member]) -> str | None:
 
 
 def _host_errors(run: Run, member: Member) -> list[str]:
-    """Return all reasons why the run can't work on a host."""
+    """Return all reasons why the command can't proceed on a host."""
     cluster, facts = run.cluster, run.facts(member)
     if member == run.members[0] and (error := destruction_error(run)):
         return [error]
     if not run.command.revision:
-        # Commands that start no release install nothing new, but they do rewrite the app's and
-        # nginx's files. So check only that the kit may overwrite these files.
+        # A command that doesn't start the app installs nothing new, but it does rewrite files of
+        # the app and of nginx. So check only that the kit may overwrite these files.
         return [*ownership_errors(cluster, member, facts), *adoption_errors(run, member)]
     upload = None if run.decision.release in facts.whole else run.decision.artifact
     reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
@@ -85,8 +85,8 @@ def _host_errors(run: Run, member: Member) -> list[str]:
 def preflight_refusal(run: Run) -> str:
     """Return the preflight errors of all hosts as one message, or "" if there are none.
 
-    The first RefusedError ends the planning, so the user would otherwise see only one host's
-    errors.
+    pyinfra stops planning at the first RefusedError. If each host raised a separate error, the user
+    would see the problems of only one host.
     """
     lines = (f"{each.name}: {reason}" for each in run.members for reason in _host_errors(run, each))
     return "\n".join(lines)
@@ -104,7 +104,8 @@ def check_host(run: Run, member: Member) -> Commands:
 
 
 def _java_error(run: Run, member: Member) -> str | None:
-    # A rollback has no artifact: its release has already run on the host.
+    # A rollback has no JAR to check (`artifact` is None), because it restores a release that has
+    # already run.
     jar = run.decision.artifact
     if jar is None or member not in run.cluster.app:
         return None
@@ -145,14 +146,15 @@ def install_packages(run: Run, member: Member) -> Commands:
         yield from system.install(
             run, missing, ("nginx", paths.redis_server, paths.sentinel_service)
         )
-        # Later steps need the installed versions, such as the version of nginx. The Java version
-        # may also have been unknown until now.
+        # Gather the host's facts again, because later steps need the installed versions of packages
+        # such as nginx. Also repeat the Java check, as Java's version may have been unknown before
+        # the installation.
         yield FunctionCommand(_read_facts_again, (run, member), {})
 
 
 @step("Install Python")
 def install_python(run: Run, member: Member) -> Commands:
-    """Install Python, which hosts that a previous kit version deployed may lack.
+    """Install Python, which may be missing on a host that a previous kit version deployed.
 
     This step is for commands that don't call `install_packages`.
     """

@@ -35,7 +35,10 @@ def _route(run: Run, member: Member) -> SshRoute:
 
 @step("Check that the hosts reach each other")
 def check_connections(run: Run, member: Member) -> Commands:
-    """Test the connections of hosts with a new role, once the kit's firewall allows them."""
+    """Test the connections from and to each host that is getting a new role.
+
+    The test is skipped during planning, because the kit's firewall hasn't opened the ports yet.
+    """
     if run.stage != StateStage.Execute:
         return
     new = [each for each in run.members if has_undeployed_role(run.cluster, each, run.facts(each))]

@@ -26,7 +26,7 @@ def _try(state: State, host: Host, role: lb.LbRun, member: Member, routing: lb.R
 
 @step("Have nginx test nginx_site")
 def try_own_site(run: Run, member: Member) -> Commands:
-    """Test the operator's nginx_site before a hook migrates the database or a server changes."""
+    """Test a changed nginx_site file before a hook migrates the database or an app restarts."""
     if not run.settings.nginx_site:
         return
     # A placeholder backend is enough, as the operator's file doesn't depend on the real backends.

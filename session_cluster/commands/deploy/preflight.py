@@ -26,8 +26,8 @@ OUTDATED = ("ubuntu", "22.04")
 SHARED_PORTS = {"http_port", "https_port"}
 REDIS_PORTS = {"redis_port", "redis_tls_port"}
 REDIS_COMMANDS = {"redis-server", "valkey-server"}
-# The disk space for a release, as a multiple of the JAR's size. It covers the upload, the unpacked
-# layers, and either a copy of the layers or the JVM's class archive.
+# The disk space for a release, as a multiple of the JAR's size. The space is for the uploaded JAR,
+# its unpacked layers, and either a copy of the layers or the JVM's class data sharing archive.
 RELEASE_FACTOR = 3
 RELEASE_FREE_MB = 150
 PortErrors = Iterator[tuple[int, str]]
@@ -88,6 +88,7 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
     yield from nginx_clashes(cluster.settings, facts)
     own = cluster.settings.own_site
     for listener in facts.listeners:
+        # Check the ports in the operator's custom nginx file (the setting nginx_site), because
         # `nginx -t` doesn't detect that another process listens on a port.
         if (
             own
@@ -98,7 +99,8 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
     # Skip the certificate check for an adopted site (a hand-made site that the kit takes over).
     # Such a site keeps the certificate that it already serves, even if the certificate is invalid.
     is_adopted = facts.adoption or adopted_files(cluster.settings, facts)
-    # Without Python on the host, the kit can't find out which certificate nginx serves.
+    # The check is skipped only if nginx serves the certificate that is on disk. If the host lacks
+    # Python, the kit can't test which certificate nginx serves, and assumes that they match.
     may_be_shown = is_shown(facts) or (facts.certificate and PYTHON_PACKAGE not in facts.packages)
     if not (own and is_adopted and may_be_shown):
         yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
@@ -133,7 +135,8 @@ def _needed_ports(cluster: Cluster, member: Member) -> dict[int, str]:
     """Return the ports that a host requires, each mapped to the name of its setting."""
     ports = {port: setting for setting, port in cluster.ports(member).items()}
     if cluster.settings.restarts == "auto":
-        # second_port is optional. If that port is in use, the app server restarts in place.
+        # Only blue-green restarts need second_port. If that port is in use, restarts = "auto" falls
+        # back to restarting the app in place.
         ports.pop(cluster.settings.second_port, None)
     return ports
 
@@ -141,7 +144,8 @@ def _needed_ports(cluster: Cluster, member: Member) -> dict[int, str]:
 def _taken_ports(cluster: Cluster, member: Member, facts: HostFacts) -> dict[int, str]:
     """Return one error per port that is already taken.
 
-    If another app of the kit has the port, the error names that app instead of a process.
+    If the port belongs to another app that the kit has deployed, the error names that app instead
+    of a process.
     """
     in_use = _ports_in_use(cluster, member, facts)
     return dict(in_use) | dict(_ports_of_other_apps(cluster, member, facts))

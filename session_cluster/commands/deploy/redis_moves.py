@@ -60,7 +60,8 @@ def rollback_move_error(
         return None
     store, restored = slot.session_store, source.session_store_of[target.name]
     if target.name in source.with_own_redis and cluster.redis:
-        # A restored revision gets the inventory's Redis hosts, but keeps its namespace.
+        # The revision used a Redis that the kit manages. The rollback points such a revision at the
+        # inventory's current Redis hosts, but keeps the revision's key namespace.
         restored = configured_store(cluster)._replace(namespace=restored.namespace)
         is_same = restored.namespace == store.namespace and is_configured_redis(cluster, store)
     else:
@@ -78,7 +79,7 @@ def rollback_move_error(
 def full_replacement_warnings(cluster: Cluster, all_facts: Mapping[Member, HostFacts]) -> list[str]:
     """Return a warning if all app servers are new, and won't find the existing sessions in Redis.
 
-    This is not an error, because the old hosts may no longer exist.
+    The deploy isn't refused, because the old hosts, and their sessions, may no longer exist.
     """
     settings = cluster.settings
     was_clustered = any(all_facts[lb].balancing == "round_robin" for lb in cluster.lb)
@@ -104,8 +105,8 @@ def full_replacement_warnings(cluster: Cluster, all_facts: Mapping[Member, HostF
 def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFacts | None:
     """Return a server's slot that may have sessions in Redis, or may get new ones."""
     slot = slot_with_redis_sessions(facts(member)) if member in cluster.app else None
-    # A draining slot gets its deadline, `until`, after nginx has switched to the new slot. While
-    # there is no deadline, nginx may still send new visitors to the draining slot.
+    # An active slot can get new sessions. So can a draining slot without a deadline (`until`),
+    # because the deadline is set only after nginx has switched to the new slot.
     if slot is None or slot.state == "active" or not slot.until:
         return slot
     gets_new_sessions = any(facts(each).slot("active").session_store for each in cluster.app)
@@ -127,7 +128,8 @@ def _can_drain(cluster: Cluster, store: SessionStore) -> bool:
     """Return whether a slot can still reach its sessions after this run, without a restart."""
     if not _reconfigures(cluster, store):
         return True
-    # At its end, the deploy closes Redis's unused port (plain or TLS) and stops an unused Sentinel.
+    # The slot keeps its old connection settings, so the new settings must still support them. The
+    # deploy ends by closing Redis's unused port (plain or TLS) and stopping an unused Sentinel.
     keeps_protocol = store.uses_tls == cluster.settings.redis_tls
     keeps_sentinel = cluster.redis_group.replicates or not store.uses_sentinel
     return _is_configured_store(cluster, store) and keeps_protocol and keeps_sentinel
@@ -164,7 +166,9 @@ def _steps_to_drain(cluster: Cluster, facts: HostFacts, store: SessionStore) -> 
     if has_left_redis:
         steps = [drain, "Repeat this run."]
     elif cluster.settings.redis_key_prefixes and _reconfigures(cluster, store):
-        # With redis_key_prefixes, even a `sticky` deploy would apply the new Redis settings.
+        # The setting redis_key_prefixes means that the app uses Redis for more than sessions. So
+        # even a `sticky` deploy would apply the new Redis settings, and the user must undo them
+        # first.
         steps = [
             f"Undo the change of Redis's settings, and run {deploy}.",
             drain,

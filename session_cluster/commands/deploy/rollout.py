@@ -128,14 +128,14 @@ def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> Non
 def print_new_plan(run: Run, member: Member) -> Commands:
     if member != run.members[0] or run.stage != StateStage.Execute:
         return
-    # Print the plan if the command has waited for the deploy lock. Also print it if a preflight
-    # check failed before the lock was taken. `apply` printed no plan after that failure, but the
-    # command continues if the check passes now.
+    # The plan is printed at this point in two cases. If the command has waited for the deploy lock,
+    # the earlier plan may be outdated. If a preflight check failed before the lock was taken,
+    # `apply` printed no plan, but the check may pass now and let the command continue.
     if not has_waited(run) and not preflight_refusal(run):
         return
     try:
-        # Plan with a temporary Run. `run` caches its decision on what to deploy, and must not make
-        # that decision before the packages are installed.
+        # Plan with a temporary Run object. Planning with `run` would cache its decision on what to
+        # deploy too early, before the packages are installed.
         replanned = Run(run.inventory, run.command)
         if not preflight_refusal(replanned):
             logger.info("    The lock is free now, but the hosts may have changed. The new plan:")

@@ -55,7 +55,8 @@ def _acts_for_all(run: Run, member: Member) -> bool:
 @step("Get a test session before Redis changes")
 def begin_before_redis(run: Run, member: Member) -> Commands:
     if _acts_for_all(run, member):
-        # Any change to Redis counts, because a changed ACL can end sessions even without a restart.
+        # Create test sessions before any change to Redis, even a change without a restart, because
+        # a changed ACL can also make sessions unreachable.
         changes = planned_changes(run.redis) if run.command.installs_jar else []
         if changes or run.command.renews_passwords:
             create_test_sessions(run)

@@ -1,4 +1,4 @@
-"""Preflight checks and plan messages for an app that runs as an existing user (app_user)."""
+"""Preflight checks and plan messages for the setting app_user (run the app as an existing user)."""
 
 from collections.abc import Iterator
 

@@ -48,8 +48,9 @@ SAMPLE_PAGE = "/image/raw"
 def announced_app_warnings(run: Run) -> list[str]:
     """Return the warnings about the JAR and the settings.
 
-    Raises RefusedError if a first deploy or a swap (a change of session profile) would fail. The
-    checks for a first deploy don't block a running app, which has already passed its health checks.
+    Raises RefusedError if a first deploy or a swap (a change of session profile) would fail. A
+    problem that would stop a first deploy doesn't stop later deploys, because the app has evidently
+    worked on the servers.
     """
     artifact, settings = run.decision.artifact, run.settings
     if artifact is None:
@@ -281,7 +282,10 @@ def _apps_at_same_name(settings: Settings, lb: HostFacts) -> Iterator[str]:
 
 
 def announced_old_revision(cluster: Cluster, facts: FactsOf, revision: str) -> Iterator[str]:
-    """Warn if a rollback's target needs a Java that is gone, or has older passwords or URLs."""
+    """Warn if the revision (a release plus its settings) that a rollback restores is outdated.
+
+    The revision's Java may no longer be installed, or its passwords or URLs may have changed since.
+    """
     for server in cluster.app:
         if java := facts(server).missing_java.get(revision):
             yield (

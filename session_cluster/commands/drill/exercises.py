@@ -16,10 +16,10 @@ from session_cluster.commands.status.health import lasting_problems
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.visitor import Visitor
 
-# How long keepalived is stopped. Another load balancer needs less time to take over.
+# How long keepalived stays stopped: long enough for another load balancer to take the virtual IP.
 STOPPED_SECONDS = 3
-# The duration of Sentinel's TILT mode. After its process has stalled, a Sentinel starts no failover
-# for this long.
+# Extra time to wait for a Redis failover, in case a Sentinel is in TILT mode. A Sentinel enters
+# that mode after its process has stalled, and then starts no failover for this long.
 TILT_SECONDS = 30
 # How long to wait for a new Redis primary, as a multiple of Sentinel's failover-timeout. This
 # allows three elections, because Sentinels wait for two timeouts after a tie.
@@ -71,7 +71,11 @@ def _wait_for_recovery(run: Run) -> None:
 
 
 def _kill_server(run: Run, visitors: Sequence[Visitor]) -> str:
-    """Kill the server that most visitors have an affinity cookie for, or else the first."""
+    """Kill the active JVM of one app server, and wait for the site to recover.
+
+    Chooses the server to which most test visitors are pinned by their affinity cookie. Without such
+    cookies, chooses the first server.
+    """
     cluster, cookies = run.cluster, [value for each in visitors for value in each.cookies.values()]
     slots = {each: run.facts(each).slot("active") for each in cluster.app}
     server = max(cluster.app, key=lambda each: cookies.count(slots[each].id))

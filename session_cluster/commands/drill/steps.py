@@ -18,7 +18,7 @@ from session_cluster.shared.run.run import Run
 
 
 def refuse_unconfirmed(run: Run) -> None:
-    """Raise RefusedError unless the site is a staging site or drill_confirm equals app_name."""
+    """Raise RefusedError unless this is a staging site, or the user has confirmed the drill."""
     settings = run.settings
     # pyinfra puts all hosts into a group with the name of the inventory file.
     is_staging = settings.staging or all("staging" in each.groups for each in run.inventory)
@@ -61,7 +61,7 @@ def practise(run: Run, member: Member, exercise: Exercise) -> Commands:
 
 
 def apply(run: Run, member: Member) -> None:
-    """Run the exercises that the site's hosts allow; called once per host."""
+    """Run each exercise (one provoked failure) that is possible on this site; called per host."""
     refuse_unhealthy(run, run.members)
     for exercise in host.loop(exercises(run)):
         if member == run.members[0]:

@@ -36,7 +36,11 @@ PAUSE_SECONDS, RESPONSE_SECONDS = 0.2, 15
 
 @dataclass
 class VisitorImpact:
-    """Totals of all visitors; the longest wait is from a request until the next correct page."""
+    """What the test visitors experienced during one failure, summed over all visitors.
+
+    `longest_wait_seconds` is the longest time that any visitor waited for a page, including
+    retries.
+    """
 
     requests: int = 0
     failed: int = 0
@@ -89,7 +93,8 @@ def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
         except StepFailedError as error:
             if error.is_retryable or not arrived or not visitor.walk.login_url:
                 raise
-            # Further failed logins might lock the user.
+            # The app seems to refuse more logins. Stop, because further attempts might lock the
+            # test user's account.
             break
         arrived.append(visitor)
     *earlier, last = arrived
@@ -97,8 +102,8 @@ def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
     staying = [last]
     for visitor in earlier:
         with suppress(StepFailedError):
-            # Try every server: possibly only the server that handled the login knows that a later
-            # login has ended this session.
+            # Check the session on every server. A later login may have ended the session, and
+            # possibly only the server that handled that login rejects the session.
             for _ in range(ROUNDS * servers if visitor.walk.login_url else 1):
                 visitor.look()
             staying.append(visitor)
@@ -137,7 +142,8 @@ def _keep_reloading(
         noticed.requests += 1
         try:
             _reload_page(visitor)
-            # A start page also loads without the session, so only a new cookie reveals the loss.
+            # The default journey only requests the start page, which loads even after the session
+            # is lost. With that journey, only a new session cookie reveals the loss.
             is_new = session != session_cookies(settings, visitor.cookies)
             has_failed, is_lost = False, is_new and isinstance(settings.journey[-1], StartPageStep)
         except StepFailedError as error:

@@ -34,7 +34,7 @@ PUBLIC_ENDPOINTS = ["health", "info"]
 
 @contextmanager
 def _logged_in(site: NewSite, inventory: Path, adds_keys: bool) -> Iterator[Target]:
-    """Connect with a draft of the inventory, since the hosts' roles aren't known yet."""
+    """Connect to the hosts using a temporary inventory, since their roles aren't known yet."""
     known_hosts = {"ssh_known_hosts_file": abspath(inventory.parent / "known_hosts")}
     with TemporaryDirectory(prefix="site-") as folder:
         draft = write_draft(
@@ -62,7 +62,10 @@ class Adopted:
 
 
 def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool) -> Adopted:
-    """Return the site that runs on the hosts of a draft; raises RefusedError."""
+    """Inspect the running site, and derive the kit's settings from it; raises RefusedError.
+
+    `draft` supplies the hosts and the SSH login.
+    """
     sudo = {"sudo_password_from": SUDO_PASSWORD} if os.environ.get(SUDO_PASSWORD) else {}
     files = AdoptedFiles(inventory)
     with _logged_in(replace(draft, more=sudo), inventory, adds_keys) as target:
@@ -121,7 +124,10 @@ def _artifact(answers: Answers, running: RunningApp, files: AdoptedFiles) -> tup
 
 
 def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], old: OldSite) -> str:
-    """Ask for an unused app name, because the old service keeps its name to allow a rollback."""
+    """Prompt for an app name that isn't in use on the hosts.
+
+    The name of the existing service can't be reused, because that service is kept for a rollback.
+    """
 
     def is_taken(name: str) -> bool:
         is_upstream = any(name in front.upstream_names(own) for front, own in old.routes.items())

@@ -56,8 +56,8 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     settings = cluster.settings
     if settings.server_names and not settings.uses_tls and not settings.nginx_site:
         yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": docs/https.md.'
-    # Warn if the kit overrides a session timeout. An app may set different timeouts for Spring
-    # Session and for Tomcat, but the kit has a single setting for both.
+    # Warn if the kit overrides one of the app's session timeouts. This happens if the app sets
+    # different timeouts for Spring Session and Tomcat, because the kit has one setting for both.
     for each in overrides_of(cluster, artifact, {}):
         if canonical(each.name) in map(canonical, TIMEOUTS):
             yield each.sentence

@@ -118,7 +118,7 @@ def ask_name(answers: Answers, default: str, check: Callable[[str], None] = lamb
 
 
 def ask_domains(answers: Answers) -> list[str]:
-    """Return the site's host names; none if it accepts every name."""
+    """Ask for the site's host names. An empty list means that the site accepts any name."""
     text = answers.ask("domain", "The site's host name (empty: any)", "", _valid_domains)
     return text.replace(",", " ").split()
 

@@ -49,7 +49,7 @@ def placeholder_advice(artifact: Artifact) -> Iterator[str]:
 
 
 def missing_libraries(artifact: Artifact, wanted: Sequence[str]) -> Iterator[str]:
-    """Yield the lines that add libraries to an app's build."""
+    """Yield advice with the Maven or Gradle snippet that adds the `wanted` libraries to the app."""
     if wanted:
         build = build_file(artifact.path)
         lines = build_lines(wanted, is_gradle=build.name != "pom.xml")
@@ -73,5 +73,5 @@ def description(artifact: Artifact) -> str:
 
 
 def public_endpoints(artifact: Artifact) -> list[str]:
-    """Return the endpoints of Actuator that an app's own front end requests for every visitor."""
+    """Return the Actuator endpoints that must be public because the app's front end calls them."""
     return ["info"] if has_library(artifact, "jhipster-framework") else []

@@ -48,15 +48,18 @@ def check_hosts(
     adds_keys: bool,
     is_app_ready: bool,
 ) -> list[str]:
-    """Log in, write the hosts' own addresses to the inventory, and return what must be fixed."""
+    """Check the hosts over SSH, and return the problems that the user must fix.
+
+    Also writes each host's address, as found on its network interfaces, to the inventory.
+    """
     try:
         site, errors = _with_addresses(site, inventory, adds_keys), list[str]()
     except RefusedError as error:
         errors = [str(error)]
     try:
         # Choose a name, ports and session namespace that no other site on the hosts uses. Skip this
-        # for a running site that `init --adopt` takes over (only such a site has `more`). That
-        # site's name and port are already chosen, and its session namespace must not change.
+        # for a running site that `init --adopt` takes over: its name and port are already chosen,
+        # and its session namespace must not change. Only `init --adopt` fills in `site.more`.
         if not site.more:
             write_files(
                 avoid_site_conflicts(site, inventory, settings, asks_hosts=not errors), inventory
@@ -87,7 +90,10 @@ def _with_addresses(site: NewSite, inventory: Path, adds_keys: bool) -> NewSite:
 
 @dataclass(frozen=True)
 class LoginFacts(SystemFacts):
-    """A host's addresses and SSH port. Connection tests use this port, as it is probably open."""
+    """A host's addresses and SSH port.
+
+    The SSH port is used to test whether hosts reach each other, because it is probably open.
+    """
 
     ssh_port: int = number(22)
 

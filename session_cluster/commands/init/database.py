@@ -35,14 +35,18 @@ LOCK_ADVICE = "To run a job only once, lock it with ShedLock's @SchedulerLock: d
 
 @dataclass(frozen=True)
 class Database:
-    """Settings, by name, for the site's database and the scratch database that `check` uses."""
+    """Settings for the site's database, and for the disposable (scratch) database of `check`."""
 
     site: dict[str, object] = field(default_factory=dict)
     scratch: dict[str, str] = field(default_factory=dict)
 
 
 def ask_database(answers: Answers, artifact: Artifact, profiles: str) -> Database:
-    """Ask for database settings if there is a driver or a database option; raises RefusedError."""
+    """Ask for the database settings; raises RefusedError.
+
+    Asks nothing unless the JAR has a database driver, or the user passed --database or
+    --scratch-database.
+    """
     is_given = answers.is_given("database") or answers.is_given("scratch_database")
     if not is_given and not has_library(artifact, *DRIVERS):
         return Database()
@@ -72,7 +76,7 @@ def ask_database(answers: Answers, artifact: Artifact, profiles: str) -> Databas
 
 
 def _ask_login(answers: Answers, name: str, url: str, variable: str) -> tuple[str, str]:
-    """Return a database's user, and the variable with the password."""
+    """Ask for a database user, and for the name of the environment variable with the password."""
     if not url:
         return "", ""
     user = answers.ask(f"{name}_user", "Its user", "")
@@ -109,7 +113,7 @@ def _site_settings(url: str, user: str, variable: str, others: list[str]) -> dic
 
 
 def _valid_url(url: str) -> None:
-    # No error repeats the URL, which may contain a password.
+    # Keep the URL out of the error messages, because it may contain a password.
     if url and not is_jdbc_url(url):
         raise RefusedError("That is no JDBC URL: write it as in jdbc:postgresql://10.0.0.20/shop.")
     if found := re.match(f"jdbc:({'|'.join(MISSPELT)}):", url):
@@ -135,7 +139,10 @@ def missing_database(artifact: Artifact, settings: Settings) -> Iterator[str]:
 def unlocked_job_warnings(
     artifact: Artifact, configuration: Configuration, servers: int
 ) -> Iterator[str]:
-    """Yield a warning for each job without a lock; `servers` is 0 if their number is unknown."""
+    """Yield a warning for each scheduled job that has no lock, and so runs in every JVM.
+
+    `servers` is the number of app servers, or 0 if unknown.
+    """
     where = {0: "each server", 1: "the server"}.get(servers, f"each of the {servers} servers")
     for job in unlocked_jobs(artifact, configuration):
         yield (

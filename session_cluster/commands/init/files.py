@@ -37,7 +37,7 @@ class NewSite:
     apart: Mapping[str, object] = field(default_factory=dict)
     # Further settings, which `init --adopt` has read from the running site.
     more: Mapping[str, object] = field(default_factory=dict)
-    # The addresses that an adopted site uses already, by host.
+    # For `init --adopt`: maps an app server's name to the address that nginx already uses for it.
     known_addresses: Mapping[str, str] = field(default_factory=dict)
 
     @property
@@ -67,9 +67,10 @@ class NewSite:
 
 
 def render_site(site: NewSite) -> dict[str, str]:
-    """Return the text of the inventory and of its settings, by template."""
+    """Render the inventory and the settings file, under the keys "hosts" and "settings"."""
     jinja = jinja_for(Path(__file__).parent)
-    # For strings, lists and dictionaries of strings, Python code looks like JSON.
+    # The filter renders a value as a Python literal. JSON is valid Python for the strings, numbers,
+    # lists and dictionaries in these files, but not for True.
     jinja.filters["python"] = lambda value: (
         repr(value) if value is True else json.dumps(value, ensure_ascii=False)
     )
@@ -85,7 +86,8 @@ def write_files(site: NewSite, inventory: Path) -> None:
     try:
         settings.parent.mkdir(parents=True, exist_ok=True)
         for file, text in ((inventory, texts["hosts"]), (settings, texts["settings"])):
-            # Bytes of a path that aren't UTF-8 become escapes in Python's strings.
+            # A path may contain bytes that aren't valid UTF-8. Write them as backslash escapes,
+            # which Python reads back as the same path.
             file.write_text(text, encoding="utf-8", errors="backslashreplace")
     except OSError as error:
         raise RefusedError(

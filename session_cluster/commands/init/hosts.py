@@ -92,14 +92,14 @@ class NamedHosts:
 
 
 def _words(text: str) -> list[str]:
-    """Split a list of hosts, in which one may be written as `ssh -p 2222 user@host`."""
+    """Split a list of hosts, and convert an entry like `ssh -p 2222 me@host` to `me@host:2222`."""
     text = re.sub(r"(^|,)\s*ssh\s+", r"\1", text)
     text = re.sub(r"(^|,)\s*-p\s*(\d+)\s+([^\s,]+)", r"\1\3:\2", text)
     return re.findall(r"[^\s,]+", re.sub(r"\s+-p\s*(\d+)", r":\1", text))
 
 
 def _read_host(text: str, known: Iterable[Host]) -> Host:
-    """Return a new host, or the known one that has this name or address."""
+    """Parse one host. If it has the name or address of a `known` host, return that host instead."""
     found = DESTINATION.fullmatch(text)
     if not found or not 0 < int(found["port"] or SSH_PORT) < 65536:
         raise RefusedError(f"{text!r} is no host: write it as in {FORMS}.")

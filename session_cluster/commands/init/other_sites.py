@@ -87,8 +87,8 @@ def _add_deployed(taken: Taken, facts: HostFacts, settings: Settings, inventory:
     front = running_front(settings.paths, facts)
     has_other_names = front and not front.shares_a_name(desired_front(settings))
     if has_other_names or facts.site_inventory not in ("", name_of(inventory)):
-        # Another site has this app name. Assume that it is the same app with the same Actuator
-        # port.
+        # A different site is deployed under this app name. Assume that it runs the same app, and so
+        # already uses the new site's Actuator port.
         taken.add(settings.app_name, [settings.actuator.port])
 
 

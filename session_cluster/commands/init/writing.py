@@ -51,7 +51,7 @@ def write_site(
 ) -> bool:
     """Write the files of a new site, and return whether it can be deployed.
 
-    Raises RefusedError before it has written anything.
+    Raises RefusedError for invalid input, before any file is written.
     """
     if inventory.suffix != ".py" or inventory.stem in ("all", *GROUPS):
         raise RefusedError(
@@ -184,7 +184,8 @@ def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
 def _completed(site: NewSite, artifact: Artifact | None, draft: Path) -> tuple[NewSite, Cluster]:
     """Return the site, completed with values from the app's properties, and the site's cluster.
 
-    `artifact` is None for `init --adopt`, where the JAR is read from the draft's files.
+    `draft` is a temporary path, to which the inventory is written for validation. `artifact` is
+    None for `init --adopt`, which reads the JAR that the draft's setting app_jar names.
     """
     cluster = _read_like_a_deploy(site, draft)
     completed = with_own_values(site, artifact or read_artifact(cluster.settings.jar), cluster)
@@ -192,7 +193,10 @@ def _completed(site: NewSite, artifact: Artifact | None, draft: Path) -> tuple[N
 
 
 def _read_like_a_deploy(site: NewSite, inventory: Path) -> Cluster:
-    """Validate a draft of the files before they are written; raises RefusedError."""
+    """Write the site to the temporary `inventory`, and load it as a deploy would.
+
+    Raises RefusedError if the settings are invalid.
+    """
     return build_cluster(read_inventory(str(write_draft(site, inventory))))
 
 

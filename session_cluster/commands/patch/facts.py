@@ -24,9 +24,9 @@ class Updates:
     # The version to which Redis will be updated, if `packages` includes Redis.
     redis_version: str | None = text()
     needs_reboot: bool = flag()
-    # The roles whose processes use files that have been replaced.
+    # The roles (lb, app, redis) whose running processes still use files that an update replaced.
     outdated: tuple[str, ...] = all_of()
-    # An earlier `patch` started on this host, and ended before the host passed its health check.
+    # Whether an earlier `patch` of this host ended before the host had passed its health check.
     unfinished: bool = flag()
     half_installed: tuple[str, ...] = all_of()
     lacks_needrestart: bool = flag()
@@ -79,7 +79,10 @@ class Updates:
 
 
 def read_updates(lines: Sequence[str]) -> Updates:
-    """Parse the output of find_updates.sh; if incomplete, keep only errors and `unfinished`."""
+    """Parse the output of find_updates.sh.
+
+    If the script didn't run to its end, only the fields `errors` and `unfinished` are filled in.
+    """
     found = read_facts(Updates, facts_in(lines))
     if found.complete:
         return found

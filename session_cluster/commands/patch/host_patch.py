@@ -62,7 +62,8 @@ class HostPatch:
                 self._update_and_return()
         except RefusedError:
             if "lb" in self._left and shares_address(run.cluster):
-                # Starting keepalived is safe: it claims the virtual IP only if nginx works.
+                # keepalived may have been stopped to move the virtual IP away. Starting it is safe
+                # even after a failed patch, because it claims the IP only if nginx works.
                 with suppress(RefusedError):
                     command(run, member, "systemctl start keepalived")
             raise
@@ -71,10 +72,12 @@ class HostPatch:
             service = archive_service(run, facts.release, run.decision.java(member))
             required(run, member, "background", service)
             self.host.log("makes a new class archive in the background")
-        # Reuse the package lists, so that a newly published update doesn't count as a failure.
+        # Check what is still pending. Don't refresh apt's package lists unless the first search
+        # failed, because an update published meanwhile would look like a failed installation.
         after = find_updates(run, member, refreshes=not self.updates.complete)
         after = replace(after, source_errors=after.source_errors or self.updates.source_errors)
-        # An interrupted dpkg may have hidden the updates from apt. If so, install them now.
+        # After an interrupted patch, half-installed packages may have kept apt from listing any
+        # updates. If updates appear now that the packages are repaired, patch the host again.
         if self.updates.unfinished and not self.updates.packages and after.packages:
             return HostPatch(run, member, after).patch()
         return replace(after, install_errors=self._errors)

@@ -1,4 +1,4 @@
-"""The order in which hosts are patched, and what visitors notice of it."""
+"""Orders the hosts for patching, and describes how each host's restarts affect visitors."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -45,7 +45,7 @@ def shares_address(cluster: Cluster) -> bool:
 def restart_error(
     cluster: Cluster, all_facts: AllFacts, member: Member, role: str, updates: Updates
 ) -> str | None:
-    """Report why a host's service must not restart; None if it may."""
+    """Return the reason why a host's service must not restart, or None if a restart is allowed."""
     if role == "app" and len(cluster.app) == 1 and not cluster.settings.allow_downtime:
         return (
             f"{member.name} is the only app server and needs a restart, so the site would be "

@@ -1,4 +1,4 @@
-"""`patch`: finds the updates of all hosts, and patches one after the other."""
+"""`patch`: finds the package updates for all hosts, and patches one host at a time."""
 
 from datetime import UTC, datetime
 from functools import cache, partial

@@ -1,4 +1,4 @@
-"""The settings of retire.py, for hosts that have left the inventory."""
+"""The settings of the `retire` command, which cleans up hosts that have left the inventory."""
 
 from collections.abc import Iterable
 
@@ -19,7 +19,7 @@ class Retirement(RoleSettings):
 
 
 def build_retirement(hosts: Iterable[InventoryHost]) -> Retirement:
-    """Validate an inventory whose hosts must not be in a cluster's group.
+    """Validate the hosts to retire, which must not be in the groups lb, app or redis.
 
     Raises RefusedError for the first error.
     """

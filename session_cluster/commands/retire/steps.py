@@ -32,13 +32,14 @@ SERVES, DELETE, KNOWS, OTHER, USER, LEFT = "serves ", "delete ", "knows", "other
 # The order of removal. Clients stop first: the load balancer before the app, the app before Redis.
 ROLES = ("metrics", "adoption", "lb", "app", "redis", "baseline", "firewall", "needrestart")
 LOOK_TIMEOUT = 30
-# Time for an app to finish its requests, in seconds, in addition to the wait for other runs.
+# Seconds for the app to finish its requests and stop. The timeout of retire.sh is this time plus
+# the time that the script may wait for other commands on the host.
 STOP_TIMEOUT = 180
 
 
 @dataclass(frozen=True)
 class AppTraces:
-    """An app's traces on a host, as retire.sh has found them."""
+    """What retire.sh has found of an app on a host: what is in use, and what can be removed."""
 
     user: str
     serves: tuple[str, ...]
@@ -58,7 +59,7 @@ class AppTraces:
         return files and f" All files of the role {roles} stay: the kit has not made {files}."
 
     def refusal(self, app_name: str) -> str | None:
-        """Report why the app can't be removed, and what to do; None if it can."""
+        """Return why the app can't be removed and what to do, or None if it can be removed."""
         if self.user != "root":
             return (
                 f"commands run as {self.user}: expected root; add --sudo for an SSH user with sudo."
@@ -77,7 +78,7 @@ class AppTraces:
         return self.site.obstacle_to_retiring()
 
     def plan(self, host: str, app_name: str) -> str:
-        """Report what will be removed."""
+        """Return the line of the plan that lists what will be removed."""
         if not self.deletes:
             return f"{host}: {app_name} is already removed."
         deletes = ", ".join(self.deletes)
@@ -154,7 +155,7 @@ def _remove_app(state: State, host: Host, paths: Paths, look: AppTraces) -> bool
 
 
 def announce(retirement: Retirement) -> None:
-    """Report what will be removed; raises RefusedError if that isn't possible."""
+    """Print what will be removed; raises RefusedError if the app can't be removed."""
     look = _find_traces(host, Paths(retirement.app_name))
     if reason := look.refusal(retirement.app_name):
         raise RefusedError(f"Nothing was changed. {host.name}: {reason}")

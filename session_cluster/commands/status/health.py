@@ -12,7 +12,7 @@ from session_cluster.shared.run.run import Run
 
 
 def peers(run: Run, member: Member) -> list[Member]:
-    """Return the other hosts that have one of a host's roles."""
+    """Return the other hosts that share at least one role with `member`."""
     own = set(run.cluster.roles(member))
     return [each for each in run.members if each != member and own & {*run.cluster.roles(each)}]
 
@@ -29,7 +29,10 @@ def problems(run: Run, members: Collection[Member]) -> list[str]:
 
 
 def refuse_unhealthy(run: Run, members: Collection[Member]) -> None:
-    """Raise RefusedError if one of the hosts is unhealthy, or a restart would change the app."""
+    """Raise RefusedError if one of `members` is unhealthy, or if restarting the app is unsafe.
+
+    A restart is unsafe if it would load files that were edited, or left by an unfinished deploy.
+    """
     require_running_revision(
         {each.name: run.facts(each) for each in run.cluster.app}, run.settings.session_profile
     )

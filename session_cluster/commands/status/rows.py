@@ -24,9 +24,9 @@ Found = Mapping[str, HostFacts | RefusedError]
 class SlotRow:
     """The status of a slot, which is one of an app server's two JVM instances (blue or green).
 
-    `sessions_lost` describes sessions that were lost while no command was running to report them.
-    `is_shared` is true during a handover (moving in-memory sessions to the new JVM), when both
-    slots count the same sessions.
+    `sessions_lost` is the number of sessions (or "unknown") that were lost when the host restarted
+    or stopped the slot on its own. `is_shared` is true during a handover (moving in-memory sessions
+    to the new JVM), when both slots count the same sessions.
     """
 
     name: str
@@ -78,7 +78,7 @@ class StatusRow:
     # "ok", "warning" or "critical", for monitoring (states.py). `problems` lists the reasons.
     state: str = "ok"
     problems: Sequence[str] = ()
-    # The version of each installed release whose JAR has one.
+    # Maps each installed release to the app version in its JAR, if the JAR declares a version.
     versions: Mapping[str, str] = field(default_factory=dict)
 
 
@@ -112,8 +112,8 @@ def status_rows(cluster: Cluster, found: Found) -> list[StatusRow]:
 def _virtual_ip_drift(cluster: Cluster, found: Found) -> str | None:
     """Return a warning if no load balancer, or more than one, has the virtual IP.
 
-    A missing IP isn't reported if a load balancer is unreadable or excluded by `without`, because
-    that load balancer may have the IP.
+    A missing IP isn't reported if a load balancer can't be read or is excluded by the setting
+    `without`, because that load balancer may have the IP.
     """
     address = cluster.settings.virtual_ip
     all_facts = {lb.name: found[lb.name] for lb in cluster.lb}

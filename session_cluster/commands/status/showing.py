@@ -25,12 +25,15 @@ from session_cluster.commands.status.table import status_table
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.run.run import Run
 
-# The width of the table if the output is no terminal, so that it doesn't wrap.
+# The output width when stdout isn't a terminal. It is large so that the table's cells don't wrap.
 WIDE = 180
 
 
 class NothingToExecuteError(CliError, PyinfraError):  # type: ignore[misc]
-    """Prints a result and stops pyinfra before its confirmation prompt, as nothing is to be run."""
+    """Raised to print a result and exit pyinfra, even on success.
+
+    `status` and `backup` have no pyinfra operations, so they exit before the confirmation prompt.
+    """
 
     def __init__(self, output: str, advice: Sequence[str], is_for_machines: bool) -> None:
         super().__init__(output)
@@ -39,14 +42,14 @@ class NothingToExecuteError(CliError, PyinfraError):  # type: ignore[misc]
         self.exit_code = 1 if advice else 0
 
     def show(self, file: Any = None) -> None:
-        """Print the result to stdout, and the advice to stderr if a program reads the result."""
+        """Print the result and the advice. With JSON output, the advice goes to stderr."""
         click.echo(self.message, nl=False)
         for line in self.advice:
             click.echo(line, err=self.is_for_machines)
 
 
 def show_status(run: Run) -> NoReturn:
-    """Print the status and end the run, which fails if a host can't be read."""
+    """Print the status and exit. The exit code is 1 if a host can't be read."""
     for member in run.cluster.members:
         run.facts_or_error(member)
     # pyinfra calls this function once per host, but the result is cached and printed only once.
@@ -85,7 +88,8 @@ def _with_reachability(run: Run, row: StatusRow, found: Found) -> StatusRow:
 
 def show_backup(stored: BackupHosts) -> NoReturn:
     """Make a backup, print a description and end the run; with --dry, only print the plan."""
-    # Read sys.argv, because click's options exist only in the main greenlet.
+    # Read sys.argv, because click's options exist only in the main greenlet, and pyinfra calls this
+    # function in another greenlet.
     result = plan(stored) if "--dry" in sys.argv else back_up(stored)
     raise NothingToExecuteError(f"{result}\n", [], is_for_machines=False)
 

@@ -67,7 +67,11 @@ def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Foun
 
 
 def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> list[StatusRow]:
-    """Add problems and states: critical if visitors are affected, otherwise a warning."""
+    """Return the rows with `problems` and `state` filled in.
+
+    A row with problems is critical if a certificate has expired, or if too few hosts of the row's
+    role are left to serve visitors. Other problems are warnings.
+    """
     backup = backup_warning(cluster, found)
 
     def judge(row: StatusRow) -> StatusRow:

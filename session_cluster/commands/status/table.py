@@ -1,4 +1,4 @@
-"""Lays the rows of the status out as a table."""
+"""Renders the output of the `status` command as a table."""
 
 from collections.abc import Sequence
 

@@ -1,8 +1,9 @@
 # shellcheck shell=sh
-# Prints metadata, an empty line, and an RDB snapshot of this host's Redis. The metadata is `bytes`, `sha256`, `format`,
-# `redis-ver`, `ctime`, `used-mem`, and the number of `sessions` that a test restore recovered. Redis keeps serving
-# while it writes the snapshot. The script deletes the file right after opening it, so that a later crash leaves no copy
-# behind. On failure, the script prints only the reason.
+# Prints metadata, an empty line, and an RDB snapshot of this host's Redis. The metadata has one "NAME VALUE" line for
+# each of `bytes`, `sha256`, `format`, `redis-ver`, `ctime` and `used-mem`. After a test restore, the line `sessions`
+# gives the number of recovered sessions. On failure, the script prints only the reason.
+# Redis keeps serving while it writes the snapshot. The script deletes the snapshot file right after opening it, so that
+# a later crash leaves no copy behind.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . commands/backups/scripts/parts/free_disk.sh

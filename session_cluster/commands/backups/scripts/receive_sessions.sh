@@ -4,7 +4,7 @@
 set -eu
 . commands/backups/scripts/parts/free_disk.sh
 
-# Leftovers of interrupted restores.
+# Delete the folders that interrupted restores have left behind.
 rm -rf "${folder%-*}"-*
 # The folder belongs to root for as long as root writes to it, so that Redis's user can't plant symlinks in it.
 # parts/second_redis.sh changes the owner afterwards.

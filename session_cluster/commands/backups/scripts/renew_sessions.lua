@@ -1,8 +1,10 @@
--- Deletes everything but an app's sessions, and extends them by the time that has passed since the snapshot.
--- ARGV: the prefix of their keys, and how many milliseconds have passed.
+-- Runs in the temporary Redis that loads a backup. Deletes all keys except the app's sessions, and postpones each
+-- session's expiry by the age of the backup. A session then has as much time left as it had when the backup was taken.
+-- ARGV: the prefix of the session keys, and the age of the backup in milliseconds.
 local prefix, passed = ARGV[1], tonumber(ARGV[2])
 
--- Spring also checks when a session was last used: a serialized Java Long, or digits in JSON.
+-- Adds the age of the backup to a session's lastAccessedTime, because Spring Session also uses that field to decide
+-- whether the session has expired. The value is either a serialized Java Long, or JSON with a 13-digit timestamp.
 local function later(time)
     if time:sub(1, 4) == "\172\237\0\5" then
         return time:sub(1, -9) .. struct.pack(">I8", struct.unpack(">I8", time:sub(-8)) + passed)
@@ -14,7 +16,8 @@ end
 
 for _, key in ipairs(redis.call("KEYS", "*")) do
     local ends = redis.call("PEXPIRETIME", key)
-    -- A rehearsal may have had copies of sessions at that moment.
+    -- Also delete hashes with the field "rehearsal". They are temporary copies of sessions, on which a deploy was
+    -- testing a new release when the backup was taken.
     if key:sub(1, #prefix) ~= prefix or redis.pcall("HEXISTS", key, "rehearsal") == 1 then
         redis.call("DEL", key)
     elseif ends > 0 then

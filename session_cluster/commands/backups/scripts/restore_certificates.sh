@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Extracts each missing path in `paths` from `copy`, a base64-encoded tar. Existing files are newer, and are kept.
+# Restores the certificates and keys in `paths` that this host lacks. `copy` holds their backup, a base64-encoded tar.
+# Existing files are kept, because they may be newer than the backup.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

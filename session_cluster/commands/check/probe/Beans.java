@@ -32,7 +32,10 @@ record Beans(ConfigurableApplicationContext context) {
         return beans;
     }
 
-    /** Returns the fields that all visitors share, each with a checksum. */
+    /**
+     * Returns a row (name, checksum) for each field of the app's classes. The checksum covers only values that all
+     * visitors share: the value of a static field, or the field's values in singleton beans.
+     */
     List<String> fields() {
         Set<Object> beans = singletons();
         List<String> rows = new ArrayList<>();
@@ -42,7 +45,7 @@ record Beans(ConfigurableApplicationContext context) {
                     rows.add(Probe.row(type.getName() + "." + field.getName(), checksum(field, beans)));
                 }
             } catch (IllegalAccessException | LinkageError unusable) {
-                // The app can't use this class either.
+                // Skip a class that can't be inspected, for example because a class that it depends on is missing.
             }
         }
         return rows;
@@ -93,7 +96,7 @@ record Beans(ConfigurableApplicationContext context) {
 
     private static String url(DataSource database) {
         try (Connection connection = database.getConnection()) {
-            // Parameters may contain a password.
+            // Remove the URL's parameters, because they may contain a password.
             return connection.getMetaData().getURL().split("[;?]")[0];
         } catch (SQLException | RuntimeException unreachable) {
             return "";

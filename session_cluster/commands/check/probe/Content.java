@@ -22,7 +22,7 @@ class Content {
 
     private static final int MAX_GRAPH_OBJECTS = 200_000;
     private static final int MAX_GRAPH_DEPTH = 40;
-    // These fields cache a computed value, so merely reading an object would look like a change.
+    // Fields to ignore. They cache a lazily computed value, so merely reading an object would look like a change.
     private static final Set<String> CACHED = Set.of("hash", "hashCode", "toStringValue");
 
     private final Map<String, Long> sums = new LinkedHashMap<>();
@@ -30,7 +30,10 @@ class Content {
     private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Predicate<Object> opens;
 
-    /** Reads collections, and the fields of the objects that `opens` accepts. */
+    /**
+     * Traverses the graph from `value`. Always follows the elements of collections, but follows an object's fields only
+     * if `opens` accepts the object.
+     */
     Content(Object value, Predicate<Object> opens) {
         this.opens = opens;
         read(value, "", 1, 0);
@@ -44,14 +47,17 @@ class Content {
         return sums.hashCode();
     }
 
-    /** Returns the outermost field that has changed; "" if that is the value itself, or if none has. */
+    /**
+     * Returns the first field, in traversal order, whose checksum differs from `before`. Returns "" if nothing has
+     * changed, or if the root value has changed directly (for example, a list that gained an element).
+     */
     String changedField(Content before) {
         return sums.keySet().stream()
             .filter(field -> !sums.get(field).equals(before.sums.get(field)))
             .findFirst().orElse("");
     }
 
-    /** Returns the field that holds an object of a class; "" if there is none. */
+    /** Returns the name of a field in the graph that holds an instance of `className`; "" if there is none. */
     String holderOf(String className) {
         return holders.getOrDefault(className, "");
     }
@@ -94,7 +100,8 @@ class Content {
 
     private static Object[] elements(Object value) {
         try {
-            // Iterating over a Hibernate collection would query the database. Its fields hold the loaded elements.
+            // Don't iterate over a Hibernate collection, because that could query the database. The elements that are
+            // already loaded can be reached through the collection's fields.
             if (value.getClass().getName().startsWith("org.hibernate.")) {
                 return new Object[0];
             } else if (value instanceof Object[] array) {

@@ -9,7 +9,8 @@ import java.util.stream.Stream;
 class OwnCode {
 
     private static final String FOLDER = System.getProperty("probe.classes");
-    // The app's other modules are packaged as library JARs, so recognise them by the main class's package.
+    // In a multi-module project, some of the app's classes are packaged in library JARs instead of FOLDER. So a class
+    // also counts as app code if it is in the package of the main class, or in a subpackage.
     private static final String PACKAGE = System.getProperty("probe.package") + ".";
     private static final Map<String, Boolean> KNOWN = new ConcurrentHashMap<>();
 

@@ -17,8 +17,9 @@ import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.web.context.WebApplicationContext;
 
 /**
- * Runs inside the app during a check, and reports facts to instance.py. A command is one line. Its reply has a line
- * of tab-separated fields for each fact, and ends with an empty line.
+ * Runs inside the app during `session-cluster check`, and responds to commands that instance.py sends over a Unix
+ * socket. A command is one line, such as "fields". The reply consists of rows of tab-separated values, and ends with an
+ * empty line.
  */
 public class Probe implements ApplicationContextInitializer<GenericApplicationContext> {
 

@@ -9,7 +9,10 @@ import org.springframework.core.serializer.support.DeserializingConverter;
 import org.springframework.core.serializer.support.SerializingConverter;
 import org.springframework.util.ClassUtils;
 
-/** Describes how the app's Spring Session repository saves attributes. Assumes the defaults if the app has none. */
+/**
+ * Describes how the app's Spring Session repository saves attributes. For an app without Spring Session, describes a
+ * repository with the default configuration.
+ */
 class Store {
 
     private static final String BEAN = "sessionRepository";

@@ -22,7 +22,8 @@ import org.springframework.core.Ordered;
  */
 class Watcher implements Filter, Ordered {
 
-    // The pause needs a timeout: if the app locks each session, the second request waits for the paused request.
+    // The pause needs a timeout to avoid a deadlock. races.py ends the pause after a second request has finished. But
+    // if the app locks each session, that second request waits for the paused request.
     private static final int HOLD_SECONDS = 5;
 
     private final ApplicationContext context;

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Prints the facts of session_cluster/commands/patch/facts.py, after refreshing the package lists if `refreshes` is yes.
+# Prints this host's available updates and pending restarts, in lines such as "update openssl". The lines are parsed by
+# session_cluster/commands/patch/facts.py. If `refreshes` is yes, the script first refreshes apt's package lists.
 . engine/scripts/parts/common.sh
 . system/scripts/parts/package_lists.sh
 . commands/patch/scripts/parts/updates.sh

@@ -1,3 +1,3 @@
 # shellcheck shell=sh
-# Succeeds if the marker from before the reboot is gone.
+# Succeeds if the host has rebooted. `marker` is a file that the kit created in /run, which a reboot empties.
 [ ! -e "$marker" ]

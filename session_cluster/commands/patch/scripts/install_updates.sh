@@ -41,6 +41,7 @@ if say "$output" | grep -q '^E: Sub-process .*dpkg'; then
     done
 fi
 has_needrestart || apt_get install --no-remove --no-install-recommends needrestart
-# A half-installed kernel may not boot, and a reboot would interrupt another process's dpkg.
+# After a failure, forbid a reboot if a package is half-installed, because a half-installed kernel may not boot. Also
+# forbid it if another process holds a package lock, because the reboot would interrupt that process.
 [ -z "$has_failed" ] || [ -z "$(half_installed)$(holder)" ] || say "unsafe_to_reboot yes"
 print_needs

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Restarts the outdated services of the roles, and starts those that were stopped.
+# For each role in `roles`, restarts the services that still use files that an update has replaced, and starts the
+# enabled services that are stopped.
 . engine/scripts/parts/common.sh
 . commands/patch/scripts/parts/restarts.sh
 

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Loads the sessions in $folder/sessions.rdb into an empty Redis that only this script can reach.
+# Functions that load $folder/sessions.rdb into a second, temporary Redis, which runs beside the live Redis and listens
+# only on a private Unix socket.
 
 second=
 trap '[ -z "$second" ] || kill -KILL "$second" 2>/dev/null || true; rm -rf "$work" "$folder"' EXIT
@@ -9,7 +10,7 @@ give_up() {
     exit 1
 }
 
-as_redis_writes_it() { # as_redis_writes_it COMMAND...: prints COMMAND in the format of an append-only file of an append-only file
+as_redis_writes_it() { # as_redis_writes_it COMMAND...: prints COMMAND in the format of an append-only file
     printf '*%s\r\n' "$#"
     for word in "$@"; do
         printf '$%s\r\n%s\r\n' "$(printf '%s' "$word" | wc -c)" "$word"

@@ -11,9 +11,10 @@ units_of() { # units_of ROLE
 
 has_needrestart() { command -v needrestart >/dev/null; }
 
-# needrestart gets a separate configuration, because the host's configuration could hide services. Two sources of false
-# positives are excluded: files outside the system's folders (apps unpack and delete native libraries), and the
-# interpreter scan (it compares the timestamps of open JARs).
+# needrestart gets a separate configuration, because the host's configuration could hide services. This configuration
+# also avoids two kinds of false positives. It ignores files outside /usr, /lib and /opt, because apps unpack native
+# libraries and delete them while in use. And it disables the interpreter scan, which goes by the timestamps of open
+# JARs.
 find_outdated() { # sets `outdated` to the services that use replaced files
     outdated=
     has_needrestart || return 0
@@ -33,7 +34,7 @@ has_new_kernel() {
 }
 
 print_needs() {
-    # Debian only writes this file if unattended-upgrades is installed.
+    # Also look for a new kernel, because Debian writes /run/reboot-required only if unattended-upgrades is installed.
     if [ -e /run/reboot-required ] || has_new_kernel; then say "needs_reboot yes"; fi
     has_needrestart || say "lacks_needrestart yes"
     find_outdated

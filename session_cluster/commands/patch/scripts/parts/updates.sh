@@ -2,14 +2,16 @@
 # Queries apt for a host's available updates, and for the reasons why some updates are skipped.
 unpinned="-o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o APT::Default-Release="
 with_phased="-o APT::Get::Always-Include-Phased-Updates=true"
-# With --mark-auto, a package that is already installed keeps its mark, whether automatic or manual.
+# Without --mark-auto, `apt-get install` could mark the named packages as manually installed. With the option, an
+# installed package keeps its current mark, whether automatic or manual.
 updating="install --only-upgrade --mark-auto --no-remove --no-install-recommends"
 
 half_installed() {
     dpkg-query -W -f '${Package} ${Status}\n' | awk '$4 ~ /^(half-|unpacked|triggers-)/ { print $1 }'
 }
 
-# Unlike `apt list`, apt-mark prints plain names, with the architecture if it is a foreign one.
+# Prints the names of the upgradable packages. Uses apt-mark because, unlike `apt list`, it prints plain names, and adds
+# the architecture only to packages of a foreign architecture.
 upgradable() { # upgradable OPTION...
     apt-mark "$@" showauto '?upgradable' && apt-mark "$@" showmanual '?upgradable'
 }
@@ -40,7 +42,8 @@ print_each() { # print_each FACT NAMES
     for name in $2; do say "$1 $name"; done
 }
 
-# Simulates an upgrade. Needs --with-new-pkgs, because a kernel update arrives as a new dependency.
+# Simulates an upgrade, and moves the upgraded packages from `left` (the updates not yet classified) to `taken`. Needs
+# --with-new-pkgs, because a kernel update arrives as a new dependency.
 try_upgrade() { # try_upgrade OPTION...
     simulate --with-new-pkgs --no-install-recommends "$@" upgrade
     take "$possible"
@@ -60,14 +63,15 @@ print_updates() {
         left=$(upgradable $unpinned)
         left=$(printf '%s\n' $left $candidates | sort -u)
         try_upgrade
-        # Exclude the downgrades that a pin would cause.
+        # Keep only real upgrades. The simulation also lists packages that an apt pin would downgrade.
         possible=$taken
     else
         left=$(with_security_fix)
         [ -d "$work/lists" ] || say "lacks_security_source yes"
         # Include phased updates, so that the phasing of a later version doesn't delay a security fix.
         try_upgrade $with_phased
-        # The fixes may need newer versions of other packages, which can restart a service too.
+        # Simulate the installation to find the dependencies that the fixes also update. They belong in the plan,
+        # because updating a dependency can restart a service too.
         simulate $with_phased $updating $taken
     fi
     print_each update "$possible"
