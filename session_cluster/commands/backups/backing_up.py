@@ -75,7 +75,7 @@ def _sessions(stored: BackupHosts) -> Iterator[tuple[Snapshot | None, Readable |
         channel.shutdown_write()
         output = channel.makefile("rb")
         try:
-            lines, has_snapshot = _head(output)
+            lines, has_snapshot = _read_header(output)
             reason = "" if has_snapshot else " / ".join(lines) or stderr_tail(channel)
         except (OSError, SSHException) as error:
             reason = f"no response ({error})"
@@ -91,7 +91,7 @@ def _sessions(stored: BackupHosts) -> Iterator[tuple[Snapshot | None, Readable |
         yield snapshot, output
 
 
-def _head(output: ChannelFile) -> tuple[list[str], bool]:
+def _read_header(output: ChannelFile) -> tuple[list[str], bool]:
     """Read the text that give_sessions.sh prints; return its lines and whether a snapshot follows.
 
     An empty line separates the text from the snapshot.

@@ -34,7 +34,7 @@ def written(file: Path, part: Path, public_key: Path | None) -> Iterator[IO[byte
             # The folder may be in a repository, and backups contain secrets.
             (file.parent / ".gitignore").write_text("*\n")
         with open(os.open(part, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as output:
-            _refuse_second(output, part)
+            _lock_or_refuse(output, part)
             # Also delete the temporary file at exit, because an interrupted command exits without
             # running the `except` block below.
             remove = partial(part.unlink, missing_ok=True)
@@ -55,7 +55,7 @@ def written(file: Path, part: Path, public_key: Path | None) -> Iterator[IO[byte
         raise RefusedError(f"{file} can't be written: {error.strerror or error}.") from None
 
 
-def _refuse_second(output: IO[bytes], part: Path) -> None:
+def _lock_or_refuse(output: IO[bytes], part: Path) -> None:
     with suppress(BlockingIOError, FileNotFoundError):
         fcntl.flock(output, fcntl.LOCK_EX | fcntl.LOCK_NB)
         # Check that the locked file is still `part`. A concurrent backup may have finished and

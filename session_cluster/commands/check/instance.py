@@ -83,7 +83,7 @@ class LocalApp:
 
     def start(self, cluster: Cluster, arguments: Sequence[str], redis_password: str) -> None:
         self._settings = cluster.settings
-        own = list(map(self._with_own_files, shlex.split(cluster.settings.app_java_opts)))
+        own = list(map(self._with_local_paths, shlex.split(cluster.settings.app_java_opts)))
         command = [
             *(program("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"),
             *(option for option in own if not option.startswith(SERVER_ONLY_OPTIONS)),
@@ -96,7 +96,7 @@ class LocalApp:
         process = running(command, self.disk / "state", self._log, environment)
         self._process = self._stack.enter_context(process)
 
-    def _with_own_files(self, text: str) -> str:
+    def _with_local_paths(self, text: str) -> str:
         """Rewrite paths in `text` so that they point to the local copies of the app's files.
 
         The setting app_files lists these files, which a deploy installs in a folder on the servers.
@@ -113,7 +113,7 @@ class LocalApp:
         for name, content in read_app_files(self._settings.app_files).items():
             (files / name).parent.mkdir(parents=True, exist_ok=True)
             (files / name).write_bytes(content.replace(on_servers, bytes(files)))
-        text = self._with_own_files(render_properties(self._settings))
+        text = self._with_local_paths(render_properties(self._settings))
         properties.write_text(text, encoding="utf-8")
         return f"file:{files}/,file:{properties}" if files.exists() else f"file:{properties}"
 
@@ -135,7 +135,7 @@ class LocalApp:
             "SERVER_PORT": str(self.port),
             "SPRING_CONFIG_ADDITIONALLOCATION": self._write_configuration(),
         }
-        return {name: self._with_own_files(value) for name, value in variables.items()}
+        return {name: self._with_local_paths(value) for name, value in variables.items()}
 
     def wait_until_ready(self, seconds: int) -> None:
         """Wait for the probe, which connects when the app is ready; raises AppError."""

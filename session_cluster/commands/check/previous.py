@@ -100,10 +100,12 @@ class Trial:
         self.stack.enter_context(load_balancer(cluster, self.folder))
         local = cluster.settings
         url = f"{local.scheme}://{local.site_host}"
-        self._early, self._late = (Browser(local, url, local.visitor_port) for _ in range(2))
-        for browser in (self._early, self._late):
+        self._old_visitor, self._new_visitor = (
+            Browser(local, url, local.visitor_port) for _ in range(2)
+        )
+        for browser in (self._old_visitor, self._new_visitor):
             self.stack.callback(browser.leave)
-        failure = self._failure(self._early.visit_and_reject_error_pages)
+        failure = self._failure(self._old_visitor.visit_and_reject_error_pages)
         return failure and f"fails: {failure}"
 
     def start_new(self) -> bool:
@@ -120,9 +122,9 @@ class Trial:
 
         The visitor whose session predates the migrations is tested first, then a new visitor.
         """
-        failure = self._failure(self._early.look)
-        self._early.leave()
-        return failure or self._failure(self._late.visit_and_reject_error_pages)
+        failure = self._failure(self._old_visitor.look)
+        self._old_visitor.leave()
+        return failure or self._failure(self._new_visitor.visit_and_reject_error_pages)
 
     def _cluster(self, settings: Settings) -> Cluster:
         is_clustered = settings.session_profile.in_redis

@@ -75,8 +75,8 @@ def announced_app_warnings(run: Run) -> list[str]:
         *([*forced, *data_without_redis(artifact, settings)] if is_changing else []),
         *_profiles(artifact, settings),
         *(_journey(artifact, settings) if is_new else []),
-        *_two_stores(artifact),
-        *_smoke_settings(run),
+        *_two_stores_warnings(artifact),
+        *_smoke_setting_warnings(run),
         *_certificate_chain_warnings(settings),
         *_unrouted_steps(settings),
     ]
@@ -86,8 +86,8 @@ def announced_app_warnings(run: Run) -> list[str]:
         *_nginx_upgrade_warnings(run),
         *_tcp_timeout_warnings(run),
         *filter(None, [newer_build_warning(artifact.path)]),
-        *_other_sites(run),
-        *_adopted_nginx(run, artifact),
+        *_default_server_warnings(run),
+        *_adopted_nginx_warnings(run, artifact),
     ]
 
 
@@ -125,7 +125,7 @@ def _profiles(artifact: Artifact, settings: Settings) -> list[str]:
     ]
 
 
-def _two_stores(artifact: Artifact) -> list[str]:
+def _two_stores_warnings(artifact: Artifact) -> list[str]:
     store = own_session_store(artifact)
     if not store or keeps_own_sessions(artifact):
         return []
@@ -135,7 +135,7 @@ def _two_stores(artifact: Artifact) -> list[str]:
     ]
 
 
-def _smoke_settings(run: Run) -> list[str]:
+def _smoke_setting_warnings(run: Run) -> list[str]:
     data = next(iter(run.inventory)).data.dict()
     journey = smoke_journey(data)
     if journey is None:
@@ -192,7 +192,7 @@ def _tcp_timeout_warnings(run: Run) -> Iterator[str]:
             )
 
 
-def _other_sites(run: Run) -> list[str]:
+def _default_server_warnings(run: Run) -> list[str]:
     return [
         f"On {lb.name}, {warning}"
         for lb in run.cluster.lb
@@ -200,7 +200,7 @@ def _other_sites(run: Run) -> list[str]:
     ]
 
 
-def _adopted_nginx(run: Run, artifact: Artifact) -> Iterator[str]:
+def _adopted_nginx_warnings(run: Run, artifact: Artifact) -> Iterator[str]:
     settings = run.settings
     for facts in map(run.facts, run.cluster.lb):
         if not (settings.own_site and adopted_files(settings, facts)):

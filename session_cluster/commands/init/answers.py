@@ -77,7 +77,7 @@ def ask_artifact(answers: Answers) -> Artifact:
     """Ask for the app's JAR, and suggest the newest JAR built in the current folder."""
     built = [] if answers.is_given("jar") else _executable_jars(Path())
     if built[1:]:
-        click.echo(_several(built))
+        click.echo(_several_jars_message(built))
     default = str(max(built, key=getmtime)) if built else None
     return _read(answers.ask("jar", "The app's JAR or WAR, or its project", default, _read))
 
@@ -86,7 +86,7 @@ def _read(typed: str) -> Artifact:
     path = only_match(Path(expanduser(typed)))
     built = _executable_jars(path) if isdir(path) else []
     if built[1:]:
-        raise RefusedError(f"{_several(built)} Name one.")
+        raise RefusedError(f"{_several_jars_message(built)} Name one.")
     return read_artifact(built[0] if built else path)
 
 
@@ -99,7 +99,7 @@ def _executable_jars(folder: Path) -> list[Path]:
     return found
 
 
-def _several(jars: Iterable[Path]) -> str:
+def _several_jars_message(jars: Iterable[Path]) -> str:
     return f"The project has several executable JARs: {', '.join(map(str, jars))}."
 
 

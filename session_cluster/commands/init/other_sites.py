@@ -51,7 +51,7 @@ def avoid_site_conflicts(
         return site
     if not taken.names or (site.name in taken.names and site.has_chosen_name):
         return site
-    site = _apart_from(taken, site, inventory, settings)
+    site = _without_conflicts(taken, site, inventory, settings)
     own = " and ".join(f"{name} {value}" for name, value in site.apart.items())
     click.echo(
         f"The hosts are shared with {' and '.join(sorted(taken.names))}, so this site has "
@@ -92,7 +92,7 @@ def _add_deployed(taken: Taken, facts: HostFacts, settings: Settings, inventory:
         taken.add(settings.app_name, [settings.actuator.port])
 
 
-def _apart_from(taken: Taken, site: NewSite, inventory: Path, settings: Settings) -> NewSite:
+def _without_conflicts(taken: Taken, site: NewSite, inventory: Path, settings: Settings) -> NewSite:
     is_name_taken = site.name in taken.names
     name = _free_name(site.name, inventory, taken) if is_name_taken else site.name
     used = {*taken.ports, settings.actuator.port} if settings.actuator.has_own_port else taken.ports

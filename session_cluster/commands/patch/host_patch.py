@@ -59,7 +59,7 @@ class HostPatch:
         run, member = self.run, self.member
         try:
             if self.updates.is_due:
-                self._update_and_return()
+                self._update_and_resume_service()
         except RefusedError:
             if "lb" in self._left and shares_address(run.cluster):
                 # keepalived may have been stopped to move the virtual IP away. Starting it is safe
@@ -82,7 +82,7 @@ class HostPatch:
             return HostPatch(run, member, after).patch()
         return replace(after, install_errors=self._errors)
 
-    def _update_and_return(self) -> None:
+    def _update_and_resume_service(self) -> None:
         run, member, is_resumed = self.run, self.member, self.updates.unfinished
         Observer(run).read_again()
         create_test_sessions(run)
