@@ -1,10 +1,14 @@
-"""The command `session-cluster`, and the workflows that span roles; see docs/architecture.md."""
+"""The `session-cluster` command, and its workflows such as deploy and rollback.
+
+A workflow coordinates several roles (load balancer, app server, Redis), whose code is in roles/.
+See docs/architecture.md.
+"""
 
 
 def deploy_site() -> None:
-    """Deploy the site of the current inventory, from another deploy file.
+    """Deploy the site of the current inventory. Call this from your own pyinfra deploy file.
 
-    Start it with `session-cluster pyinfra INVENTORY your_deploy.py`.
+    Run that file with `session-cluster pyinfra INVENTORY your_deploy.py`.
     """
     from runpy import run_path
 

@@ -1,4 +1,4 @@
-"""`python -m session_cluster`, which cron and `status --check` run."""
+"""The entry point of `python -m session_cluster`, used by cron jobs and by `status --check`."""
 
 from session_cluster.shared.startup.own_modules import hide_own_modules
 

@@ -27,7 +27,8 @@ def run_of(hosts: Inventory, command: Command) -> Run:
 
 def begin(command: Command) -> tuple[Run, Member]:
     """Return the run, and the host for which pyinfra is reading the script."""
-    # These checks are needed here because a user's deploy file may have included the script.
+    # A user's own deploy file may have included the script, with pyinfra started directly. So
+    # validate pyinfra's options, configuration and connectors at the start of every script.
     refuse_unsafe_inclusion()
     refuse_missing_config()
     refuse_other_connectors(host.inventory)

@@ -43,7 +43,10 @@ def _watch(settings: Settings, changes: Changes, plan: Plan) -> Iterator[str]:
 
 
 def _overlap(settings: Settings, plan: Plan) -> str:
-    """Return a phrase for when the previous release stops; "" if the releases never overlap."""
+    """Describe until when both releases run, such as "the last cutover"; "" if they never do.
+
+    The text completes the sentence in `announced_jobs`, after the word "until".
+    """
     previous = {slot.key for slot in plan.replaced if slot.runs}
     restarted = keys_of(plan.slots("start"))
     if (previous - restarted) & keys_of(plan.lingering):

@@ -41,7 +41,7 @@ NOT_SHAREABLE = (
 
 
 class Checks:
-    """The checks of one rollout. A rollout has at most one rehearsal."""
+    """The checks of one rollout. The rehearsal runs at most once, and its result is reused."""
 
     def __init__(self, run: Run) -> None:
         self.run, self.cluster, self.progress = run, run.cluster, Progress(run)
@@ -52,7 +52,12 @@ class Checks:
     def check(
         self, slots: Sequence[Slot], held: Collection[str], rehearses: bool, old: Slot | None
     ) -> list[Problem]:
-        """Check newly started slots. A rehearsal compares the first of `slots` with `old`."""
+        """Run the health checks on newly started slots.
+
+        `held` has the keys of the slots whose requests nginx delays during their restart. If
+        `rehearses` is set, the rehearsal compares the first of `slots` with `old`, a slot that
+        still runs the previous release.
+        """
         began = monotonic()
         failures = self.visitors.visit(slots, held)
         if rehearses:
@@ -74,7 +79,9 @@ class Checks:
         """Run the rehearsal if needed, and return the updated `failures` of the health checks.
 
         The setting `rehearsal_tolerance` may let the rollout continue although the new release
-        can't read some real sessions. A failure to read the test session is then ignored too.
+        can't read some real sessions. If so, a failure of the health check "sessions" is ignored
+        too. That check tests whether the new release can read a test session that the previous
+        release has created.
         """
         if not all(failure.startswith(SESSIONS) for failure in failures.values()):
             return failures
@@ -93,7 +100,7 @@ class Checks:
         return {}
 
     def check_shared_session(self, slots: Sequence[Slot]) -> list[Problem]:
-        """Check that a session from the first slot works on each other slot, then on the first."""
+        """Create a session on the first slot, use it on each other slot, and on the first again."""
         began, first = monotonic(), slots[0]
         with self.visitors.session_on(first) as visitor:
             if visitor is None:
@@ -110,7 +117,11 @@ class Checks:
     def check_moved_session(
         self, giver: Slot, receivers: Sequence[Slot], try_move: Callable[[], list[Problem]]
     ) -> list[Problem]:
-        """Call `try_move` to move one test session into Redis, and use it on all `receivers`."""
+        """Check that a session from the memory of `giver` still works after a move into Redis.
+
+        This creates a test session on the slot `giver`, calls `try_move` to move the session, and
+        then uses the session on each slot in `receivers`.
+        """
         began = monotonic()
         with self.visitors.session_on(giver) as visitor:
             will_move = visitor is not None and self.visitors.move_first(
@@ -127,9 +138,10 @@ class Checks:
     def try_handover(
         self, giver: Slot, receiver: Slot, offer: Callable[[], Problem | None]
     ) -> Problem | str | None:
-        """Call `offer` to copy a test session from `giver` to `receiver`, and test the copy.
+        """Check that an in-memory session from the slot `giver` works on the slot `receiver`.
 
-        Return a Problem if `offer` fails, a reason if the copy doesn't work, or else None.
+        This creates a test session, and calls `offer` to copy it to `receiver`. Return a Problem if
+        `offer` fails, an error message if the copy doesn't work, and None otherwise.
         """
         with self.visitors.session_on(giver) as visitor:
             if (problem := offer()) or visitor is None:
@@ -178,8 +190,8 @@ class Visitors:
         # One entry for each slot to which the visitor from `session_on` has sent requests.
         self._visited: list[Visits] = []
         self._is_broken = False
-        # The revisions (releases with their settings) that failed the configured journey even
-        # before the migration.
+        # The revisions (releases with their settings) that already failed the configured journey
+        # before this deploy migrated the database.
         self._unfit = set[str]()
 
     def _visits(self, slot: Slot) -> Visits:
@@ -190,7 +202,8 @@ class Visitors:
         if slot in self._prepared:
             return
         visits = self._prepared[slot] = self._visits(slot)
-        # Fetch the revision's journey now. Later, visitors may be waiting for the restart.
+        # Read the revision's stored journey from the host now. During the restart, that round trip
+        # would add to the time for which visitors' requests are delayed.
         self.journeys.read(visits.member, slot.revision)
         if self.facts(visits.member).profile.in_redis and slot.profile.in_redis:
             visits.write_probe()
@@ -215,8 +228,8 @@ class Visitors:
         failures = {slot: failure for slot, failure in zip(slots, results, strict=True) if failure}
         if len(slots) == 1 or self._is_broken:
             return failures
-        # Retry one slot at a time. If the app allows only one session per user, the concurrent test
-        # visitors have logged each other out.
+        # All test visitors log in as the same user. If the app allows only one session per user,
+        # the concurrent checks may have logged each other out, so retry one slot at a time.
         for slot in list(failures):
             old = self.facts(self.cluster.member(slot.server))
             if old.port == slot.port and failures[slot].startswith(SESSIONS):
@@ -230,7 +243,7 @@ class Visitors:
     def failed_journey(self, slot: Slot) -> str | None:
         """Run the journey on a live slot; return the error if two attempts fail.
 
-        More attempts would prolong the errors that real visitors get.
+        There is no third attempt, because real visitors may be getting errors in the meantime.
         """
         if not self._visits(slot).failed_attempt():
             return None
@@ -239,10 +252,11 @@ class Visitors:
         return self._visits(slot).failed_attempt()
 
     def try_before_migration(self, slot: Slot, is_breaking: bool) -> None:
-        """Test whether a running revision passes the journey from the settings before a migration.
+        """Run the configured journey on the previous revision, before the database is migrated.
 
-        The result shows whether a later failure can be blamed on the migration. The test is skipped
-        if the journey that was stored with the revision at its deploy will be used instead.
+        That journey may have been written for the new release. If the previous revision fails it
+        already, a later failure can't be blamed on the migration. The test is skipped if the
+        revision has a suitable journey of its own, stored when the revision was deployed.
         """
         member, revision, journeys = self.cluster.member(slot.server), slot.revision, self.journeys
         if journeys.is_settled(revision) or not journeys.may_have_wrong_journey(member, revision):
@@ -253,8 +267,9 @@ class Visitors:
         if not error:
             return
         self._unfit.add(revision)
-        # Fall back to the revision's stored journey or its start page, except for a breaking
-        # migration: a working start page doesn't prove that the old release fits the new schema.
+        # From now on, test the revision with its stored journey, or else its start page. Don't use
+        # this fallback for a breaking migration, because a working start page doesn't prove that
+        # the old release fits the new schema.
         if not is_breaking:
             journeys.use_stored_journey(member, revision)
         line = (
@@ -264,7 +279,10 @@ class Visitors:
         self.progress.warn(slot.server, [line])
 
     def harm_by_migration(self, slot: Slot) -> str | None:
-        """Return a previous release's journey error, unless it failed before the migration too."""
+        """Run the journey on the previous release after a migration; return the error, if any.
+
+        A revision that already failed the journey before the migration is not tested.
+        """
         return None if slot.revision in self._unfit else self.failed_journey(slot)
 
     @contextmanager
@@ -287,8 +305,9 @@ class Visitors:
 
     def move_first(self, visitor: Visitor, slot: Slot, receiver: Slot) -> bool:
         """Ask `slot` to move the visitor's session before all others; return whether it agreed."""
-        # If the new release has a different journey, the last step of that journey might need data
-        # that this session lacks.
+        # The moved session would be tested with the last step of the new release's journey. If a
+        # different journey has created the session, that step might need data that the session
+        # lacks, so skip the test.
         if self._visits(receiver).journeys[0] != visitor.journey:
             self.progress.say(slot.server, ["no moved session is tried: the journey has changed"])
             return False

@@ -21,7 +21,11 @@ WEAK_JOURNEY = (
 
 
 def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:
-    """Return `rolling_batch` (rounded down) and `rolling_keep` (rounded up) as server counts."""
+    """Convert the settings `rolling_batch` and `rolling_keep` into numbers of servers.
+
+    The first number is how many servers restart at once, rounded down. The second is how many must
+    remain in rotation, rounded up.
+    """
     batch, keep = part_of(settings.rolling_batch, servers), part_of(settings.rolling_keep, servers)
     return max(1, floor(batch)), ceil(keep)
 
@@ -48,7 +52,11 @@ def goal_of(run: Run) -> Goal:
 
 
 def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, Profile]]) -> Goal:
-    """Return the goal after a failure. Only the servers listed in `revisions` are rolled back."""
+    """Return the goal for the recovery from a failed rollout.
+
+    `revisions` maps each server to roll back to its previous revision (a release plus its settings)
+    and session profile. All other servers keep what they run.
+    """
     goal = replace(failed, keep=1, watches=False, migrates="", revisions=revisions)
     return replace(goal, draining="move" if revisions else "keep")
 

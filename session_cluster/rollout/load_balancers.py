@@ -1,7 +1,7 @@
 """Builds the nginx routing for a rollout step, and loads it on the load balancers that lack it.
 
-Each backend is a slot, one of an app server's two JVM instances. The setting `linger` is how long
-visitors of a draining slot keep their release.
+Each backend is a slot, one of an app server's two JVM instances. The setting `linger` is how long a
+draining slot may go on serving its existing visitors with the previous release.
 """
 
 from collections.abc import Mapping, Sequence
@@ -42,7 +42,8 @@ def linger_after(route: Step, settings: Settings, watches: bool) -> int:
     if route.drains:
         least += settings.drain_timeout
     if watches:
-        # Keep the previous release for a rollback while the new release is watched for errors.
+        # The new release is monitored for errors for `watch_seconds` after the cutover. Keep the
+        # previous release running well beyond that time, so that it is available for a rollback.
         least += 2 * settings.watch_seconds
     return max(settings.linger_seconds, least)
 
@@ -59,8 +60,9 @@ def longest_linger(settings: Settings, plan: Plan) -> str:
 class Router:
     """Builds the routings (nginx's backends and related configuration) of one rollout.
 
-    A final routing describes the site after the cutover. The recovery from a failed rollout never
-    marks a routing as final.
+    A routing is final (`is_final`) if all servers run the desired release and settings. Only a
+    final routing can end maintenance mode. The recovery from a failed rollout never marks a routing
+    as final.
     """
 
     def __init__(self, run: Run, is_recovery: bool = False) -> None:
@@ -121,8 +123,9 @@ class Router:
     def _kept_revisions(self, server: AppFacts) -> list[Revision]:
         """Return a server's revisions (releases with their settings), oldest first.
 
-        Revisions that this deploy will delete are omitted. Otherwise the next deploy would change
-        nginx's configuration again.
+        Revisions that this deploy will delete are omitted. nginx's configuration depends on this
+        list, so including them would make the next deploy change the configuration again, even with
+        the same release and settings.
         """
         history, new = list(server.history), self.decision.revision
         if self.decision.artifact and server.revision != new:
@@ -149,8 +152,9 @@ class Router:
         version = self.static_by_revision().get(older[0], "")
         if all(version in facts.static_versions for facts in lbs):
             return version
-        # `nginx_site` can't be loaded without static files, so use the new version if a load
-        # balancer serves none yet.
+        # Some load balancer lacks the older revision's files, so keep the current version. But if a
+        # load balancer serves no static files yet, use the new version: nginx can't load the user's
+        # server blocks (the setting `nginx_site`) without static files.
         return "" if all(facts.static for facts in lbs) else decision.static
 
 
@@ -182,9 +186,10 @@ class LoadBalancers:
     def load(self, routing: Routing) -> list[Problem]:
         """Load a routing on all load balancers.
 
-        The load balancers don't reload at the same instant, so one may receive a session from a new
-        slot that it doesn't know yet. To let it route such a session, the new routing is announced
-        (sent without a reload) before any load balancer reloads.
+        The load balancers don't reload at the same instant, so a visitor can get a session on a new
+        slot, and then reach a load balancer that doesn't know the slot yet. To get such requests
+        routed correctly, the new routing is first announced, which means that it is sent to the
+        load balancers without a reload.
         """
         unaware = self._unaware_of(routing)
         problems = self._announce(unaware, routing) or self._load_with_bridge(routing)

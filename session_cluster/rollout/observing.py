@@ -44,10 +44,11 @@ class Observer:
         self.run.inspect_sessions(map(self.cluster.member, servers), self.run.decision.profile)
 
     def learn(self, obstacles: Mapping[str, str]) -> bool:
-        """Record, by server, why a second JVM can't run, as found out by a failed step.
+        """Record what a failed step has shown about running a second JVM on some servers.
 
-        These reasons replace the predictions of `objections`, and "" allows a second JVM. Return
-        False if the setting `restarts` doesn't let the kit choose the restart method.
+        `obstacles` maps a server's name to the reason why a second JVM can't run, or to "" if the
+        server should use a second JVM. This overrides what the function `objections` predicts.
+        Return False, and record nothing, unless the setting `restarts` is "auto".
         """
         if self.cluster.settings.restarts != "auto":
             return False
@@ -101,7 +102,7 @@ class Observer:
         return {member.name: self.facts(member).release for member in self.cluster.app}
 
     def has_unfinished_migration(self) -> bool:
-        """Return whether an unfinished deploy has installed a release with other migrations."""
+        """Return whether an unfinished deploy has changed a server's set of database migrations."""
         return any(self.facts(member).has_migrated for member in self.cluster.app)
 
     def previous_revisions(self) -> dict[str, tuple[str, Profile]]:
@@ -112,7 +113,8 @@ class Observer:
         for member in self.cluster.app:
             facts = self.facts(member)
             profiles = {each.name: each.profile for each in facts.revisions}
-            # This also covers a server that an earlier, interrupted deploy has updated.
+            # `moved` is set from a server's update until the command finishes. So a server also
+            # counts as updated if an earlier, interrupted deploy has installed this revision.
             is_updated = facts.moved and facts.revision == self.run.decision.revision
             if is_updated and facts.previous and facts.previous in profiles:
                 revisions[member.name] = (facts.previous, profiles[facts.previous])
@@ -121,10 +123,12 @@ class Observer:
 
 def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:
     """Return a slot as the planner sees it."""
-    # `until` is the time until which a draining slot may keep its release (the setting `linger`). A
-    # host that was down at that time has missed the deadline, and needs a new deadline.
+    # `until` is the deadline from the setting `linger`, at which the host restarts a draining slot
+    # with the active release. `is_past` means that the host has handled the deadline. If the host
+    # has missed it, for example by being down, reset `until` so that the planner sets a new one.
     has_missed_linger = found.until < now and not found.is_past
-    # A JVM in a crash loop can't report its session count, but has no sessions.
+    # A JVM that isn't listening yet, as in a crash loop, reports no session count. Treat the count
+    # as 0 rather than as unknown.
     is_starting = not found.listens and found.sessions is None
     return Slot(
         server,
@@ -165,7 +169,11 @@ def needed_mb(start_mb: int) -> int:
 
 
 def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[str, str]:
-    """Return the reasons against a second JVM: `Server.obstacle` and `Server.drawback`, or ""."""
+    """Return two reasons not to start a second JVM on a server; each is "" if it doesn't apply.
+
+    The first (`Server.obstacle`) rules a second JVM out. The second (`Server.drawback`) only makes
+    the planner prefer a restart in place, if that restart keeps all sessions.
+    """
     active, draining = facts.slot("active"), facts.slot("draining")
     owners = {each.port: each.app for each in facts.neighbours}
     owners |= {e.port: e.command for e in facts.listeners if e.unit not in settings.paths.app_units}
@@ -185,8 +193,9 @@ def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[
     if facts.log_file:
         shared = f"two instances would share the log file {facts.log_file}"
         return "", f"{shared} (log to the console instead, or {SIDE_BY_SIDE_ADVICE})"
-    # The new JVM will grow as large as the old JVM. Unless the old JVM hands its sessions over to
-    # the new JVM, both keep running and either may grow further, so also reserve one full heap.
+    # Assume that the new JVM will grow as large as the old JVM. Unless the old JVM hands its
+    # sessions over to the new JVM, both keep running and either may grow further, so also reserve
+    # one full heap.
     may_hand_over = settings.handover and settings.linger is None and profile.saves_sessions
     hands_over = may_hand_over and active.can_share and not active.reason_to_stay
     needed += max(0, active.mb - start) + (0 if hands_over else heap_mb(settings, facts.memory_mb))

@@ -1,6 +1,7 @@
 """Moves sessions from Redis into memory, when the session profile changes to `sticky`.
 
-It lists the session IDs, and sends each server's slot (JVM instance) its share of the IDs.
+The control machine lists the session IDs in Redis, and divides them among the app servers. Each
+server then moves its share of the sessions into the memory of a slot (one of its two JVMs).
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -46,7 +47,10 @@ class OutOfRedis:
             return self._move_in_rounds(step)
 
     def restart(self, step: Step, slot: Slot, may_decline: bool) -> Problem | None:
-        """Restart a slot in place, with its share of the sessions."""
+        """Restart a slot in place as `sticky`, and load its share of the sessions from Redis.
+
+        With `may_decline`, the restart fails if it would lose sessions.
+        """
         listed = self.list_sessions()
         if listed.failure and may_decline:
             return _declined_restart(slot, listed.failure)
@@ -55,7 +59,8 @@ class OutOfRedis:
         ids = id_lines(listed, slot, step.owners)
         problem = self.slots.act(Actions.start, slot, may_decline, ids)
         if problem and problem.retry_with == "blue-green":
-            # Don't retry with a second JVM: if that were possible, the plan would have chosen it.
+            # The release can't load the sessions. Drop the suggestion to retry with a second JVM,
+            # because the planner would already have chosen that method if it were possible.
             return _declined_restart(slot, "the release can't load them")
         return (
             _declined_restart(slot, problem.reason) if problem and problem.is_refusal else problem
@@ -86,7 +91,10 @@ class OutOfRedis:
 
 
 def id_lines(listed: SessionList, slot: Slot, owners: Sequence[Slot]) -> str:
-    """Return a server's share of the session IDs, in the format of the kit's Java library."""
+    """Return a server's share of the session IDs, for the kit's Java library inside the app.
+
+    Each line has one ID, followed by " test" if the session belongs to a test visitor.
+    """
     own = (each for each in sorted(listed.ids) if owner_of(each, owners) == slot.server)
     return "".join(f"{each} test\n" if each in listed.test_ids else f"{each}\n" for each in own)
 
@@ -110,7 +118,8 @@ def list_sessions(run: Run) -> SessionList:
     calls = list(_calls(run))
     for result in Group().map(lambda call: run.ask(*call, timeout=LIST_TIMEOUT), calls):
         if result.succeeded and result.lines[-1:] == [COMPLETE]:
-            # The indexed repository has further keys, which aren't sessions.
+            # Skip the keys of Spring Session's indexed repository that have the same prefix but
+            # aren't sessions, such as "expires:ID" and "expirations".
             ids = {each for each in result.lines[:-1] if ":" not in each} - {"expirations", ""}
             return SessionList(frozenset(ids), frozenset(run.test_session_ids))
     hosts = " or ".join(member.name for member, _, _ in calls) or "any host"

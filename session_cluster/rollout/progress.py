@@ -31,7 +31,7 @@ TITLES = {
     "stop": "Stop",
     "watch": "Watch the release",
 }
-# The steps that begin a phase of the output.
+# The output groups steps into phases, each with its own title. These actions begin a new phase.
 PHASES = ("suspend", "start", "check", "recheck", "revert", "watch", "share", "move", "move_out")
 # The prefix of each step's line in the output.
 STEP = "- "
@@ -83,8 +83,9 @@ def count_lost_sessions(
 def count_moved_sessions(record: RunRecord, action: str, slot: Slot, output: Found) -> None:
     """Record how many sessions a successful action has moved to another JVM."""
     kept = next((int(counts.split()[0]) for counts in output["sessions"]), 0)
-    # Keep one count per server, plus one per draining JVM. A later count overwrites the earlier
-    # count, so sessions that move twice in a rollout count only once.
+    # Record the count under the server's name, or under the slot's key if the slot (the blue or
+    # green JVM) is draining. A later count overwrites an earlier count, so sessions that move twice
+    # in a rollout count only once.
     place = slot.key if slot.state == "draining" else slot.server
     if action == "start":
         record.moved_by_candidate[slot.key] = kept

@@ -82,14 +82,18 @@ class Recovery:
     def _has_migrated_earlier(self) -> bool:
         """Whether an unfinished deploy may have run a migration that breaks the previous release.
 
-        The hosts show only that the deployed release has different migrations, not whether these
-        are backward compatible. So assume that they are not, unless the user has set `migrations =
-        "compatible"`.
+        The hosts show only that the deployed release has different migrations from the previous
+        release. Assume that the migrations are breaking, unless the setting `migrations` is
+        "compatible".
         """
         return self.settings.migrations != "compatible" and self.observer.has_unfinished_migration()
 
     def _restore(self, failed: Goal, goes_back: bool, stays: str | None) -> str:
-        """Carry out a recovery, and describe its result; raises StepError."""
+        """Carry out a recovery, and describe its result; raises StepError.
+
+        With `goes_back`, the servers that the deploy has updated are rolled back, unless `stays`
+        gives a reason to keep the new release.
+        """
         self.observer.read_again()
         revisions = self.observer.previous_revisions() if goes_back and not stays else {}
         goal = recovery_goal(failed, revisions)

@@ -69,8 +69,8 @@ NO_SLOT_IS_FREE = (
 class Runner:
     """One rollout. The constructor makes the plan, and `roll_out` executes it.
 
-    `read_old_apps` returns the manually installed apps that still have visitors after the kit has
-    adopted (taken over) their site.
+    When the kit adopts (takes over) a hand-made site, the manually installed app keeps serving its
+    existing visitors for a while. `read_old_apps` returns the nginx backends of such apps.
     """
 
     def __init__(
@@ -126,9 +126,10 @@ class Runner:
                 done += 1
             elif step.action in ("share", "move", "assign", "move_out"):
                 self._plan_without_handover(step, problems)
-                # The new plan keeps this step only for the servers where it has succeeded, so count
-                # the step as done. "assign" is dropped from the plan altogether, because session ID
-                # prefixes are useful only if all servers have accepted them.
+                # If the step has succeeded on some servers, the new plan has the same step at the
+                # same index for just these servers, so count the step as done. The exception is
+                # "assign", which divides the sessions in Redis among the servers. That division
+                # needs all servers, so the new plan drops the step altogether.
                 if len(problems) < len(step.slots) and step.action != "assign":
                     returning.note(self.plan.steps[done])
                     done += 1
@@ -201,7 +202,7 @@ class Runner:
         )
 
     def revert_unfinished(self) -> None:
-        """Restart the slots that an unfinished restart has left suspended.
+        """Return the slots whose restart never finished to their last healthy state.
 
         A failure is only a warning, because the release being deployed may fix the cause.
         """
@@ -222,7 +223,8 @@ class Runner:
             ):
                 visitors.try_before_migration(slot, is_breaking)
         self._restarted |= keys_of(step.slots)
-        # In a recovery, the restored release needn't read the sessions of the failed release.
+        # Create test sessions on the old release, which the new release must then read. A recovery
+        # skips this, because the restored release needn't read the failed release's sessions.
         if not self.is_recovery:
             starting = step.slots if step.action == "start" else self.plan.slots("start")
             Group().map(visitors.prepare, starting)
@@ -274,7 +276,7 @@ class Runner:
     def _updated_in_redis(self, step: Step) -> list[Slot]:
         """Return the slots that use Redis and run the desired release and settings at `step`.
 
-        This includes slots that have been started, but not accepted yet.
+        This includes newly started slots that the step "accept" hasn't recorded as healthy yet.
         """
         so_far = Plan(self.plan.steps[: self.plan.steps.index(step) + 1])
         slots = {
@@ -288,7 +290,8 @@ class Runner:
         ]
 
     def _accept(self, step: Step) -> list[Problem]:
-        # A recovery must end with a running app, even if the saved sessions are lost.
+        # "accept" normally fails rather than lose the sessions that the old JVM saved when it
+        # stopped. A recovery accepts that loss, because it must end with a running app.
         declining = set() if self.is_recovery else keys_of(step.slots)
         return _as_unfit(step, self._act(Actions.accept, step.slots, declining))
 
@@ -299,9 +302,10 @@ class Runner:
     def _hand_over(self, step: Step) -> list[Problem]:
         """Hand in-memory sessions over to the active slots; return the failures and refusals.
 
-        A test visitor's session is moved first, and must work on the receiving slot. That test runs
-        only once for each pair of old and new revision (a release plus its settings), because test
-        visitors with the same login could log each other out.
+        On each server, the draining slot is the `giver` and the active slot is the receiver. A test
+        visitor's session is copied first, and must work on the receiver. That test runs only once
+        for each pair of old and new revision (a release plus its settings), because test visitors
+        with the same login could log each other out.
         """
         earlier = Plan(self.plan.steps[: self.plan.steps.index(step)])
         receivers = {slot.server: slot for slot in self.final_slots(earlier)}
@@ -337,7 +341,12 @@ class Runner:
         return problems + problems_of(without_proof, proven)
 
     def _stop(self, step: Step) -> list[Problem]:
-        """Stop slots. A slot that still has sessions keeps running, unless the plan needs it."""
+        """Stop slots, and handle any slot that declines because it still has sessions.
+
+        If the step is optional, such a slot keeps running. Otherwise the stop is forced if the
+        sessions merely have open requests, or if this is a recovery. Any other case raises
+        StepError.
+        """
         problems = self._act(Actions.stop, step.slots, self._declining(step))
         declined = {each.host: each for each in problems if each.is_refusal}
         needed = []
@@ -433,7 +442,7 @@ class Runner:
         """Plan again after some hosts have refused to move sessions; raises StepError.
 
         The hosts are not read again, so the new plan begins with the same steps as the old plan,
-        and still includes the watch.
+        and still includes the watch. `roll_out` can thus continue at its current position.
         """
         if failures := [each for each in problems if not each.is_refusal]:
             raise StepError(step, failures)
@@ -497,7 +506,10 @@ class Runner:
         self.goal = self.goal.after_refusal(step.action, staying)
 
     def _change_method(self, problems: list[Problem]) -> bool:
-        """Switch the failed servers between blue-green and in place; return whether all can."""
+        """Switch each failed server from blue-green to a restart in place, or the reverse.
+
+        Return False, and change nothing, unless all failed servers can switch.
+        """
         blue_green = {slot.server for slot in self.plan.methods.get("blue-green", [])}
         obstacles = {}
         for each in problems:
@@ -550,7 +562,8 @@ def _as_unfit(step: Step, problems: list[Problem]) -> list[Problem]:
 def _with_fix_first_advice(reason: str) -> str:
     """If `reason` is about serialization, add the advice to release a fix first.
 
-    The old JVM serializes the sessions, so the fix must be running before the profile changes.
+    The old JVM serializes the sessions for the move into Redis, so a fix in the new release comes
+    too late. The user must deploy the fix first, and change the session profile afterwards.
     """
     is_about_writing = any(word in reason for word in ("Serializable", "transient", "writeObject"))
     return f"{reason}. {RELEASE_FIX_FIRST}" if is_about_writing else reason

@@ -54,7 +54,8 @@ REFUSABLE = (
     Actions.assign,
     Actions.move_out,
 )
-# How many times a JVM reads or writes all its sessions in each action. This scales the timeout.
+# How many times a JVM reads or writes all its sessions in each action. Each time adds
+# HANDOVER_SECONDS to the action's timeout.
 HANDOVER_PHASES: dict[SlotAction, int] = {
     Actions.offer: 3,
     Actions.share: 1,
@@ -78,7 +79,11 @@ class SlotController:
     def act(
         self, action: SlotAction, slot: Slot, can_drain: bool = False, id_lines: str = ""
     ) -> Problem | None:
-        """Run an action. With `can_drain`, a start or a stop fails instead of ending sessions."""
+        """Run an action on a slot; return a Problem if the action fails.
+
+        With `can_drain`, "start", "accept" and "stop" fail instead of ending sessions. `id_lines`
+        lists the sessions to move out of Redis.
+        """
         name, before = action.__name__, self._facts_of(slot)
         result = self._run(action, slot, can_drain=can_drain, id_lines=id_lines)
         output = facts_in(result.lines)
@@ -224,9 +229,11 @@ class SlotController:
         return [self.decision.redis_password() or "", *exported, *secrets_in_settings(settings)]
 
     def _record_app_report(self, slot: Slot, output: Found) -> None:
-        """Record the migration locations that a new release reports, and warn of surprises.
+        """Record the Flyway or Liquibase locations that a newly started release reports.
 
-        On a first deploy, or if the locations have changed, also print what the app uses.
+        Warn if the app's session store or migrations differ from what the plan assumed. On a first
+        deploy, or if the locations have changed, also print the app's web server, session store and
+        migration locations.
         """
         migrations, locations = self.migrations, tuple(output["location"])
         migrations.reported[slot.server] = locations

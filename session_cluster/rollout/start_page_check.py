@@ -29,7 +29,10 @@ PAUSES = (1, 2)
 def problems_with(
     found: Mapping[Member, Sequence[Difference]], accepted: Sequence[str]
 ) -> list[Problem]:
-    """Return a problem for each load balancer with a difference that isn't accepted."""
+    """Return a problem for each load balancer on which a response has changed.
+
+    `accepted` has the IDs of the differences to ignore, from the setting `accept_differences`.
+    """
     every = [each for differences in found.values() for each in differences]
     new = list(dict.fromkeys(each for each in every if each.id not in accepted))
     reason = "1 response has changed" if len(new) == 1 else f"{len(new)} responses have changed"
@@ -40,8 +43,8 @@ def problems_with(
 def record_start_pages(sites: Sequence[StartPages], progress: Progress) -> None:
     """Request the start pages and record their statuses, without failing the command.
 
-    This follows a rollout without a `StartPageCheck`, such as a rollback. A 4xx status is accepted,
-    because an earlier release may lack a page.
+    Call this after a rollout that has no `StartPageCheck`, such as a rollback. A 4xx is recorded as
+    the page's normal status, because an earlier release may lack a page.
     """
 
     def record(site: StartPages) -> None:
@@ -85,7 +88,8 @@ class StartPageCheck:
         """
         self._sites, self._revisions = self.make_start_pages(), self._running_revisions()
         # An interrupted deploy of this release may already have broken a page without checking it.
-        # In that case, use the recorded statuses as the baseline.
+        # So when resuming such a deploy, take the baseline from the statuses that the load
+        # balancers have recorded, rather than from new requests.
         is_resumed = bool(self.observer.previous_revisions())
         before = StartPages.recall if is_resumed else StartPages.look_before
         _on_each(self._sites, before, self.progress)
@@ -96,8 +100,9 @@ class StartPageCheck:
     def check(self, find_outage: Callable[[], str | None], will_watch: bool) -> None:
         """Raise StepError if a start page fails.
 
-        If an outage may be the cause and `will_watch` is set, postpone the decision until after the
-        watch (the monitoring of errors after the cutover).
+        `find_outage` tests for an outage, such as of the database or Redis, that could explain the
+        failure. If it finds an outage and `will_watch` is set, nothing is raised yet. The caller
+        repeats the check after the watch (the monitoring of errors after the cutover).
         """
         if self._is_settled:
             return

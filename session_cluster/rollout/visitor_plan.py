@@ -1,4 +1,7 @@
-"""Writes the printed plan's lines about delayed requests and about what happens to sessions."""
+"""Describes how a rollout affects visitors: delayed requests, and moved or lost sessions.
+
+The lines are part of the plan that the user sees before the rollout.
+"""
 
 from collections.abc import Collection, Iterator, Sequence
 
@@ -65,7 +68,7 @@ def sessions(
 
 
 def _counted(count: int | None, place: str = "") -> str:
-    """Return the subject of a sentence about some sessions."""
+    """Return the start of a sentence about sessions, such as "12 on app1 (blue)" or "They"."""
     if count == 0:
         return f"There are none{place} now. New ones"
     if count is None:

@@ -1,1 +1,1 @@
-"""Access to a deployed site, for `verify`, `init` and `host-keys`."""
+"""Connects to a deployed site's hosts, for the commands `verify`, `init` and `host-keys`."""

@@ -22,7 +22,7 @@ class VerificationCheck:
 
 @dataclass(frozen=True)
 class Verification:
-    """The checks that ran, and in `seen` the findings that they reported as sentences."""
+    """The checks that ran. `seen` holds their findings, as sentences."""
 
     checks: Sequence[VerificationCheck]
     seen: Sequence[str]

@@ -74,7 +74,7 @@ class Target:
         return url_address(virtual_ip) if virtual_ip else self.visible_address(lb)
 
     def visitors_certificate(self, lb: Member) -> bytes | None:
-        """Return the certificates that visitors may get.
+        """Return the TLS certificates that the site may present to visitors; None without TLS.
 
         With a virtual IP, any load balancer may respond, so all their certificates are included.
         """
@@ -109,7 +109,8 @@ class Target:
     def _certificate_from_handshake(self, lb: Member) -> str:
         """Return the certificate that nginx presents in a TLS handshake.
 
-        If nginx_site inherits or includes its certificate, the kit doesn't know the file's path.
+        This is the fallback for when the kit doesn't know the certificate's path. The user's server
+        block (the setting `nginx_site`) may inherit `ssl_certificate`, or get it from an `include`.
         """
         settings = self.cluster.settings
         handshake = shown_certificate.Handshake(
@@ -175,7 +176,8 @@ def write_logins(
 ) -> dict[str, SshLogin]:
     logins = {}
     for number, host in enumerate(hosts):
-        # One file per host: two may have the same ssh_hostname, with different ports.
+        # Write a separate SSH configuration for each host, because two hosts may have the same
+        # `ssh_hostname` with different ports.
         password = sudo_password(host.name, host.data, environment)
         logins[host.name] = write_login(host, folder / f"ssh_config_{number}", password)
     return logins
@@ -185,7 +187,7 @@ def write_logins(
 def open_target(
     inventory: str, data: Sequence[str] = (), environment: Mapping[str, str] | None = None
 ) -> Iterator[Target]:
-    """Read an inventory, and close its connections at the end.
+    """Provide the `Target` of an inventory, and close the SSH connections when the block ends.
 
     Raises RefusedError for invalid settings.
     """

@@ -46,8 +46,9 @@ HIBERNATE_UPDATES = (
 class Changes:
     """The database changes of a deploy or rollback, and the rollout `method` that they require.
 
-    `left` holds the migrations that have run, but that the desired revision lacks. `unseen` holds
-    sentences about possible schema changes that the kit can't analyse.
+    `left` holds the migrations that remain applied in the database although the desired revision
+    lacks them, as after a rollback. `unseen` holds sentences about possible schema changes that the
+    kit can't analyse.
     """
 
     new: Sequence[Judgement] = ()
@@ -96,8 +97,8 @@ def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -
     gaps = [replace(each, text="") for each in left.values()]
     judged = judge(due, [*gaps, *earlier], repeated)
     return Changes(
-        # The running release has already survived an existing migration that runs at every start,
-        # so report such a migration only if it is clearly breaking.
+        # Some migrations run at every start of the app. Unless such a migration is new, the running
+        # release already works with it, so report it only if it is clearly breaking.
         [each for each in judged if each.migration.key in new or each.risk == "breaking"] or (),
         [each for each in seen if each.key in changed],
         list(left.values()),

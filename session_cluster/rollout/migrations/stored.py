@@ -42,13 +42,15 @@ def read_list(
 ) -> StoredMigrations:
     """Read a revision's list of migrations from a server.
 
-    If no list is stored, return the `likely` migrations whose files the release contains.
+    Previous kit versions stored no list. For such a revision, `likely` gives the candidates (the
+    migrations of another release), and the result has each candidate whose file is in the release.
     """
     has_list = revision in run.facts(server).with_migrations
     if not has_list and not likely:
         return StoredMigrations(())
     if has_list:
-        # Previous kit versions left callbacks out of the list, so search the release for them.
+        # Previous kit versions left Flyway callbacks, such as afterMigrate.sql, out of the list. So
+        # search the release for the callbacks.
         likely = [each for each in likely if each.is_callback]
     files = "\n".join(dict.fromkeys(each.file for each in likely if each.file))
     variables = {"revision": revision, "files": files}
@@ -71,9 +73,10 @@ def read_list(
 class DesiredMigrations:
     """The migrations of a deploy's JAR.
 
-    An app reports its Flyway or Liquibase locations only once it has started. So the plan searches
-    the JAR with the locations of the running release (`running`). The list that a server stores
-    uses the locations that the new release has reported on that server (`reported`).
+    An app reports its Flyway or Liquibase locations only once it has started. The deploy is planned
+    before that, so the JAR is first searched at the locations of the running release (`running`).
+    Once the new release has started, `reported` has its locations by server name. The stored list
+    of migrations is built from the reported locations.
     """
 
     read: Callable[[Locations], Sequence[Migration]]

@@ -1,4 +1,4 @@
-"""Writes the printed plan's sentences about database migrations."""
+"""Describes database migrations for the plan that the user sees before a rollout."""
 
 from collections.abc import Iterator, Sequence
 

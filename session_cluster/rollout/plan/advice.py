@@ -10,8 +10,8 @@ def deploy_command(profile: Profile) -> str:
 def stop_draining_command(active: Profile) -> str:
     """Return the command that stops the draining JVMs, even if that ends their sessions.
 
-    The command names the running session profile, which `drain` needs. After a refused change of
-    the profile, the user's settings name a different profile.
+    `drain` must be given the session profile that is running. The command sets it explicitly,
+    because the user's settings name the other profile if a change of the profile was just refused.
     """
     return (
         f"`session-cluster drain INVENTORY --data session_profile={active} "

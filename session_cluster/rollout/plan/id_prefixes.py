@@ -14,8 +14,10 @@ from session_cluster.rollout.plan.model import Slot
 
 ALL_PREFIXES = "0123456789abcdef"
 TOMCAT_ID = r"[0-9A-F]{16,}\.[0-9a-f]{8,10}"
-# Matches random (version 4) UUIDs, the only UUIDs that may be divided among several servers. This
-# excludes most of the UUIDs that kit version 0.4.0 derived from Tomcat's session IDs.
+# Matches random (version 4) UUIDs. With several servers, any other UUID prevents the move. The
+# reason is that kit version 0.4.0 stored moved sessions under UUIDs derived from Tomcat's IDs. A
+# visitor's cookie may still have the Tomcat ID, so nginx could choose the wrong server. One in 64
+# derived UUIDs matches this pattern by chance.
 RANDOM_UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
 
 
@@ -46,7 +48,7 @@ def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
 
 
 def reason_against_routing(session_ids: Collection[str], servers: int) -> str:
-    """Return why nginx or Tomcat could not find some of these sessions in memory, or ""."""
+    """Return why some of these IDs would not lead to their sessions after the move, or else ""."""
     uuid = RANDOM_UUID if servers > 1 else PLAIN_UUID
     if all(re.fullmatch(f"{uuid}|{TOMCAT_ID}", each) for each in session_ids):
         return ""

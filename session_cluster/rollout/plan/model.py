@@ -1,7 +1,8 @@
 """The planner's data model: the site's current state, the goal, the steps, and their failures.
 
 A slot is one of an app server's two JVM instances, blue or green. A revision is a release plus its
-settings. The setting `linger` is how long visitors of a draining slot keep their release.
+settings. The setting `linger` is how long a draining slot may go on serving its existing visitors
+with the previous release.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -18,9 +19,10 @@ from roles.profile import Profile
 # Placeholder for the time at which `linger` ends. The runner fills in the time when the step runs,
 # because the earlier steps may take minutes.
 AFTER_LINGER = -1
-# "visit" and "return" never occur in a plan. They identify a failed check between two steps:
-# "visit" for the requests to the site after the cutover, "return" for the test visitors who reuse
-# an earlier session.
+# The kinds of steps. "route" reloads nginx, and `TITLES` in rollout/progress.py describes the
+# actions on slots. "visit" and "return" never occur in a plan, but only in a StepError. "visit"
+# means that a request to the site failed after the cutover. "return" means that a test visitor lost
+# a session between two steps.
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
     "watch", "share", "try_move", "move", "assign", "move_out", "visit", "return",
@@ -35,7 +37,10 @@ Item = TypeVar("Item")
 
 @dataclass(frozen=True)
 class Slot:
-    """One of a server's two JVM instances. `SlotFacts` documents most of the fields."""
+    """One of a server's two JVM instances.
+
+    `SlotFacts` in roles/app/facts.py documents most of the fields.
+    """
 
     server: str
     name: str
@@ -74,7 +79,7 @@ class Slot:
 
     @property
     def key(self) -> str:
-        """The slot's name with its server, which doesn't change with the slot's state."""
+        """An identifier such as "app1 (blue)", which is the same in every state of the slot."""
         return f"{self.server} ({self.name})"
 
     def __str__(self) -> str:
@@ -108,8 +113,8 @@ class Server:
     name: str
     host: str
     slots: tuple[Slot, ...] = ()
-    # Reasons not to start a second JVM. An obstacle rules a second JVM out. A drawback does so only
-    # if a restart in place keeps all sessions.
+    # Reasons not to start a second JVM. An obstacle rules a second JVM out. With a drawback, the
+    # server restarts in place if that keeps all sessions, and may otherwise still use a second JVM.
     obstacle: str = ""
     drawback: str = ""
 
@@ -148,11 +153,12 @@ class Goal:
     hands_over: bool = True
     # Whether the user has set `linger`, so that a deploy leaves existing sessions on the old slot.
     lingers: bool = False
-    # The keys of the slots whose sessions the active revision has refused during this command.
+    # The keys of the slots whose sessions have failed to move to the active revision during this
+    # command. A new plan doesn't try that move again.
     staying: frozenset[str] = frozenset()
-    # The keys of the slots that have refused a step of the move out of Redis during this command:
-    # "assign", which divides the sessions among the servers (`unassigned`), or "move_out", which
-    # moves the sessions (`staying_in_redis`).
+    # The keys of the slots on which a step of the move out of Redis has failed during this command.
+    # `unassigned` is for the step "assign", which divides the sessions among the servers.
+    # `staying_in_redis` is for the step "move_out", which moves the sessions.
     unassigned: frozenset[str] = frozenset()
     staying_in_redis: frozenset[str] = frozenset()
     # For restarts in place: how many servers restart at once, and how many must stay in rotation.
@@ -166,8 +172,8 @@ class Goal:
     migrates: Literal["", "compatible", "breaking"] = ""
     # The servers that report readiness, but fail the journey (a test visitor's scripted requests).
     failing: frozenset[str] = frozenset()
-    # For the command `patch`: the server to stop while nginx delays its requests (`suspends`), and
-    # the server to check after it has been patched (`resumes`).
+    # For the command `patch`, which updates a host's packages. `suspends` names the server whose
+    # app stops for the update, and `resumes` names the server to check afterwards.
     suspends: str = ""
     resumes: str = ""
 
@@ -203,7 +209,8 @@ class Plan:
     """The steps of a rollout, and their effects on visitors."""
 
     steps: list[Step] = field(default_factory=list)
-    # The number of sessions that end, by location. None means that the number is unknown.
+    # The number of sessions that end, by location: IN_REDIS, or a key such as "on app1 (blue)".
+    # None means that the number is unknown.
     losses: dict[str, int | None] = field(default_factory=dict)
     # The slots whose requests nginx holds (delays) during a restart.
     held: list[Slot] = field(default_factory=list)
@@ -211,9 +218,11 @@ class Plan:
     methods: dict[Method, list[Slot]] = field(default_factory=dict)
     # The active slots that another revision replaces.
     replaced: list[Slot] = field(default_factory=list)
-    # The draining slots that should get the active revision, but whose sessions might not survive.
+    # The draining slots that keep their revision although the goal is to move their sessions,
+    # because the sessions might not survive a restart with the active revision.
     unmoved: list[Slot] = field(default_factory=list)
-    # The slots that must stop although the active slot still forwards some sessions to them.
+    # The draining slots that must stop although they still have sessions, whose requests the active
+    # slot forwards to them.
     cut_off: list[Slot] = field(default_factory=list)
     refusal: str = ""
 
@@ -246,7 +255,7 @@ class Plan:
 
     @property
     def standby(self) -> list[Slot]:
-        """The slots that run without visitors until the watch ends."""
+        """The replaced slots that keep running until the watch ends, in case of a rollback."""
         after_watch = dropwhile(lambda step: step.action != "watch", self.steps)
         stopped = keys_of(
             slot for step in after_watch if step.action == "stop" for slot in step.slots
@@ -265,8 +274,8 @@ class Plan:
     def begins_linger(self, route: Step) -> bool:
         """Return whether the reload `route` calculates a new end time for `linger`.
 
-        The app servers are given the end time right after the cutover, so later final reloads must
-        keep the same time in nginx.
+        nginx and the app servers must agree on the end time. The app servers receive it right after
+        the cutover, so the clean-up reloads that follow must not change it.
         """
         return not route.is_final or route is self.cutover
 
@@ -276,7 +285,10 @@ class Plan:
 
 @dataclass(frozen=True, repr=False)
 class SessionList:
-    """The session IDs in Redis, and the test visitors' IDs. `failure` says why a listing failed."""
+    """The session IDs in Redis, or in `failure` the reason why they could not be listed.
+
+    `test_ids` are the IDs of the sessions that the kit's test visitors have created.
+    """
 
     ids: frozenset[str] = frozenset()
     test_ids: frozenset[str] = frozenset()

@@ -83,8 +83,9 @@ class Planner:
         self.loaded = set(site.loaded)
         # The slots that are stopped for a migration, with their sessions saved and requests held.
         self.paused = set[str]()
-        # For each slot that restarts in place to leave Redis, by key: the state after the restart.
-        # nginx gets that state in advance; see `_announce_exports`.
+        # For each slot that restarts in place to change from Redis to in-memory sessions: the
+        # slot's state after the restart, by slot key. nginx routes by that state even before the
+        # restart; see `_announce_exports`.
         self.successors: dict[str, Slot] = {}
         for slot in self._slots_in_state("active"):
             if slot.server in goal.failing:
@@ -105,8 +106,8 @@ class Planner:
             # lose sessions. Stopping the draining slot completes the handover first.
             draining = self._slots_in_state("draining", self.goal.suspends)
             self._stop([slot for slot in draining if slot.is_shared])
-        # If the active JVM has crashed and the draining JVM serves its visitors, free the crashed
-        # slot instead.
+        # If the active JVM has crashed and the draining JVM serves its visitors, make the draining
+        # slot active again, and stop the crashed slot.
         for slot in filter(self._serves_as_fallback, self._blocking_slots()):
             crashed = self._other(slot)
             self._add("accept", [replace(slot, state="active", until=0)])
@@ -154,7 +155,8 @@ class Planner:
         if self.goal.draining != "keep":
             self._share(self._slots_in_state("draining"))
         elif not self.goal.lingers:
-            # If `until` is set, an earlier run has already left the slot to drain. Don't retry.
+            # If `until` is set, an earlier run has already left the slot to drain. Don't try to
+            # hand that slot's sessions over now.
             self._share(slot for slot in self._slots_in_state("draining") if not slot.until)
         is_forced = self.goal.draining == "force" or bool(self.paused)
         restarting, stopping = self._to_restart_and_to_stop(is_forced)
@@ -237,9 +239,10 @@ class Planner:
 
     def _keeps_prefixes(self, slot: Slot, next_profile: Profile) -> bool:
         # When sessions move out of Redis, nginx routes them by the first character of their ID, and
-        # each slot owns some of these prefixes. A slot that will use Redis keeps its prefixes while
-        # in-memory slots own others, so that its new sessions don't get IDs that nginx routes to
-        # those slots.
+        # each slot owns some of these prefixes. A slot that uses Redis creates session IDs only
+        # with its own prefixes, if it has any. So the slot must keep its prefixes as long as any
+        # in-memory slot owns prefixes. Otherwise nginx could route a new session to that in-memory
+        # slot.
         return (
             self._others_own_prefixes(slot)
             if next_profile.in_redis
@@ -252,9 +255,11 @@ class Planner:
     def _families_in_redis(self, slot: Slot, other: Slot) -> tuple[str, ...]:
         """Return the families of a server's earlier slots, whose sessions are in Redis now.
 
-        A family is the start of a slot ID, by which nginx recognises that slot's sessions. Without
-        the families, nginx would route such a session by the first character of the session ID, and
-        might send it to a server that keeps sessions in memory.
+        The ID of a session that was created in memory ends with its slot's ID. A family is the
+        first characters of a slot ID, and nginx sends a session to the slot that has the matching
+        family. Without the families, nginx would route a session that has moved into Redis by the
+        first character of the session ID, and might send it to a server that keeps sessions in
+        memory.
         """
         if not self._others_own_prefixes(slot):
             return ()
@@ -272,8 +277,8 @@ class Planner:
     def _cost(self, old: Slot, new: Slot) -> float:
         """Return the cost of restarting `old` as `new`, in lost sessions.
 
-        An unsafe restart costs one more than the current count, because new sessions may begin
-        before the restart.
+        If the restart may lose sessions, 1 is added to the expected loss. Such a restart is thus
+        never free, even with no sessions now, because new sessions may begin before the restart.
         """
         if old not in self._in_use(old.server):
             return 0
@@ -289,7 +294,7 @@ class Planner:
             return self.slots[slot.key] in self._serving()
 
         if targets and (self.goal.migrates or not self._slots_in_state("active")):
-            # Start one server first, so that no two migrate or initialise the database at once.
+            # Start one server first, so that only one JVM migrates or initialises the database.
             targets.sort(key=serves)
             yield [targets.pop(0)]
         waiting = list(filter(serves, targets))
@@ -353,9 +358,10 @@ class Planner:
             if is_lost or self.goal.draining == "stop" or slot not in self._in_use(slot.server):
                 stopping.append(slot)
             elif moves and (is_forced or self._survives_restart(slot)):
-                # The restarted JVM gets the current version of the kit's Java library, so it can
-                # export sessions even if the old JVM couldn't. Check `can_take` on all servers,
-                # because a JVM that has just crashed reports no capabilities.
+                # The restart gives the JVM the current version of the kit's Java library, which can
+                # export sessions from Redis. That requires the library to work with this app's
+                # Redis sessions, which a JVM reports as `can_take`. Accept that report from any
+                # slot, because a JVM that has just crashed reports nothing.
                 exports = slot.profile.in_redis and any(s.can_take for s in self.slots.values())
                 restarted = replace(slot, revision=revision, until=0, can_export=exports)
                 restarting.append(_running(restarted))
@@ -372,8 +378,8 @@ class Planner:
         for slot in untimed:
             self._note(replace(slot, until=AFTER_LINGER))
         self._stop(stopping, is_final=True)
-        # Send the end time only after the reload. Otherwise a host could stop a draining slot that
-        # a load balancer still treats as active.
+        # The step "drain" sends the deadline to the app servers, and must follow the reload.
+        # Otherwise a server could stop a draining slot that a load balancer still treats as active.
         self._add("drain", [self.slots[slot.key] for slot in untimed])
 
     def _watched(self) -> list[Slot]:
@@ -389,8 +395,9 @@ class Planner:
     def _watch(self, watched: Sequence[Slot], standby: Sequence[Slot]) -> None:
         self._add("watch", [self.slots[slot.key] for slot in watched])
         emptied = [self._note_stop(slot) for slot in standby]
-        # The `standby` slots kept the previous release running during the watch. nginx lists such a
-        # slot as a backend only during a handover, so otherwise the stop needs no reload.
+        # The `standby` slots kept the previous release running during the watch. Such a slot is an
+        # nginx backend only during a handover (`is_shared`), as the fallback for the active slot.
+        # Only then must nginx reload before the slot stops.
         if any(slot.is_shared for slot in standby):
             self._route(is_final=True)
         self._add("stop", emptied, is_optional=True)
@@ -425,8 +432,9 @@ class Planner:
     def _must_hand_over(self, slot: Slot) -> bool:
         """Return whether a draining slot that blocks the rollout must hand its sessions over.
 
-        With `linger` and two ports, a deploy can restart the slot with its sessions instead, unless
-        the session profile changes.
+        The only exception is a deploy with the setting `linger`, two ports, and no change of the
+        slot's session profile. That deploy can restart the slot, which saves and reloads its
+        sessions.
         """
         is_release = self.goal.draining == "keep" and len(self.goal.ports) > 1
         return not (self.goal.lingers and is_release) or self._has_other_profile(slot)
@@ -468,7 +476,7 @@ class Planner:
         return is_swap and slot.runs and slot.can_give and self._moves_sessions
 
     def _refuse_unfit_swap(self, targets: Sequence[Slot]) -> None:
-        """Refuse a deploy whose sessions can't be stored in Redis.
+        """Refuse a swap if the live sessions can't be stored in Redis, or don't fit into it.
 
         A rollback is not refused: it lets the sessions drain instead.
         """
@@ -508,9 +516,10 @@ class Planner:
             s.answers and s.key not in self.paused for s in pair
         ):
             return False
-        # Every server must find a moved session by its old cookie. A JVM started by kit 0.4.0
-        # (recognisable by `can_export` being false) looks a session up only under a derived ID, so
-        # it would miss the sessions that a newer JVM has stored.
+        # Every server must be able to find a moved session from the visitor's existing cookie.
+        # Current JVMs store the session under its original ID. A JVM that kit 0.4.0 started
+        # (`can_export` is false) looks only under a UUID derived from that ID. So a current JVM
+        # must not store the sessions while such an older JVM is active.
         return all(
             each.profile.in_redis and each.can_take and (each.can_export or not pair[1].can_export)
             for each in self._slots_in_state("active")
@@ -567,7 +576,7 @@ class Planner:
         return is_possible and slot in self._exporters()
 
     def _move_out_of_redis(self) -> None:
-        """Route the sessions in Redis through the `sticky` slots, which then import them.
+        """Route visitors with a session in Redis to the `sticky` slots, then move the sessions.
 
         The routing is needed even if the sessions only drain. Otherwise a visitor whose session has
         expired would log in on the draining slot again, and keep that slot running.
@@ -607,9 +616,10 @@ class Planner:
         for slot in changed:
             if (other := self._other(slot)).profile.in_redis:
                 self._note(replace(other, prefixes=slot.prefixes))
-        # A server without prefixes has created session IDs with any first character. nginx may
-        # route some of these sessions to a server that has already left Redis, and so can't import
-        # them. Count that as a loss.
+        # A slot that owned no prefixes has created session IDs with any first character. Some of
+        # these characters may belong to a server that has already changed to in-memory sessions.
+        # nginx routes the matching sessions to that server, which can no longer import them from
+        # Redis, so count a loss.
         servers = {slot.server for slot in slots}
         has_other_owner = any(s.prefixes and s.server not in servers for s in self._in_memory())
         if has_other_owner and not all(slot.prefixes for slot in slots):
@@ -617,7 +627,11 @@ class Planner:
         return True
 
     def _with_exports(self, targets: list[Slot]) -> list[Slot]:
-        """If all slots that use Redis restart in place, let each take a share of the sessions."""
+        """Return `targets`, marking the slots that load sessions from Redis as they restart.
+
+        This applies only if every slot that uses Redis restarts in place as `sticky`. The sessions
+        are then divided among these slots.
+        """
         slots = self._redis_slots()
         restarting = keys_of(slot for slot in targets if slot.profile.saves_sessions)
         if not slots or self.paused or self.site.reason_to_stay_in_redis:
@@ -633,20 +647,22 @@ class Planner:
     def _as_successor(self, new: Slot) -> Slot:
         old = self.slots[new.key]
         # During the restart, nginx's workers ask the hold service (which delays requests) where to
-        # send each request. Workers from before the reload still use the slot's old ID, so the new
-        # slot must match the old ID too.
+        # send each request. Workers from before the reload still use the slot's old ID, so add the
+        # old ID to the families (the slot ID prefixes) that lead to the restarted slot.
         families = families_of([old.id, *old.families])
         return replace(new, loads_exported=True, prefixes=old.prefixes, families=families)
 
     def _announce_exports(self, slots: Sequence[Slot]) -> None:
-        """Give nginx the routing for after the restart, before slots restart to leave Redis.
+        """Before slots restart in place as `sticky`, make nginx route as it will after the restart.
 
-        That routing works for both the old and the new JVM, so it is correct if the run is killed.
+        That routing works for both the old and the new JVM, so it remains correct if the run is
+        killed before the restart.
         """
         exporting = {slot.key: slot for slot in slots if slot.loads_exported}
         self.successors |= exporting
         if exporting and len(self._redis_slots()) > 1:
-            # Other servers must finish their open requests for these sessions before the export.
+            # With round robin, other servers may still be processing requests of the sessions that
+            # are about to leave Redis. Wait for these requests to finish.
             self._route(drains=True)
 
     def _in_memory(self) -> list[Slot]:
@@ -734,8 +750,9 @@ class Planner:
             if not new.profile.in_redis and not new.loads_exported:
                 self._count_share_in_redis(old)
         if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
-            # Skip the reload. It would send visitors to the server that has run the migration
-            # before the other servers are updated, and before the watch begins.
+            # The restarting slots get no requests, so no reload is needed. A reload would also send
+            # visitors to the new release on the first server, which has run the migration, before
+            # the other servers are updated and the watch begins.
             return
         # If requests are held, don't wait for open requests to finish before the restart. Otherwise
         # one visitor's long download would prolong the delay for all held requests.
@@ -744,7 +761,8 @@ class Planner:
     def _leave_redis_to_others(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
         """Take the slots that stop using Redis out of nginx, if other slots still use Redis.
 
-        A hold would not be enough, because a hold ends if the run is killed.
+        Holding the slots' requests would not be enough, because a hold ends if the run is killed.
+        nginx could then send visitors with a session in Redis to a JVM that no longer uses Redis.
         """
         in_use = (slot for server in self.site.servers for slot in self._in_use(server.name))
         if not any(slot.profile.in_redis and slot.answers for slot in in_use if slot not in slots):
@@ -765,7 +783,8 @@ class Planner:
     ) -> None:
         """Add a reload if the backends have changed.
 
-        A final reload is added even without such a change, because it also installs nginx's files.
+        With `is_final` (the cutover, or a clean-up after it), the step is added even if the
+        backends are unchanged, because the step also installs the rest of nginx's configuration.
         """
         backends = [each for server in self.site.servers for each in self._backends(server, held)]
         routed = (*backends, *self._removed_backends(is_final))
@@ -810,7 +829,9 @@ class Planner:
             if each.prefixes and any(
                 slot.profile.in_redis for slot in self._slots_in_state("active")
             ):
-                # The removed server's prefixes would also match sessions that are in Redis now.
+                # nginx would also send the removed server any session in Redis whose ID starts with
+                # one of that server's prefixes. So drop the prefixes, although the server's own
+                # sessions may depend on them.
                 self._count_loss(f"on {each.host}", None)
                 each = replace(each, prefixes="")
             if is_final and self.goal.draining == "stop":
@@ -824,7 +845,7 @@ class Planner:
         self.slots[slot.key] = slot
 
     def _note_sharing(self, slot: Slot) -> None:
-        """Record a handover, during which either slot of a server serves all of its sessions."""
+        """Record a handover, during which both slots can serve every session of their server."""
         pair = (slot, self._other(slot))
         families = families_of(name for each in pair for name in (each.id, *each.families))
         prefixes = merged_prefixes(*(each.prefixes for each in pair))
@@ -853,7 +874,7 @@ class Planner:
         return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]
 
     def _in_use(self, server: str) -> list[Slot]:
-        """Return a server's active slot, plus its draining slot if sessions still depend on it."""
+        """Return a server's active slot, plus its draining slot if nginx must route to it."""
         active = self._slots_in_state("active", server)
         draining = self._slots_in_state("draining", server)
         return active + [slot for slot in draining if active and _is_needed(slot, active[0])]
@@ -868,7 +889,8 @@ class Planner:
 
     def _loss(self, slot: Slot, next_profile: Profile) -> int | None:
         """Return how many sessions in memory end if a slot restarts with a profile."""
-        # If one release has refused the slot's sessions, assume that the next release will too.
+        # If the slot's sessions have already failed to move to another JVM during this run, assume
+        # that none of them would survive a restart.
         return slot.loss() if slot.key in self.goal.staying else slot.loss(next_profile)
 
     def _survives_restart(self, slot: Slot) -> bool:

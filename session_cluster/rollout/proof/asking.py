@@ -30,7 +30,8 @@ def ask_site(
     call = call_of(query.main, query.Round(json.dumps(requests)), patience)
     result = run.ask(lb, *call, sum(patience) + MARGIN_SECONDS)
     if not result.succeeded:
-        # Don't quote the "response" lines, because they may contain secrets.
+        # Leave the output lines with HTTP responses out of the error message, because their cookies
+        # and redirect URLs may contain secrets.
         errors = [line for line in result.lines if not line.startswith("response ")]
         raise RefusedError(f"{lb.name}: it could not request the site ({''.join(errors[-1:])})")
     rows = map(json.loads, lines_after("response ", result.lines))
@@ -42,7 +43,8 @@ def ask_site(
 def _keys_in_redis(run: Run, responses: Iterable[ProbeResponse]) -> set[str]:
     """Return the Redis keys of any sessions that the test requests have created.
 
-    An app saves such sessions if it lacks the kit's current Java library, or doesn't use Tomcat.
+    The kit's Java library inside the app normally prevents such sessions from being saved. They do
+    reach Redis if the app lacks the current library, or doesn't use Tomcat.
     """
     names = session_cookie_names(run.settings) | reported_cookie_names(run)
     keys = set[str]()

@@ -21,8 +21,9 @@ SESSION_IN_PATH = re.compile(r";jsessionid=[^/;]*", re.IGNORECASE)
 # Matches parameter values that are safe to print. A plain URL, as in redirect_uri, is no secret,
 # and is what a misconfigured proxy typically breaks.
 PLAIN_URL = re.compile(r"https?://[\w.:-]+(/[A-Za-z][A-Za-z._-]{0,23}\d?)*/?", re.ASCII)
-# The parts of a response, by name. For the Location header, the names of path segments begin with
-# "/", and the names of query parameters begin with "?".
+# The parts of a response, by name: "status", "type", and the pieces of the Location header. For
+# example, "https://a.example/login?next=x" gives {"origin": "https://a.example", "/0": "", "/1":
+# "login", "?next": "x"}.
 Parts = Mapping[str, str]
 
 
@@ -37,7 +38,8 @@ class Difference:
     @property
     def id(self) -> str:
         digest = sha256(f"{self.request}\n{self.before}\n{self.after}".encode()).hexdigest()
-        # Begin with a letter, so that --data doesn't parse the ID as a number.
+        # The user passes this ID in `--data accept_differences=ID`. Begin the ID with a letter, so
+        # that it isn't parsed as a number.
         return "abcdef"[int(digest[-8:], 16) % 6] + digest[: ID_LENGTH - 1]
 
     @property

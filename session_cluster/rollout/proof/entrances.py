@@ -1,6 +1,7 @@
 """Finds the entrances of nginx server blocks.
 
-An entrance is a host name, address and port at which a load balancer can request its own block.
+An entrance is a host name, address and port with which a request from the load balancer itself
+reaches a particular server block.
 """
 
 import re
@@ -36,7 +37,10 @@ class Entrances:
             self._options.setdefault((_address(listen), listen.port), set()).update(listen.options)
 
     def of(self, server: Directive) -> list[Entrance]:
-        """Return an entrance for each name and socket. A nameless block uses its address."""
+        """Return an entrance for each combination of a block's server names and sockets.
+
+        If the block has no usable `server_name`, the socket's IP address serves as the host name.
+        """
         found = []
         for name in list(_host_names(server)) or [""]:
             for listen in _listens(server):

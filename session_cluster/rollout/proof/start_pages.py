@@ -1,7 +1,8 @@
 """Finds the start pages (such as /) that a deploy has broken.
 
 Each load balancer stores a record of the HTTP status to expect of each start page. The command
-`session-cluster status` reports the pages whose response is worse than the record.
+`session-cluster status` reports the pages whose response is worse than the record. From best to
+worst, the ranks are: 2xx or 3xx; 401 or 403; another 4xx; 5xx or no response.
 """
 
 from collections.abc import Callable, Collection, Iterator, Sequence
@@ -44,7 +45,8 @@ def start_pages(settings: Settings, lb: Member) -> list[ProbedStartPage]:
     """Return the pages to request.
 
     They are the app's start page and the first GET of the journey (a test visitor's scripted
-    requests). With `nginx_site`, they include / of each server block for the app or its front end.
+    requests). If the user supplies the server blocks (the setting `nginx_site`), the pages also
+    include / of each block that serves the app or its static front end.
     """
     host = settings.site_host or lb.url_address
     main = Entrance(
@@ -60,7 +62,10 @@ def start_pages(settings: Settings, lb: Member) -> list[ProbedStartPage]:
 
 
 def _other_entrances(settings: Settings) -> Iterator[Entrance]:
-    """Yield a host name and port for each other server block of the app or its front end."""
+    """Yield a host name and port for each server block that serves the app or its front end.
+
+    The app's first server block is skipped, because `start_pages` already covers it.
+    """
     own = settings.own_site
     if own is None:
         return
@@ -117,14 +122,16 @@ class StartPages:
     def _running_pages(self) -> list[ProbedStartPage]:
         """Return the start pages that the site serves before the rollout.
 
-        Newly configured pages are omitted, because something other than this site would respond.
+        Newly configured pages are omitted, because nginx may not serve them yet. A request for a
+        new host name, for example, could reach another site on the same nginx.
         """
         facts = self.facts
         if not facts.sends_to or any(each.held_by for each in facts.backends):
             return []
         if self._recorded:
             return [self._recorded[e.name] for e in self._pages if e.name in self._recorded]
-        # There is no record, so a previous kit version has deployed the site.
+        # There is no record, as after a deploy by a previous kit version. Request the configured
+        # pages only if nginx already serves the configured host names and ports.
         is_same = running_front(self.settings.paths, facts) == desired_front(self.settings)
         return self._pages if is_same else []
 

@@ -24,7 +24,8 @@ class Rehearsal:
     def forward(self, copies: Sequence[Copy], own_session: str) -> ReadabilityResult:
         """Test whether the new release can read the copies.
 
-        `own_session` is the ID of a test session that the new release has created, and so can read.
+        `own_session` is the ID of a test session that the new release has created itself. That
+        session shows how the page responds when the session is readable.
         """
         responses, classes = self._read(self.new, copies)
         versions = self.pages.stored_versions
@@ -52,12 +53,13 @@ class Rehearsal:
             Counter(responses[copy].symptom for copy in worse),
             count_classes(self.pages.run, [copy.control for copy in worse], classes),
             untested=len(copies) - tested,
-            # Don't suggest a serialVersionUID that the running release can't read either.
+            # The error message advises the user to declare these serialVersionUIDs in the new
+            # release. Omit any UID that the running release can't deserialize either.
             stored_versions=[each for each in versions if each not in self._unreadable_versions],
         )
 
     def back(self) -> ReadabilityResult:
-        """Test the old release with the sessions that the new release has read and saved."""
+        """Test a rollback: can the old release read the copies that the new release has saved?"""
         if self.old is None:
             return ReadabilityResult()
         responses, classes = self._read(self.old, self._readable)
@@ -106,7 +108,8 @@ class Rehearsal:
     ) -> tuple[RehearsalResponse | None, RehearsalResponse] | None:
         """Return the old and the new release's responses for a session that is known to be valid.
 
-        If the responses differ, the page itself may have moved, which is no fault of the sessions.
+        If the responses differ, for example 200 and then 404, the new release has probably moved
+        the page. A copy that gets the same pair of responses therefore doesn't count as unreadable.
         """
         new = self.pages.request(self.new, [session]).get(session)
         if self.old is None or new is None or new.is_error:

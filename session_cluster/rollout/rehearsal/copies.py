@@ -21,7 +21,7 @@ COPY_SECONDS = 180
 SCRIPT_SECONDS = 120
 MOST_BYTES = 256 * 2**20
 # Spring Session's indexed repository keeps an ended session for five minutes, so a session with a
-# TTL below this value may have ended.
+# TTL below this value may have ended, and is not copied.
 ENDED_SECONDS = 330
 
 
@@ -30,7 +30,10 @@ class RehearsalError(Exception):
 
 
 class Copy(NamedTuple):
-    """The IDs of a session's two copies; the new release never sees `control`."""
+    """The IDs of a session's two copies.
+
+    The new release is tested with `trial`. Only the running release gets `control`, for comparison.
+    """
 
     trial: str
     control: str
@@ -73,7 +76,7 @@ def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
 
 
 def count_classes(run: Run, copies: Collection[str], classes: Collection[str]) -> Counter[str]:
-    """Return how many of the copies contain each class; a copy counts once."""
+    """Count the copies by the Java class that they contain, with at most one class per copy."""
     if not copies or not classes:
         return Counter()
     # Search for the longest names first, because shop.Cart also matches shop.CartItem.
@@ -97,8 +100,9 @@ def _login(run: Run, access: RedisAccess) -> dict[str, str]:
 
 
 def _change(run: Run, access: RedisAccess, script: str, own: Mapping[str, str]) -> ScriptResult:
-    # A script first waits for other scripts that use the same state folder. Pass Redis's folder, so
-    # that the script doesn't wait for an app that may be restarting on the same host.
+    # On a host, the kit's scripts run one at a time if they have the same `state` folder. Pass
+    # Redis's state folder instead of the app's, so that this script doesn't wait for a restart of
+    # the app on the same host.
     variables = {**own, "state": run.paths.redis_state}
     return change(run, run.host(access.member), script, variables, SCRIPT_SECONDS)
 

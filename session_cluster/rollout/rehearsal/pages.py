@@ -84,7 +84,8 @@ class PageRequester:
             TEST_HEADER: PROBE,
             "Cookie": "; ".join(f"{name}={self._value(session)}" for name in self.cookies),
         }
-        # Spring loads the session for OPTIONS too, but responds without calling the controller.
+        # Use OPTIONS unless the user has chosen a page with the setting `rehearsal_path`. Spring
+        # then loads the session but doesn't call the controller, which avoids side effects.
         method = "GET" if self.run.settings.rehearsal_path else "OPTIONS"
         options = [
             ("request", method),

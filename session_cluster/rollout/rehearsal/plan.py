@@ -34,7 +34,9 @@ class RehearsalResponse:
 def is_worse(response: RehearsalResponse, usual: RehearsalResponse) -> bool:
     """Return whether `response` is worse than `usual`, the running release's response.
 
-    A redirect or a 404 alone is no failure: many visitors aren't logged in, or have no such page.
+    A redirect or a 404 can be normal for a session, for example if the visitor isn't logged in.
+    Such a status counts as worse only if the running release has served the page, or if only the
+    new release ends the session.
     """
     if usual.is_error or response.is_fine or response.status == 429:
         return False
@@ -118,5 +120,5 @@ def verdict(reading: ReadabilityResult, tolerated: int, notes: tuple[str, ...]) 
 
 
 def without_veto(found: RehearsalVerdict) -> RehearsalVerdict:
-    """Turn a verdict's error into a printed line, because a rollback is too urgent to stop."""
+    """Turn a verdict's error into a printed line, so that it doesn't block an urgent rollback."""
     return RehearsalVerdict((f"Rehearsal: {found.error}", *found.lines)) if found.error else found

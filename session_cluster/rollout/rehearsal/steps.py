@@ -33,7 +33,8 @@ ROLLBACK_BREAKS_SESSIONS = "A rollback would break sessions"
 def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> RehearsalVerdict:
     """Test whether the new release can read the live sessions.
 
-    Also warn if the old release can't read the new release's sessions, as a rollback would require.
+    Also warn if the old release can't read the new release's sessions, because a rollback would
+    then break these sessions.
     """
     settings, visits = run.settings, Visits(run, new.member, new.port)
     visitor, tried = visits.new_session()
@@ -88,7 +89,8 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVe
         forward = comparison.forward(copies, own_session)
         back = comparison.back() if run.command.installs_jar else ReadabilityResult()
     except RehearsalError as error:
-        # An external Redis may deny the app's user the commands for copying, so skip the rehearsal.
+        # On an external Redis, the app's account may lack permission for the commands that copy
+        # sessions. So if the copying has failed, skip the rehearsal instead of failing the deploy.
         if run.settings.redis_address and not copies:
             return RehearsalVerdict((f"No rehearsal (docs/sessions.md): {error}",))
         return RehearsalVerdict(

@@ -25,7 +25,8 @@ from session_cluster.shared.visits.walk import StepFailedError
 
 # The steps that reroute or move sessions. The test sessions are checked before and after each.
 CHECKED_ACTIONS = ("route", "move", "move_out", "stop")
-# The most requests per load balancer in one check, and the most logins to diagnose a lost session.
+# Limits both the requests per load balancer in one check, and the logins that
+# `is_explained_by_logins` makes.
 MOST_REPEATS = 5
 # The statuses with which nginx itself rejects clients: auth_basic, deny, no location, limit_req.
 NGINX_REJECTION_STATUSES = (401, 403, 404, 429)
@@ -83,8 +84,10 @@ class FollowedSession:
         is_stable = cookies == direct.session_cookies(visitor.cookies)
         after_loss = returning.cookies_after_loss(visitor, direct, timeout)
         if after_loss is None:
-            # A remember-me cookie can hide a lost session by logging the visitor in again. So
-            # require an unchanged session cookie, unless the page shows the session's content.
+            # The journey's last step fails without cookies. After a real loss, however, a
+            # remember-me cookie could log the visitor in again, and the step would pass. So also
+            # require an unchanged session cookie, unless the step checks for content that is unique
+            # to this session.
             self._needs_same_cookie = is_stable and not returning.shows_own_content(visitor)
         elif after_loss and is_stable:
             self._needs_same_cookie = True
@@ -103,7 +106,11 @@ class FollowedSession:
                 log_out(twin)
 
     def end(self) -> None:
-        """Log out, and delete the session from Redis in case the app lacks the kit's library."""
+        """Log out, and delete the session from Redis.
+
+        The deletion is a fallback, because the logout may not end the session if the app lacks the
+        kit's Java library.
+        """
         self.log_out()
         cookies = (self._cookies, self._visitor.cookies)
         forget(
@@ -131,7 +138,8 @@ class FollowedSession:
         # requests come in between.
         repeats = min(max(routes.servers_in_round_robin, 1), MOST_REPEATS)
         for visits in routes.for_returning_visitors(self.slot):
-            # Open a new connection, because an existing connection would use nginx's old workers.
+            # Open a new connection, because an existing connection may belong to an nginx worker
+            # that still has the configuration from before the reload.
             visits.receive(visitor, routes.timeout)
             use = partial(
                 returning.use_session, visitor, visits, self._cookies, self._needs_same_cookie
@@ -205,8 +213,9 @@ class FollowedSession:
         try:
             visits.attempt(Visitor.arrive, self._routes.timeout)
         except StepFailedError as error:
-            # Except for 429, count a rejection only at the journey's first step. A later step may
-            # be rejected because nginx or the app loses every session.
+            # A 429, or a rejection at the journey's first step, has nothing to do with sessions. A
+            # rejection at a later step doesn't count, because it may mean that nginx or the app now
+            # loses every session, which is the fault that this check must report.
             needs_no_session = error.number == 1 or error.status == httpx.codes.TOO_MANY_REQUESTS
             is_turned_away = needs_no_session and error.status in NGINX_REJECTION_STATUSES
             return error.is_retryable or (is_turned_away and REFUSED_USER not in error.found)

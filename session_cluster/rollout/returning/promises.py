@@ -25,7 +25,8 @@ def keeps_sessions_of(slot: Slot, site: Site, plan: Plan) -> bool:
         routes = [step for step in plan.steps if step.action == "route"]
         if routes and not any(each.profile.in_redis for each in routes[-1].backends):
             return False
-        # Without real sessions, a draining slot may be stopped or switched to a different Redis.
+        # If no real visitor has a session in Redis, the rollout may stop a draining slot or switch
+        # it to a different Redis. A test session on that slot need not survive.
         return slot.state == "active" or site.sessions_in_redis != 0
     if slot.is_shared or acts_on(plan.steps, ("share", "move"), [slot]):
         return True
@@ -43,7 +44,8 @@ def reason_to_tolerate_loss(
     app has agreed to move and save the test session like a real session.
     """
     is_shared = slot.is_shared or acts_on(done, ("share",), [slot])
-    # After a handover to the server's other slot, a loss on either slot can affect the session.
+    # A handover (the step "share") moves in-memory sessions to the server's other slot. Once it has
+    # begun, the test session may be on either slot, so consider the losses of both.
     slots = [s for s in site.slots if s.key == slot.key or (is_shared and s.server == slot.server)]
     if any(f"on {each}" in plan.losses for each in slots):
         return ANNOUNCED
@@ -55,7 +57,8 @@ def reason_to_tolerate_loss(
         return NOT_CARRIED
     if has_restarted and any(each.reason_to_stay or each.unchecked for each in slots):
         return ANNOUNCED
-    # A release may change the classes in its sessions if no real visitor has a session.
+    # If no real visitor has a session, an incompatible change to the session's classes harms
+    # nobody, so the loss of the test session must not fail the deploy.
     return NO_REAL_SESSIONS if all(each.sessions == 0 for each in running) else ""
 
 

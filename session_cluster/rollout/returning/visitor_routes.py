@@ -12,7 +12,8 @@ from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.health_checks import Visits
 from session_cluster.shared.visits.through_nginx import VisitsThroughNginx
 
-# The request timeout before a rollback's cutover. A hanging release must not delay its rollback.
+# The request timeout during a rollback, until the cutover. It is short, because the faulty release
+# may hang, and test requests to that release must not delay the rollback.
 ROLLBACK_SECONDS = 5
 
 
@@ -84,12 +85,16 @@ class Routes:
         return max(active, key=lambda each: each.server == slot.server, default=slot)
 
     def slots_with_sessions_of(self, slot: Slot) -> list[Slot]:
-        """Return the running slots whose store or SessionRegistry may have this slot's sessions."""
+        """Return the running slots on which a session that began on `slot` must be logged out.
+
+        These slots may have the session itself, or an entry for it in Spring Security's
+        SessionRegistry.
+        """
         running = [each for each in self._slots.values() if each.runs]
         if slot.profile.in_redis:
             return [each for each in running if each.profile.in_redis or each.prefixes]
-        # If a change of the session profile was rolled back, the session may have passed through
-        # Redis to any slot that owns session ID prefixes.
+        # If a change to `clustered` was rolled back, the session may have moved into Redis, and
+        # from there to another server. `prefixes` is set on the slots that get sessions from Redis.
         return [each for each in running if each.server == slot.server or each.prefixes]
 
     def known_process(self, slot: Slot) -> int:

@@ -1,9 +1,9 @@
 """Fails a run (one execution of a command) if it loses sessions that its plan promised to keep.
 
 Returning visitors are test visitors who get a session before the rollout, and reuse it through
-nginx between the steps. There is one for each slot (JVM instance) with sessions in memory, and one
-for Redis. followed_session.py sends the requests, and promises.py decides which sessions must
-survive.
+nginx between the steps. There is one such visitor for each slot (JVM instance) with sessions in
+memory, and one for Redis. followed_session.py sends the requests, and promises.py decides which
+sessions must survive.
 """
 
 from collections.abc import Iterable, Iterator
@@ -84,15 +84,18 @@ class ReturningVisitors:
     # The public methods, in the order in which a run calls them.
 
     def arrive(self, site: Site, plan: Plan) -> None:
-        """Create a test session in each place where the plan keeps sessions, if not done yet."""
+        """Create a test session in each place (a slot's memory, or Redis) that keeps its sessions.
+
+        Until `finish` is called, further calls create no sessions, and only switch to `plan`.
+        """
         self.follow(site, plan)
         if self._has_arrived or self._run.failure:
             return
         self._has_arrived, self._done = True, []
         self._routes.choose_load_balancers()
         routed = [slot for slot in site.slots if slot.answers and self._routes.is_routed(slot)]
-        # All slots that use Redis have the same key in `slots`. Sort active slots last, so that the
-        # dict keeps an active slot.
+        # All slots that use Redis share one entry in the dict `slots` below, and the last slot
+        # wins. Sort active slots last, so that the test session in Redis begins on an active slot.
         routed.sort(key=lambda slot: slot.state == "active")
         slots = {place_of(slot): slot for slot in routed if keeps_sessions_of(slot, site, plan)}
         if reason := self._obstacle() if slots else NOTHING_TO_KEEP:
@@ -143,7 +146,8 @@ class ReturningVisitors:
             each.excuse = reason_to_tolerate_loss(
                 each.slot, self._site, self._plan, self._done, each.is_carried
             )
-            # The host has counted sessions that the restarted release could not load.
+            # The app server has already reported that the restart lost sessions, so the loss of the
+            # test session is expected.
             if self._record.lost_by_candidate.get(each.slot.key):
                 each.excuse = ANNOUNCED
 
@@ -192,7 +196,7 @@ class ReturningVisitors:
 
     @contextmanager
     def _visiting(self) -> Iterator[None]:
-        """Disable `free_test_user` during a login that creates a session or diagnoses a loss."""
+        """Disable `free_test_user` while this class creates or checks its own test sessions."""
         self._is_visiting = True
         try:
             yield
@@ -222,8 +226,8 @@ class ReturningVisitors:
 
     def _renew_sessions(self) -> None:
         slots, self._to_renew = list(filter(self._routes.is_routed, self._to_renew)), []
-        # After the cutover, keep reporting the place as unchecked: a new session can't show that
-        # sessions survived the earlier steps.
+        # `gaps` lists the places that are reported as unchecked. Remove a place only before the
+        # cutover, because a session that is created later can't show that sessions survived it.
         if not self._routes.has_cut_over:
             for slot in slots:
                 del self._results.gaps[place_of(slot)]
@@ -247,9 +251,10 @@ class ReturningVisitors:
     # Deciding whether a failed session counts as lost.
 
     def _loss_reason_after_export(self, start: Step) -> str:
-        """Return why a test session may be lost in a restart that leaves Redis, or else "".
+        """Return why the test session may be lost when slots restart as `sticky`, or else "".
 
-        Such a restart leaves a test session behind in Redis if the session can't move.
+        Such a restart moves the sessions from Redis into memory. It continues without the test
+        session if that session can't move.
         """
         if any(self._record.lost_by_candidate.get(slot.key, 0) != 0 for slot in start.slots):
             return ANNOUNCED
@@ -295,9 +300,10 @@ class ReturningVisitors:
     def _own_error(self, session: FollowedSession, is_last: bool) -> StepFailedError | None:
         """Use a session and return its error, unless the error affects the whole site.
 
-        Site-wide errors are left to the watch (the monitoring of errors after the cutover). An
-        outage may also end, so the session is tried again later. Site-wide server errors count
-        against the session only if they last until the end of the run.
+        Site-wide errors are left to the watch (the monitoring of errors after the cutover). The
+        session is tried again at the next check, because the outage may have ended by then.
+        Site-wide server errors count against the session only if they last until the end of the
+        run.
         """
         error = session.failed_use()
         if error and not session.excuse and session.has_outdated_journey():
@@ -305,7 +311,8 @@ class ReturningVisitors:
         if error is None or session.excuse:
             return error
         if session.is_untouched and not is_last:
-            # Ignore a transient error of the old release if the session is safe in Redis.
+            # No step has affected the session yet, so the error comes from the old release. Ignore
+            # a server error or timeout if the session is in Redis, where it outlives the JVM.
             return None if error.is_retryable and session.slot.profile.in_redis else error
         is_general = session.new_visitor_fails_too()
         if is_general and not is_last:
@@ -315,12 +322,14 @@ class ReturningVisitors:
             return None
         if not error.is_retryable:
             return error
-        # After a restart of Redis, the app may take half a minute to connect again.
+        # If new visitors fail too, retry for as long as `readiness_timeout`: after a restart of
+        # Redis, the app may take half a minute to reconnect.
         error = session.failed_retries(
             "readiness_timeout" if is_general else "session_gate_timeout"
         )
         if error and error.is_retryable and not error.status:
-            # The SSH connection or one load balancer may be down.
+            # A missing response doesn't show that the session is lost, because the SSH connection
+            # or a load balancer may be down.
             session.excuse = f"the test visitor got no response from nginx, at {error}"
         return error
 

@@ -16,8 +16,8 @@ FACTOR, LEAST_SHARE = 2, 0.01
 # Imaginary errors and requests (a prior) that are added to the previous release's counts. If that
 # release had few requests, its error rate is thus assumed to be about 2 %.
 ASSUMED_ERRORS, ASSUMED_REQUESTS = 2, 100
-# Some pages normally fail more often than the prior assumes. So a single page counts as worse only
-# if its counts without the prior also give a p-value below this threshold.
+# Some pages normally fail more often than the assumed 2 %. So a single page counts as worse only if
+# a second test, without the imaginary counts, gives a p-value below this threshold.
 PAGE_SIGNIFICANCE = 0.005
 # The fewest errors for a page to count as broken in the previous release. Fewer may be chance.
 ERRORS_OF_BROKEN_PAGE = 3
@@ -64,7 +64,10 @@ def _log_choose(n: int, k: int) -> float:
 
 
 def chance(errors: int, requests: int, old_errors: int, old_requests: int) -> float:
-    """Return the probability of at least `errors` by chance (Fisher's exact test, one-sided)."""
+    """Return the p-value of Fisher's exact test (one-sided).
+
+    This is the probability of at least `errors` errors if both releases have the same error rate.
+    """
     both = errors + old_errors
     all_ways = _log_choose(requests + old_requests, both)
     return sum(
@@ -74,7 +77,8 @@ def chance(errors: int, requests: int, old_errors: int, old_requests: int) -> fl
 
 
 def _is_worse(errors: int, requests: int, old_errors: int, old_requests: int) -> bool:
-    # The prior must not lower the previous release's error rate.
+    # Add the imaginary counts. If the previous release's error rate is above 2 %, add errors at
+    # that rate, so that the imaginary requests don't make the release look better than it was.
     old_errors += max(ASSUMED_ERRORS, ASSUMED_REQUESTS * old_errors // max(old_requests, 1))
     old_requests += ASSUMED_REQUESTS
     least = max(FACTOR * old_errors / old_requests, LEAST_SHARE) * requests
@@ -107,15 +111,17 @@ def _with_open_requests(new: Tally, old: Tally) -> Tally:
 def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list[str]:
     """Return the pages that make the new release clearly worse, sorted by most errors first.
 
-    The client with the most errors is ignored, because anyone can provoke errors. `untried` pages
-    need less evidence, because the caller can still test them on the previous release.
+    The client with the most errors is ignored, because anyone can provoke errors. The pages in
+    `untried` are exempt from the PAGE_SIGNIFICANCE test, because the caller can still confirm their
+    errors with test requests to both releases.
     """
     new, clients = _with_open_requests(new, old), Counter[str]()
     for (_, client), count in new.errors.items():
         clients[client] += count
     errors = new.errors_by_page(max(clients, key=clients.__getitem__, default=None))
     old_errors = old.errors_by_page()
-    # These errors were logged without their page, so they could belong to any page.
+    # Previous kit versions logged nginx's error page instead of the requested page if no server
+    # responded. Such errors could belong to any page, so add them to every page's baseline.
     unknown = old_errors[UNKNOWN_PAGE]
     new_total, old_total = new.requests.total(), old.requests.total()
 

@@ -8,8 +8,9 @@ from roles.agent.access_log.requests import ABANDONED
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
 from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
-# After a first suspected hang, requests are ignored for GRACE_SECONDS so that a cold JVM can warm
-# up. Monitoring continues for DECISION_SECONDS, to confirm the hang.
+# When a hang is first suspected, the requests of the next GRACE_SECONDS are ignored, so that a cold
+# JVM can warm up. Monitoring continues for DECISION_SECONDS after the suspicion, to see whether the
+# hang occurs again.
 GRACE_SECONDS, DECISION_SECONDS = 10, 45
 # `Hangs.missed` treats a page as busy if the page usually gets MISSED_REQUESTS requests in the
 # monitored time, or gets MISSED_SHARE of all requests.
@@ -21,7 +22,10 @@ def _tally() -> Tally:
 
 
 class Hangs:
-    """Compares how often visitors abandon a slow request now and in the `earlier` requests."""
+    """Compares how often visitors abandon a slow request, before and after the cutover.
+
+    `earlier` holds the previous release's requests. `witness` sends test requests to both releases.
+    """
 
     def __init__(self, witness: Witness, earlier: Sequence[RequestGroup]) -> None:
         self.witness, self.old, self._fresh = witness, _tally(), _tally()

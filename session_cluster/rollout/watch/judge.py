@@ -18,13 +18,19 @@ SHOWN_PAGES = 5
 
 
 class Judge:
-    """Evaluates the evidence against a release. `old` counts the previous release's requests."""
+    """Decides whether the new release is faulty.
+
+    `old` counts the previous release's requests. `witness` sends test requests to both releases,
+    and detects outages, such as of the database, for which the new release is not to blame.
+    """
 
     def __init__(self, witness: Witness, old: Tally) -> None:
         self.witness, self.old = witness, old
-        # `new` counts all requests of the new release. `_fresh` is reset at each suspected fault.
+        # `new` counts all requests of the new release. `_fresh` is reset whenever its error rate
+        # raises a suspicion, so that a second suspicion needs new errors.
         self.new, self._fresh = Tally(), Tally()
-        # For each page with a failed GET, a real path to use in test requests.
+        # A page groups the requests for similar paths. For each page with a failed GET, this holds
+        # one path that a visitor has requested, for use in test requests.
         self._examples: dict[str, str] = {}
         self._tried = set[str]()
         # The pages that fail on the previous release too.

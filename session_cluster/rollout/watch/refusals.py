@@ -10,16 +10,20 @@ from roles.agent.access_log.requests import REDIRECTS
 from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
 LEAST_CLIENTS = 2
-# A suspect page is verified with test requests to both releases. These limits cap the number of
-# pages tested, because scanners request thousands of previously unseen pages.
+# If LEAST_CLIENTS clients are refused on a page, the page becomes a suspect, and is requested from
+# both releases for comparison. Vulnerability scanners request thousands of pages, so the tests are
+# limited: at most MOST_UNKNOWN_PAGES pages that the previous release's log lacks, and at most
+# PROBES_PER_POLL pages in each call of `verdict`.
 MOST_UNKNOWN_PAGES, PROBES_PER_POLL = 20, 3
 
 
 class Refusals:
     """Finds the pages on which the new release refuses visitors.
 
-    `pages` holds the previous release's requests, and `add` adds the new release's requests. If the
-    rollout `has_ended_sessions`, refusals in the log are expected, so only test requests count.
+    `pages` holds the previous release's requests, and `add` adds the new release's requests.
+    `has_ended_sessions` means that the rollout has logged visitors out. Refusals in the access log
+    are then expected, so a page is reported only if test requests (sent by `witness`) confirm the
+    refusal.
     """
 
     def __init__(

@@ -20,13 +20,18 @@ class Witness(Protocol):
     def refuses(self, path: str) -> tuple[bool, bool]:
         """Return for each release whether `path` gets a 4xx status or a redirect to a login.
 
-        Both results are False if the path needs a login on the previous release.
+        Both results are False if the test is inconclusive. For example, test requests have no
+        session, so they can't test a path that needs a login on the previous release too.
         """
 
 
 @dataclass(frozen=True)
 class WatchVerdict:
-    """A fault of the new release. `stays` is set to the reason if a rollback would not help."""
+    """A fault that was found after the cutover.
+
+    If a rollback would not help, as in a database outage, `stays` is the reason to keep the new
+    release.
+    """
 
     fault: str
     pages: Sequence[str] = ()

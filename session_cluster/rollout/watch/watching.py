@@ -39,7 +39,7 @@ def _answered(requests: Iterable[RequestGroup]) -> list[RequestGroup]:
 
 
 class TrafficComparison:
-    """Compares two releases' requests: server errors, refusals, and visitors who give up."""
+    """Compares two releases' server errors, refusals (4xx or login redirects) and hanging pages."""
 
     def __init__(
         self,
@@ -68,8 +68,8 @@ class TrafficComparison:
 class Watch:
     """One watch. `previous` holds the slots that still run the previous release.
 
-    If the cutover happened well before this watch, as in an interrupted deploy, `cutover` is the
-    Unix time at which the baseline ends.
+    `cutover` is normally 0. If the change to be watched happened well before this watch, as in an
+    interrupted deploy, `cutover` is its Unix time. Only earlier requests then form the baseline.
     """
 
     def __init__(
@@ -93,8 +93,8 @@ class Watch:
 
     def _read(self, back: int = 0, until: int = 0) -> list[RequestGroup]:
         def read(log: AccessLog) -> list[RequestGroup]:
-            # Skip requests from before the last cutover: their errors may come from a release that
-            # was rolled back.
+            # Unless `until` is given, skip the requests from before the last cutover that preceded
+            # this deploy. Their errors may come from a release that was rolled back.
             since = until - BASELINE_SECONDS if until else self.before[log.lb].last_cutover
             return log.read(back, since, until) or []
 

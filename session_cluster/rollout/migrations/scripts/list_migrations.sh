@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Prints the stored list of migrations of a revision (a release plus its settings). Previous kit versions stored no list
-# or an incomplete list, so the script also prints which of `files` the release contains. grep can find them because a
-# ZIP archive stores file names as plain text.
+# or an incomplete list, so the script also prints which of the migration file names in `files` occur in the JARs of the
+# release. grep can find the names because a ZIP archive stores file names as plain text.
 if [ -e "$state/revisions/$revision/migrations" ]; then
     sed 's/^/listed /' "$state/revisions/$revision/migrations"
 fi

@@ -4,8 +4,8 @@
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 
-# Prints how many bytes the copies may use. Redis must stay below 80 % of maxmemory: from there on, cache entries are
-# deleted, and a full Redis would evict real sessions.
+# Prints how many bytes the copies may use: half of the memory that is free below 80 % of maxmemory, and at most
+# `most_bytes`. At 80 %, the kit starts to delete cache entries, and a full Redis would evict real sessions.
 room() {
     redis info memory | awk '$1 == "used_memory" { used = $2 } $1 == "maxmemory" { limit = $2 }
         END { free = (0.8 * limit - used) / 2; printf "%.0f", (limit && free < most ? free : most) }' \

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Deletes all copies of sessions, and prints how many of them the app has used.
+# Deletes the copies of live sessions on which a new release was tested, and prints how many of them the app has used.
+# Also cancels the background clean-up (delete_copies_later.sh).
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 
