@@ -148,7 +148,7 @@ class Announcer:
         if has_run or plan.losses:
             losses = [*lost_on_skipped(self.cluster), *self._unknown_cookies(plan), *other_losses]
             yield from sessions(self.cluster.settings, self.command, site, plan, losses)
-        yield from self._fit_for_redis(site, plan)
+        yield from self._redis_obstacles(site, plan)
 
     def _unknown_cookies(self, plan: Plan) -> Iterator[str]:
         """Warn if nginx may not recognise the session cookie of a draining JVM that uses Redis."""
@@ -169,7 +169,7 @@ class Announcer:
         found = self.facts(self.cluster.member(slot.server)).slots
         return next(each.cookie for each in found if each.name == slot.name)
 
-    def _fit_for_redis(self, site: Site, plan: Plan) -> Iterator[str]:
+    def _redis_obstacles(self, site: Site, plan: Plan) -> Iterator[str]:
         if not (self.decision.artifact and self.decision.profile.in_redis and plan.slots("accept")):
             return
         for slot in site.slots:

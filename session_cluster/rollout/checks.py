@@ -189,10 +189,10 @@ class Visitors:
         self._prepared: dict[Slot, Visits] = {}
         # One entry for each slot to which the visitor from `session_on` has sent requests.
         self._visited: list[Visits] = []
-        self._is_broken = False
+        self._has_check_timed_out = False
         # The revisions (releases with their settings) that already failed the configured journey
         # before this deploy migrated the database.
-        self._unfit = set[str]()
+        self._failed_before_migration = set[str]()
 
     def _visits(self, slot: Slot) -> Visits:
         return watched_slot(self.cluster, slot).visits(self.run)
@@ -217,7 +217,7 @@ class Visitors:
         visits = self._prepared.pop(slot, None) or self._visits(slot)
         in_redis = slot.profile.in_redis and self.run.decision.profile.in_redis
         failure = visits.failed_check(in_redis, warms_up=is_new and not is_urgent)
-        self._is_broken |= visits.has_timed_out
+        self._has_check_timed_out |= visits.has_timed_out
         self.progress.say(slot.server, visits.said)
         return failure
 
@@ -226,7 +226,7 @@ class Visitors:
         is_urgent = any(slot.key in held for slot in slots)
         results = Group().map(lambda slot: self._visit(slot, is_urgent), slots)
         failures = {slot: failure for slot, failure in zip(slots, results, strict=True) if failure}
-        if len(slots) == 1 or self._is_broken:
+        if len(slots) == 1 or self._has_check_timed_out:
             return failures
         # All test visitors log in as the same user. If the app allows only one session per user,
         # the concurrent checks may have logged each other out, so retry one slot at a time.
@@ -266,7 +266,7 @@ class Visitors:
         error = self._visits(slot).failed_attempt() and self._visits(slot).failed_attempt()
         if not error:
             return
-        self._unfit.add(revision)
+        self._failed_before_migration.add(revision)
         # From now on, test the revision with its stored journey, or else its start page. Don't use
         # this fallback for a breaking migration, because a working start page doesn't prove that
         # the old release fits the new schema.
@@ -283,7 +283,7 @@ class Visitors:
 
         A revision that already failed the journey before the migration is not tested.
         """
-        return None if slot.revision in self._unfit else self.failed_journey(slot)
+        return None if slot.revision in self._failed_before_migration else self.failed_journey(slot)
 
     @contextmanager
     def session_on(self, slot: Slot) -> Iterator[Visitor | None]:

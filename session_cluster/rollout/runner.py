@@ -125,7 +125,7 @@ class Runner:
                 self._check_sessions(returning.after, step)
                 done += 1
             elif step.action in ("share", "move", "assign", "move_out"):
-                self._plan_without_handover(step, problems)
+                self._replan_after_refusal(step, problems)
                 # If the step has succeeded on some servers, the new plan has the same step at the
                 # same index for just these servers, so count the step as done. The exception is
                 # "assign", which divides the sessions in Redis among the servers. That division
@@ -438,7 +438,7 @@ class Runner:
         for where in self.plan.losses.keys() - known.keys():
             logger.warning(f"    Sessions that end {where}: {self.plan.losses[where] or 'all'}.")
 
-    def _plan_without_handover(self, step: Step, problems: list[Problem]) -> None:
+    def _replan_after_refusal(self, step: Step, problems: list[Problem]) -> None:
         """Plan again after some hosts have refused to move sessions; raises StepError.
 
         The hosts are not read again, so the new plan begins with the same steps as the old plan,

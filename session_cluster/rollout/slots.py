@@ -107,11 +107,13 @@ class SlotController:
             return Problem(slot.server, failure, is_refusal=True)
         if action is Actions.start:
             self.progress.start_failed(slot, output)
-        return self._with_retry_method(Problem(slot.server, failure, self._log_in(result)), output)
+        return self._with_retry_method(
+            Problem(slot.server, failure, self._log_summary_of(result)), output
+        )
 
     def log(self, slot: Slot, seconds: int) -> tuple[str, ...]:
         """Return a summary of the last seconds of a slot's log."""
-        return self._log_in(self._run(Actions.log, slot, seconds=seconds))
+        return self._log_summary_of(self._run(Actions.log, slot, seconds=seconds))
 
     # Building the agent's input.
 
@@ -218,7 +220,7 @@ class SlotController:
             )
         return replace(problem, retry_with="blue-green") if output["unloadable"] else problem
 
-    def _log_in(self, result: ScriptResult) -> tuple[str, ...]:
+    def _log_summary_of(self, result: ScriptResult) -> tuple[str, ...]:
         return tuple(log_summary(lines_after("log ", result.lines), self._secrets()))
 
     def _secrets(self) -> list[str]:

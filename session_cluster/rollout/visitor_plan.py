@@ -167,11 +167,11 @@ def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
                 f"{slot.unchecked} of the sessions on {slot} could not be inspected. They may lose "
                 "attributes in the restart."
             )
-    if slots := _unrehearsed(site, plan):
+    if slots := _may_fail_to_load(site, plan):
         yield f"If the release can't load the sessions on {listed(slots)}, they end."
 
 
-def _unrehearsed(site: Site, plan: Plan) -> list[Slot]:
+def _may_fail_to_load(site: Site, plan: Plan) -> list[Slot]:
     """Return the slots that must restart with a release that may fail to load their sessions."""
     has_choice = {server.name for server in site.servers if server.drawback}
     starts = (step for step in plan.steps if step.action == "start" and not step.is_optional)

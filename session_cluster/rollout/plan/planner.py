@@ -85,7 +85,7 @@ class Planner:
         self.paused = set[str]()
         # For each slot that restarts in place to change from Redis to in-memory sessions: the
         # slot's state after the restart, by slot key. nginx routes by that state even before the
-        # restart; see `_announce_exports`.
+        # restart; see `_route_ahead_of_export`.
         self.successors: dict[str, Slot] = {}
         for slot in self._slots_in_state("active"):
             if slot.server in goal.failing:
@@ -652,7 +652,7 @@ class Planner:
         families = families_of([old.id, *old.families])
         return replace(new, loads_exported=True, prefixes=old.prefixes, families=families)
 
-    def _announce_exports(self, slots: Sequence[Slot]) -> None:
+    def _route_ahead_of_export(self, slots: Sequence[Slot]) -> None:
         """Before slots restart in place as `sticky`, make nginx route as it will after the restart.
 
         That routing works for both the old and the new JVM, so it remains correct if the run is
@@ -700,7 +700,7 @@ class Planner:
 
     def _start(self, slots: Sequence[Slot], is_optional: bool = False) -> None:
         if slots:
-            self._announce_exports(slots)
+            self._route_ahead_of_export(slots)
             self._hold([self.slots[slot.key] for slot in slots], slots)
             self._add("start", slots, is_optional)
 

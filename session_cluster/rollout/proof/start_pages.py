@@ -104,7 +104,9 @@ class StartPages:
     def __post_init__(self) -> None:
         self._pages = start_pages(self.settings, self.lb)
         self._recorded = {each.name: each for each in recorded_pages(self.facts.start_pages)}
-        self._excuses = IgnoredStatuses(self.settings.maintenance, self.settings.removed_pages)
+        self._ignored_statuses = IgnoredStatuses(
+            self.settings.maintenance, self.settings.removed_pages
+        )
 
     def look_before(self) -> None:
         pages = self._running_pages()
@@ -149,7 +151,9 @@ class StartPages:
     def _fails(self, page: ProbedStartPage, earlier: int | None) -> bool:
         if earlier is None or page.name not in self._now:
             return False
-        return has_failed(page._replace(status=earlier), self._now[page.name], self._excuses)
+        return has_failed(
+            page._replace(status=earlier), self._now[page.name], self._ignored_statuses
+        )
 
     def _failure(self, page: ProbedStartPage, earlier: int) -> FailedPage:
         request, response = page.request, self._now[page.name]

@@ -283,7 +283,7 @@ class ReturningVisitors:
     def _loss_of(self, session: FollowedSession, is_last: bool) -> Problem | None:
         """Use a session; return a problem if it is lost although the plan promised to keep it."""
         began, logins = monotonic(), session.other_logins
-        error = self._own_error(session, is_last)
+        error = self._session_specific_error(session, is_last)
         is_lost = error is not None and not self._abandon_if_explained(session, error, logins)
         if is_lost or (is_last and session in self._sessions):
             self._record.note_check(session.slot.server, RETURNING, began, not is_lost)
@@ -297,7 +297,9 @@ class ReturningVisitors:
         reason = f"a test session that had worked {session.place} fails through nginx at {error}"
         return Problem(session.slot.server, reason)
 
-    def _own_error(self, session: FollowedSession, is_last: bool) -> StepFailedError | None:
+    def _session_specific_error(
+        self, session: FollowedSession, is_last: bool
+    ) -> StepFailedError | None:
         """Use a session and return its error, unless the error affects the whole site.
 
         Site-wide errors are left to the watch (the monitoring of errors after the cutover). The
