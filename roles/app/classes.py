@@ -44,7 +44,7 @@ MIGRATION_TOOLS = {
 WORDS = (*INDEXED, OWN_SETUP, OLD_INDEXED, CACHING, *MIGRATION_TOOLS)
 MAGIC = b"\xca\xfe\xba\xbe"
 # Subtract this from a class file's major version to get the Java version: 61 means Java 17.
-FIRST_VERSION = 44
+CLASS_VERSION_OFFSET = 44
 
 
 @dataclass(frozen=True)
@@ -147,4 +147,4 @@ def _cache_names(code: bytes) -> Iterator[str]:
 
 def _version(code: bytes) -> int | None:
     is_class = len(code) >= 8 and code.startswith(MAGIC)
-    return int.from_bytes(code[6:8], "big") - FIRST_VERSION if is_class else None
+    return int.from_bytes(code[6:8], "big") - CLASS_VERSION_OFFSET if is_class else None

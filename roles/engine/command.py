@@ -50,12 +50,12 @@ class Command:
         return self.revision == "new"
 
     @property
-    def goes_back(self) -> bool:
+    def rolls_back(self) -> bool:
         return self.revision == "earlier"
 
     @property
     def changes_revision(self) -> bool:
-        return self.installs_jar or self.goes_back
+        return self.installs_jar or self.rolls_back
 
     @property
     def needs_all_hosts(self) -> bool:

@@ -39,7 +39,7 @@ def _is_under_way(redis: RedisRun) -> bool:
 
 def rotation_messages(redis: RedisRun) -> list[str]:
     """Return the messages that announce a password rotation; nothing if there is no rotation."""
-    if redis.run.command.goes_back or not _is_under_way(redis):
+    if redis.run.command.rolls_back or not _is_under_way(redis):
         return []
     if redis.run.command.renews_passwords:
         return ["Redis refuses the old passwords once every app server has the new one."]

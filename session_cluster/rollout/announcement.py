@@ -119,9 +119,9 @@ class Announcer:
         if self.command.renews_passwords:
             return f"{new} gets a new Redis password, {how}"
         if before == [release]:
-            return f"{new} gets {'earlier' if self.command.goes_back else 'new'} settings, {how}"
+            return f"{new} gets {'earlier' if self.command.rolls_back else 'new'} settings, {how}"
         old = _names([with_version(each, self._versions) for each in before])
-        return f"{old} → {new}{' with its settings' if self.command.goes_back else ''}, {how}"
+        return f"{old} → {new}{' with its settings' if self.command.rolls_back else ''}, {how}"
 
     @property
     def _versions(self) -> dict[str, str]:

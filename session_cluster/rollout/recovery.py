@@ -44,7 +44,7 @@ class Recovery:
     def _recover_slots(self, failed: Goal, error: StepError) -> Iterator[str]:
         action, stays = error.step.action, error.problems[0].stays
         has_had_visitors = action in ("watch", "visit", "return")
-        goes_back = has_had_visitors or (
+        rolls_back = has_had_visitors or (
             action != "route" and self.settings.rollback_on_failure == "fleet"
         )
         has_cut_over = bool(self.record.releases)
@@ -60,7 +60,7 @@ class Recovery:
             with (
                 fresh_caches(self.run) if self.record.started or has_had_visitors else nullcontext()
             ):
-                yield self._restore(failed, goes_back, stays)
+                yield self._restore(failed, rolls_back, stays)
             if self._has_migrated:
                 yield from _migrations(self.record.migrations)
                 yield from self._try_releases(failed, error)
@@ -88,14 +88,14 @@ class Recovery:
         """
         return self.settings.migrations != "compatible" and self.observer.has_unfinished_migration()
 
-    def _restore(self, failed: Goal, goes_back: bool, stays: str | None) -> str:
+    def _restore(self, failed: Goal, rolls_back: bool, stays: str | None) -> str:
         """Carry out a recovery, and describe its result; raises StepError.
 
-        With `goes_back`, the servers that the deploy has updated are rolled back, unless `stays`
+        With `rolls_back`, the servers that the deploy has updated are rolled back, unless `stays`
         gives a reason to keep the new release.
         """
         self.observer.read_again()
-        revisions = self.observer.previous_revisions() if goes_back and not stays else {}
+        revisions = self.observer.previous_revisions() if rolls_back and not stays else {}
         goal = recovery_goal(failed, revisions)
         has_migrated = self._has_migrated or self._has_migrated_earlier
         if stays and self.changes.method == "breaking":

@@ -41,7 +41,7 @@ def sessions(
     risks = [*_in_restarts(site, plan), *other_losses]
     if is_forced and (plan.slots("share") or plan.emptied):
         risks.append("Those that don't move will end, because of allow_session_loss.")
-    if command.goes_back and any(slot.loads_exported for slot in plan.slots("start")):
+    if command.rolls_back and any(slot.loads_exported for slot in plan.slots("start")):
         risks.append("Any that can't leave Redis, or that the release can't load, will end.")
     if command.installs_jar and (slots := _leaving_redis_in_place(site, plan)):
         risks.append(
@@ -104,7 +104,7 @@ def _in_redis(settings: Settings, command: Command, site: Site, plan: Plan) -> I
 def _handovers(command: Command, site: Site, plan: Plan) -> Iterator[str]:
     if sharing := plan.slots("share"):
         release = "new" if plan.methods else "active"
-        if command.goes_back:
+        if command.rolls_back:
             release = "restored"
         yield (
             f"{_of_slots(site, sharing)} will move to the {release} release, unless one would not "

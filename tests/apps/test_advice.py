@@ -79,7 +79,7 @@ def test_smoke_check_passes_with_the_advised_namespace(smoke_error, tmp_path):
     ("user", "path", "problem", "set_up"),
     [
         ("ada", "/", "cannot be stored in Redis", "with-logins"),
-        ("", "/draft", "would not come back whole", "with-fields"),
+        ("", "/draft", "would be altered by storing it", "with-fields"),
     ],
     ids=["login", "field without a getter"],
 )

@@ -88,7 +88,7 @@ class Batch:
         self.history.schema, self.last_query = schema, ""
 
     @contextmanager
-    def perhaps_skipped(self) -> Iterator[None]:
+    def conditionally(self) -> Iterator[None]:
         """Wrap the analysis of statements that the migration tool may skip.
 
         The risks of these statements are recorded. But afterwards, the analysis doesn't assume that

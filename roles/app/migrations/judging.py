@@ -51,7 +51,7 @@ def _judge_together(
             batch.report("unknown", "is Java code, which the kit can't analyse")
         else:
             is_conditional = migration.may_be_skipped or migration.is_baseline
-            with batch.perhaps_skipped() if is_conditional else nullcontext():
+            with batch.conditionally() if is_conditional else nullcontext():
                 apply_script(batch, migration)
         if migration.is_baseline:
             batch.forget_new_objects()

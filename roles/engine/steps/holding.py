@@ -115,7 +115,7 @@ class HeldLocks:
         self._release_all(entry, ended)
         if self._taken or not failure:
             for handle in self.run.at_end:
-                handle(Outcome(self.lock, failure, has_worked=bool(entry)))
+                handle(Outcome(self.lock, failure, changed_or_failed=bool(entry)))
 
     def give_up(self) -> None:
         """Release the locks after an interruption such as Ctrl-C.

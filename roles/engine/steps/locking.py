@@ -19,7 +19,7 @@ from roles.engine.steps.interruption import at_interruption
 from roles.engine.steps.lock import ABANDONED, HELD, read_lock, refusal
 from roles.engine.steps.once import once
 from roles.engine.steps.run import LockedRun
-from roles.engine.steps.waiting import LockAcquirer, Waiting, wait_until_free
+from roles.engine.steps.waiting import LockAcquirer, LockTimeout, wait_until_free
 
 
 class DueSteps:
@@ -109,8 +109,8 @@ def _abandoned_locks(run: LockedRun) -> dict[str, str]:
 
 
 @cache
-def _waiting_of(run: LockedRun) -> Waiting:
-    return Waiting(run.lock_wait)
+def _waiting_of(run: LockedRun) -> LockTimeout:
+    return LockTimeout(run.lock_wait)
 
 
 @once
@@ -125,7 +125,7 @@ def _lock_acquirer_of(run: LockedRun) -> LockAcquirer:
     # holds the lock could change the hosts, and so invalidate the confirmed plan.
     asked = run.inventory.state.should_check_for_changes()
     return LockAcquirer(
-        run, holding, Waiting(0) if asked else _waiting_of(run), _abandoned_locks(run)
+        run, holding, LockTimeout(0) if asked else _waiting_of(run), _abandoned_locks(run)
     )
 
 

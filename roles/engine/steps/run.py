@@ -64,11 +64,11 @@ class Failure:
 
 @dataclass(frozen=True)
 class Outcome:
-    """How a run ended. `has_worked` is true if the run changed something or failed."""
+    """How a run ended. `changed_or_failed` is true if the run changed something or failed."""
 
     lock: Lock
     failure: str | None
-    has_worked: bool
+    changed_or_failed: bool
 
 
 class LockedRun(Hosts, ABC):

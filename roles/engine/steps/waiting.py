@@ -19,7 +19,7 @@ from roles.engine.steps.run import LockedRun
 LOCK_POLL_SECONDS = 1
 
 
-class Waiting:
+class LockTimeout:
     """A run's deadline for getting the deploy lock, which starts with the first call of `wait`.
 
     The same deadline covers all hosts, and the waits both before and after planning.
@@ -74,7 +74,7 @@ def _holders(
     return {member: lock for member, answer in queries.items() if (lock := answer.get())}
 
 
-def wait_until_free(run: LockedRun, waiting: Waiting) -> None:
+def wait_until_free(run: LockedRun, waiting: LockTimeout) -> None:
     """Wait until all locks are free or the timeout expires. After a wait, discard cached facts."""
     while held := _holders(run, run.members, _found_holder):
         while held and waiting.wait(next(iter(held.values()))):
@@ -93,7 +93,7 @@ class LockAcquirer:
     """
 
     def __init__(
-        self, run: LockedRun, holding: HeldLocks, waiting: Waiting, abandoned: Mapping[str, str]
+        self, run: LockedRun, holding: HeldLocks, waiting: LockTimeout, abandoned: Mapping[str, str]
     ) -> None:
         self.run, self.holding, self.waiting, self.abandoned = run, holding, waiting, abandoned
         # Whether this run had to wait for another run, in which case its plan may be outdated.

@@ -25,7 +25,7 @@ def allow_new_hosts(run: Run, member: Member) -> None:
     # Reading `run.decision.profile` raises RefusedError if there is no release to roll back to.
     # Ignore that error, because the preflight checks report it.
     with suppress(RefusedError):
-        if run.command.goes_back and run.decision.profile.in_redis:
+        if run.command.rolls_back and run.decision.profile.in_redis:
             # The release to be restored keeps its sessions in Redis, so open the ports for that
             # release's session profile. The current settings may specify `sticky`, for which the
             # firewall has closed Redis's port.

@@ -66,7 +66,7 @@ def _host_errors(run: Run, member: Member) -> list[str]:
     reasons += adoption_errors(run, member)
     if run.needs_update(member):
         reasons.append(_forwarding_error((run, member)))
-    if not run.command.goes_back:
+    if not run.command.rolls_back:
         reasons.append(surroundings_error((run, member)))
         reasons.append(redis_move_error(cluster, member, run.facts))
         reasons.append(lockout_error(run.settings, services(cluster, member), facts))

@@ -66,7 +66,7 @@ def _other_sections(run: Run) -> list[Section]:
         *announced_warnings(run.cluster, run.facts),
         *(
             announced_old_revision(run.cluster, run.facts, run.decision.revision)
-            if run.command.goes_back
+            if run.command.rolls_back
             else []
         ),
         *announced_edits(run),
@@ -177,7 +177,7 @@ def _roll_out(run: Run, runner: Runner) -> None:
         logger.warning("The hosts have changed since the plan was made. The rollout's new plan:")
         _print_plan(run, runner)
     try:
-        with fresh_caches(run) if run.command.goes_back else nullcontext():
+        with fresh_caches(run) if run.command.rolls_back else nullcontext():
             runner.roll_out()
     except StepError as error:
         first, what = error.problems[0], _what_has_failed(runner, error)

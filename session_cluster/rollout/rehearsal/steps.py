@@ -46,7 +46,7 @@ def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> RehearsalVerd
         pages = PageRequester(run, path, cookie, is_encoded=session not in visitor.cookies.values())
         result = rehearse_with_copies(Rehearsal(pages, new, old), session)
         forget(run, pages.issued)
-        if run.command.goes_back:
+        if run.command.rolls_back:
             return without_veto(result)
         if old and (error := Visits(run, old.member, old.port).unreadable(visitor)):
             line = (

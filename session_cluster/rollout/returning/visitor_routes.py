@@ -55,7 +55,7 @@ class Routes:
     @property
     def timeout(self) -> int:
         """The seconds that a visitor waits for a response."""
-        is_urgent = self.run.command.goes_back and not self.has_cut_over
+        is_urgent = self.run.command.rolls_back and not self.has_cut_over
         return ROLLBACK_SECONDS if is_urgent else self.run.settings.session_gate_timeout
 
     @property

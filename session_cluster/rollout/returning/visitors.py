@@ -265,7 +265,7 @@ class ReturningVisitors:
         losses = self._losses_of(e for e in sessions if not routes.holds_visitors_of(e.slot))
         if not losses:
             return
-        if command.goes_back:
+        if command.rolls_back:
             # A rollback is too urgent to stop, so report the losses at its end.
             self._losses += losses
         elif command.installs_jar and routes.has_cut_over and not can_undo:

@@ -35,7 +35,7 @@ def _decided(run: Run, stage: StateStage) -> Once[str]:
 
 
 def _undoes_adoption(run: Run) -> bool:
-    return run.command.goes_back and run.settings.release == ORIGINAL
+    return run.command.rolls_back and run.settings.release == ORIGINAL
 
 
 def _another_site(run: Run, has_other_configuration: bool) -> str:

@@ -46,7 +46,7 @@ def _change_on(run: Run, server: Member) -> AppChange:
     # in the background, so that both queries run concurrently.
     desired = Once(partial(_desired, run, server))
     running = _stored(run, server)
-    return AppChange(running, desired.get(), plain_variables(run), run.command.goes_back)
+    return AppChange(running, desired.get(), plain_variables(run), run.command.rolls_back)
 
 
 def _desired(run: Run, server: Member) -> AppSetup:

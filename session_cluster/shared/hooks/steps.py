@@ -74,7 +74,7 @@ def run_hook(run: Run, hook: Hook, outcome: HookOutcome, reason: str = "") -> st
 def after_deploy(run: Run, ended: Outcome) -> None:
     """Run the after_deploy command; if it fails, print a warning."""
     failure = ended.failure
-    if not ended.has_worked or not command_of(run, "after_deploy"):
+    if not ended.changed_or_failed or not command_of(run, "after_deploy"):
         return
     failed = run_hook(run, "after_deploy", "failed" if failure else "succeeded", failure or "")
     if failed:

@@ -94,16 +94,16 @@ def _read_log(run: Run, lb: Member, began: float) -> tuple[ClassifiedRequests | 
     return classify_requests(requests, earlier, began, settings.removed_pages, refusing), gaps
 
 
-def measure(run: Run, has_worked: bool, began: float) -> Measured:
+def measure(run: Run, changed_or_failed: bool, began: float) -> Measured:
     """Read the final facts and the access logs.
 
-    `has_worked` is true if the run changed something or failed. If it is false, nothing is read,
+    `changed_or_failed` is true if the run changed something or failed. If it is false, nothing is read,
     and the initial facts also serve as the final facts.
     """
     first = dict(run.first_facts)
-    last = _facts_now(run) if has_worked else first
+    last = _facts_now(run) if changed_or_failed else first
     before, after = ({m: each.get(m, HostFacts()) for m in run.members} for each in (first, last))
-    lbs = run.cluster.lb if has_worked else ()
+    lbs = run.cluster.lb if changed_or_failed else ()
     read = Group().map(lambda lb: _read_log(run, lb, began), lbs)
     logs = {lb: visited for lb, (visited, _) in zip(lbs, read, strict=True)}
     return Measured(before, after, logs, [gap for _, gaps in read for gap in gaps])

@@ -69,11 +69,11 @@ def _releases(run: Run, measured: Measured) -> list[tuple[float, str, str]]:
 
 def write_report(run: Run, outcome: Outcome) -> None:
     """Print the measurements, and write both report files. A write error is only a warning."""
-    lock, failure, has_worked = outcome.lock, outcome.failure, outcome.has_worked
+    lock, failure, changed_or_failed = outcome.lock, outcome.failure, outcome.changed_or_failed
     settings, began = run.settings, datetime.fromisoformat(lock.since)
-    measured = measure(run, has_worked, began.timestamp())
+    measured = measure(run, changed_or_failed, began.timestamp())
     seconds, numbers = int((datetime.now(UTC) - began).total_seconds()), sentence(run, measured)
-    if has_worked:
+    if changed_or_failed:
         logger.info(numbers, extra={MEASURED: True})
     if not settings.report_folder:
         return
@@ -83,8 +83,8 @@ def write_report(run: Run, outcome: Outcome) -> None:
         "began": lock.since,
         "seconds": seconds,
         "outcome": f"failed: {failure}" if failure else "succeeded",
-        "measured": numbers if has_worked else None,
-        "nothing_to_do": not has_worked,
+        "measured": numbers if changed_or_failed else None,
+        "nothing_to_do": not changed_or_failed,
         "kit_version": VERSION,
     }
     tables = _tables(run, measured, began.timestamp())

@@ -89,7 +89,7 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
             return f"deploy of {settings.app_name} {self.decision.release}, {self.decision.profile}"
         if self.command.renews_passwords:
             return f"rotation of the passwords of {settings.app_name} for Redis"
-        if self.command.goes_back:
+        if self.command.rolls_back:
             return f"rollback of {settings.app_name} to {settings.release or 'what ran before'}"
         return f"{self.command.work} of {settings.app_name}"
 

@@ -328,7 +328,7 @@ class Visits:
 
     def _clear_caches(self) -> None:
         """During a rollback, clear the Redis caches, which the newer release may have refilled."""
-        if self.run.command.goes_back or self.run.failure:
+        if self.run.command.rolls_back or self.run.failure:
             self.said += [line for line in clear_caches(self.run) if line not in self.said]
 
     def _reuse_old_session(self) -> None:
@@ -359,7 +359,7 @@ class Visits:
         may_have_wrong_journey = journeys_of(self.run).may_have_wrong_journey(
             self.member, self.revision
         )
-        if self.run.command.goes_back and may_have_wrong_journey:
+        if self.run.command.rolls_back and may_have_wrong_journey:
             return None, f"{failed}. {OTHER_JOURNEY}"
         return None, failed
 

@@ -105,14 +105,14 @@ def _use_logout_of_app(visitor: Visitor, login: httpx.URL) -> None:
     for path in dict.fromkeys(filter(None, [link, *defaults, login.join("logout").path])):
         response = _send(visitor, visitor.walk.extra_request("GET", path))
         if confirmation := logout_path(response):
-            has_worked = _post(visitor, confirmation, hidden_fields(response, confirmation))
+            is_logged_out = _post(visitor, confirmation, hidden_fields(response, confirmation))
         elif response.status_code == httpx.codes.OK or response.is_error:
             # Status 200 doesn't confirm a logout: a single-page app returns its start page for
             # every GET. So send a POST as well.
-            has_worked = _post(visitor, path, _csrf_field(visitor, login))
+            is_logged_out = _post(visitor, path, _csrf_field(visitor, login))
         else:
-            has_worked = True
-        if has_worked:
+            is_logged_out = True
+        if is_logged_out:
             return
 
 

@@ -345,7 +345,9 @@ class Walk:
         if not step.accepts(answer.status_code):
             self._fail(number, answer, step.expected_status, f"status {answer.status_code}")
         if step.shows is not None and not contains_text(answer, substitute(step.shows, values)):
-            self._fail(number, answer, f"a page that shows {step.shows}", "one that does not")
+            self._fail(
+                number, answer, f"a page that shows {step.shows}", "a response without that text"
+            )
         if step.gives is not None:
             wanted = self.proof if step.gives == UNIQUE else substitute(step.gives, values).encode()
             if answer.content != wanted:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 START_SECONDS = 2
 UNSERIALIZABLE = "stays the class shop.Cart cannot be serialized\n"
 NOT_LOADED = "not all saved sessions are back, because the release cannot load the class shop.Cart"
-UNFIT = "the shop.Cart in the attribute cart would not come back whole from Redis"
+UNFIT = "the shop.Cart in the attribute cart would be altered by storing it in Redis"
 UNLOADABLE = "java.lang.IllegalStateException: This release cannot load the saved sessions"
 
 

@@ -44,7 +44,9 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     record_of(run).begin_phase("Start")
     record_of(run).fail_phase()
     record_of(run).lost_sessions += [2, None]
-    write_report(run, Outcome(replace(HELD, since=now), "the page <script>", has_worked=True))
+    write_report(
+        run, Outcome(replace(HELD, since=now), "the page <script>", changed_or_failed=True)
+    )
     page, data = sorted(tmp_path.iterdir())
     report = json.loads(data.read_text())
     assert report["sessions"][0] == {"store": "Redis", "before": 7, "after": 8}
@@ -64,7 +66,7 @@ def test_last_line_of_a_drill_says_that_it_leaves_out_the_drills_visitors(hosts,
     hosts.all_facts["app1"], hosts.answers["open_requests"] = SERVER, []
     caplog.set_level(logging.INFO, "pyinfra")
     record_of(run).exercises.append({"exercise": "Kill an app server", "failed": 605})
-    write_report(run, Outcome(HELD, None, has_worked=True))
+    write_report(run, Outcome(HELD, None, changed_or_failed=True))
     assert "ended. That leaves out the drill's own visitors." in caplog.text
 
 
@@ -85,7 +87,7 @@ def test_last_line_counts_the_sessions_on_the_old_release(hosts, caplog, drainin
     hosts.answers["open_requests"] = []
     caplog.set_level(logging.INFO, "pyinfra")
     record_of(run).moved_sessions["app1"] = 7
-    write_report(run, Outcome(HELD, None, has_worked=True))
+    write_report(run, Outcome(HELD, None, changed_or_failed=True))
     assert f"Sessions: 7 moved, {staying} still on the old release, 0 ended." in caplog.text
 
 

@@ -126,9 +126,9 @@ class Model(RunningSite):
         staying = set()
         for slot in step.slots:
             for action in ("offer", "share") if step.action == "share" else (step.action,):
-                has_worked = self._act(action, slot, owners=step.owners)
+                changed_or_failed = self._act(action, slot, owners=step.owners)
                 self._changed()
-                if not has_worked:
+                if not changed_or_failed:
                     staying.add(str(slot))
                     break
         self.has_refused |= bool(staying) and step.action != "share"

@@ -95,10 +95,10 @@ def test_maintenance_mode_starts_before_a_release_and_ends_after_it(plan, hosts)
     assert "Maintenance mode ends after the release." in plan("sticky", "sticky")
 
 
-@pytest.mark.parametrize(("step", "goes_back"), [({}, False), ({"shows": "Cart"}, True)])
-def test_watch_promises_a_rollback_only_if_it_would_make_one(plan, step, goes_back):
+@pytest.mark.parametrize(("step", "rolls_back"), [({}, False), ({"shows": "Cart"}, True)])
+def test_watch_promises_a_rollback_only_if_it_would_make_one(plan, step, rolls_back):
     said = plan("clustered", "clustered", migrations="breaking", journey=[{"get": "/", **step}])
-    assert WATCH in said and ("rolls it back" in said) == goes_back
+    assert WATCH in said and ("rolls it back" in said) == rolls_back
 
 
 @pytest.mark.parametrize("restarts", ["in_place", "auto"])

@@ -32,7 +32,7 @@ def test_failure_message_contains_no_secret() -> None:
             False,
         ),
         ({"gives": "ab"}, page("abc"), "ab, 2 bytes", "3 other bytes", False),
-        ({"shows": "d"}, page("abc"), "a page that shows d", "one that does not", False),
+        ({"shows": "d"}, page("abc"), "a page that shows d", "a response without that text", False),
         (
             {"takes": {"order": "n=(.*)"}},
             page("abc"),

@@ -77,7 +77,7 @@ def test_lost_session_is_reported_with_the_page_shown_instead() -> None:
         shopper.look()
     assert str(failed.value) == (
         "step 4 (GET /shop/cart): expected a page that shows {unique}, "
-        'found one that does not from /shop/login on the page "Please sign in"'
+        'found a response without that text from /shop/login on the page "Please sign in"'
     )
     assert not failed.value.is_retryable
 

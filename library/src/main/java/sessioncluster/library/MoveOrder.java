@@ -17,7 +17,7 @@ import java.util.Map;
 final class MoveOrder {
     // The header that carries a control request to MoveReceiver, and the reply.
     static final String HEADER = "Session-Cluster-Move";
-    static final String WITHDRAWN = "another run has taken the order back";
+    static final String WITHDRAWN = "another run has cancelled the move";
     final String phase;
     // A unique name for this attempt. The result file repeats the name, so that the kit can match result and order.
     final String attempt;

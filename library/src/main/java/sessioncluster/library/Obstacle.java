@@ -42,7 +42,7 @@ final class Obstacle extends IOException {
 
     static Obstacle changedByRedis(String type, String place, String remedy) {
         // Don't advise "Make it Serializable" for a value that Java has just serialized.
-        return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would not come back whole from Redis",
+        return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would be altered by storing it in Redis",
                 remedy.equals(FOR_JAVA) ? "Save it in writeObject and restore it in readObject, or keep it out of the session" : remedy);
     }
 
@@ -88,7 +88,8 @@ final class Obstacle extends IOException {
 
     static Obstacle unreadable(String type) {
         return new Obstacle(Kind.INCOMPLETE, "the release cannot load the class " + type,
-                type.contains("CGLIB$$") ? "Spring has generated it as a proxy. " + PROXY_REMEDY : "Keep the name and the fields' types of a class that is in sessions");
+                type.contains("CGLIB$$") ? "Spring has generated it as a proxy. " + PROXY_REMEDY
+                        : "Don't rename a class that is stored in sessions, or change the types of its fields");
     }
 
     static Obstacle otherVersion(String type, long stored) {

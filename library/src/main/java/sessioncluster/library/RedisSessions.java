@@ -30,7 +30,8 @@ final class RedisSessions {
         Object serializer = Types.call(Types.call(repository, "getSessionRedisOperations"), "getHashValueSerializer");
         boolean isJavas = Types.isA(SERIALIZER + "JdkSerializationRedisSerializer").test(serializer);
         roundTrip = new RoundTrip(code, new AttributeSerializer(repository)::copyOf,
-                isJavas ? Obstacle.FOR_JAVA : "Set the app's " + serializer.getClass().getSimpleName() + " up for it");
+                isJavas ? Obstacle.FOR_JAVA
+                        : "Configure the app's " + serializer.getClass().getSimpleName() + " for that class");
     }
 
     static boolean supports(Object repository) {

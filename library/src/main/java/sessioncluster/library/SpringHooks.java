@@ -65,7 +65,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             // Only a JVM that uses the kit's Redis needs a MoveReceiver. `slot.id()` is set if the kit is configured
             // for in-memory sessions (the profile `sticky`), even if the app uses Spring Session on its own.
             if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
-                Tasks.attempt("watch this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
+                Tasks.attempt("hook into this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
             }
             // Wrap the repository last, because MoveReceiver needs the original.
             Tasks.attempt("wrap the repository of Spring Session", () -> RepositoryProxy.addTo(bean, new AppProperties(context.getEnvironment()), slot.prefixes));
@@ -74,7 +74,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         } else if (isShiro.test(bean)) {
             slot.attempt("ask Shiro where its sessions are", () -> inspectShiro(bean));
         } else {
-            Tasks.attempt("watch this version of Spring Security", () -> inspectSecurityBean(bean));
+            Tasks.attempt("hook into this version of Spring Security", () -> inspectSecurityBean(bean));
         }
         Tasks.attempt(Description.TASK, () -> parts.meet(bean));
         return bean;
@@ -118,7 +118,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         } else if (!isTomcat.test(server)) {
             slot.report.hide("the app uses " + ClassUtils.getShortName(server.getClass()));
             slot.requireLoaded(0);
-        } else if (!slot.attempt("watch this version of Tomcat", () -> hookInto(server))) {
+        } else if (!slot.attempt("hook into this version of Tomcat", () -> hookInto(server))) {
             slot.requireLoaded(0);
         }
     }

@@ -18,7 +18,7 @@ public final class Start implements ApplicationContextInitializer<ConfigurableAp
 
     @Override
     public void initialize(ConfigurableApplicationContext context) {
-        SLOT.attempt("watch this version of Spring", () -> {
+        SLOT.attempt("hook into this version of Spring", () -> {
             SLOT.code.addCaller();
             SLOT.singletons.add(context);
             SpringHooks hooks = new SpringHooks(SLOT, context);

@@ -52,7 +52,7 @@ class ChangedClassTest {
         String before = VERSION + "int count; enum Size { LARGE } Object size = Size.LARGE;";
         for (String after : List.of(before.replace("Size", "Format"), before.replace("int count", "long count"))) {
             String reason = assertThrows(Obstacle.class, () -> move(before, after)).getMessage();
-            assertTrue(reason.contains("Keep the name and the fields' types"), reason);
+            assertTrue(reason.contains("Don't rename a class"), reason);
         }
         assertEquals("tea", move(before, before + " long total; enum Format { LARGE }").toString());
     }
