@@ -91,7 +91,8 @@ def test_refused_session_moves_once_the_serializer_is_set_up(user, path, problem
         assert visitor.ask(old, f"{path}?text=tea").text == page
         with swap.running(Profile.CLUSTERED, "ffffffffff", options=["--json=plain"]) as swap.new:
             reason = swap.give("try")[2]
-        assert problem in reason and "Set the app's GenericJackson2JsonRedisSerializer up" in reason
+        assert problem in reason
+        assert "Configure the app's GenericJackson2JsonRedisSerializer" in reason
         swap.order.unlink()
         with swap.running(Profile.CLUSTERED, NEW_ID, options=[f"--json={set_up}"]) as swap.new:
             assert swap.give("try") == ["moved 0", ALL_MOVED]

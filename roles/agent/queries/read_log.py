@@ -1,6 +1,6 @@
 """Aggregates a part of the access log on the host, so that a large log gives a small output.
 
-roles/lb/access_log.py describes the output.
+roles/lb/access_log.py parses the output.
 """
 
 from bisect import bisect_left

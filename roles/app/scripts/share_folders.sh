@@ -21,7 +21,8 @@ share() { # share FOLDER
     done
     # -depth makes FOLDER itself get its ACL last. The loop at the end of this script skips a folder that has the ACL,
     # so this order ensures that interrupted work is repeated. -execdir and -P avoid following symlinks. Executables
-    # that root owns get no ACL, because the app should not edit a program that root may run.
+    # that root owns get no ACL, because the app should not edit a program that root may run. The app can still
+    # replace such a file, since it may write to the folder.
     find . -xdev -depth -type f ! \( -user root -perm /111 \) -execdir setfacl -P -m "u:$app_name:rwX" {} +
     # Files that the new app creates belong to the app's group. If a folder's group (for example www-data) can read the
     # folder, add a default ACL so that this group can read the new files too.

@@ -64,7 +64,7 @@ class Failure:
 
 @dataclass(frozen=True)
 class Outcome:
-    """How a run ended. `changed_or_failed` is true if the run changed something or failed."""
+    """How a run ended."""
 
     lock: Lock
     failure: str | None

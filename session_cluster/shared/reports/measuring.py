@@ -97,8 +97,8 @@ def _read_log(run: Run, lb: Member, began: float) -> tuple[ClassifiedRequests | 
 def measure(run: Run, changed_or_failed: bool, began: float) -> Measured:
     """Read the final facts and the access logs.
 
-    `changed_or_failed` is true if the run changed something or failed. If it is false, nothing is read,
-    and the initial facts also serve as the final facts.
+    If the run neither changed anything nor failed, nothing is read, and the initial facts also
+    serve as the final facts.
     """
     first = dict(run.first_facts)
     last = _facts_now(run) if changed_or_failed else first
