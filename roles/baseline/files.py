@@ -1,4 +1,24 @@
-"""Renders and parses the baseline: the configuration files that harden sshd and the kernel."""
+"""Renders and parses the baseline: the configuration files that harden sshd and the kernel.
+
+These rules of dev-sec's ssh-baseline and linux-baseline are omitted on purpose:
+
+- sshd-01 to 03 (algorithm lists): OpenSSH's defaults are maintained, but fixed lists get outdated.
+- sshd-06 (PermitRootLogin): the rule would weaken hosts that have `no`, and root can't log in with
+  a password anyway.
+- sshd-07 to 09, 14 (port, addresses, host keys): the values are specific to each host.
+- sshd-19 to 21 (fewer tries, sessions and connections): an SSH agent with three keys already uses
+  two tries, and lower connection limits make it easier to block other users.
+- sshd-35 to 37 (keepalive): the right values depend on the network.
+- sshd-39 (no TCP forwarding): the health checks and bastions use TCP forwarding.
+- sysctl-01, 19 (no IP forwarding): containers need IP forwarding.
+- sysctl-02, 08, 09 (reverse paths, ARP): the rules break hosts with two networks or a virtual IP.
+- sysctl-05 to 07, 10, 17: the rules slow down ping and TCP, or fill the log.
+- sysctl-21 to 28 (IPv6 router advertisements): many clouds assign addresses and routes with them.
+- sysctl-29, 30 (modules, SysRq): firewalls load modules, and SysRq is needed in emergencies.
+- The os and package rules: passwords, mounts and packages are left to the host's administrator.
+
+The remaining omitted rules are already Debian's defaults, are obsolete, or don't concern access.
+"""
 
 from roles.baseline.paths import BaselinePaths
 from roles.engine.templates import render

@@ -123,6 +123,7 @@ def ssh_environment() -> dict[str, str]:
     return {
         **os.environ,
         "SSH_ASKPASS": str(Path(__file__).with_name("askpass.sh")),
+        # OpenSSH before 8.4 ignores this variable, and may prompt the user more than once.
         "SSH_ASKPASS_REQUIRE": "force",
         "SESSION_CLUSTER_PYTHON": sys.executable,
         "SESSION_CLUSTER_PROMPTS": _serve_prompts(),

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Installs the service that closes an app's connections to former Redis primaries; removes it if
-# follower_unit_text is empty.
+# follower_unit_text is empty. The service needs the kernel option CONFIG_INET_DIAG_DESTROY, which
+# Debian and Ubuntu have.
 . engine/scripts/parts/common.sh
 wait_for_other_runs "$state" "$busy_timeout"
 if [ -z "$follower_unit_text" ]; then
