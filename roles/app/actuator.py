@@ -17,15 +17,15 @@ PORT = "management.server.port"
 OWN_CONTEXT_PATH = "management.server.base-path"
 ADDRESS = "management.server.address"
 BASE_PATH = "management.endpoints.web.base-path"
-# The properties that change the URL of the health checks. `find_actuator` sees their values only if
-# the operator's settings have them, because it doesn't read the JAR.
+# The Spring properties that change the URL of the health checks. `find_actuator` doesn't read the
+# app's JAR, so a value that is set inside the JAR needs to be copied into the kit's settings.
 HEALTH_URL_PROPERTIES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)
 LOOPBACK = "127.0.0.1"
 # The accepted values of management.server.address. The health checks connect to Actuator's separate
 # port through the loopback address, so Actuator must listen on that address.
 REACHABLE = (LOOPBACK, "0.0.0.0", "::")
-# The type of the setting readiness_path. The pattern allows only characters that curl takes
-# literally, which excludes globs and line breaks.
+# The type of the setting readiness_path. The path is passed to curl, so the pattern rejects line
+# breaks and the characters that curl would expand as globs, such as [ and {.
 ReadinessPath = Annotated[
     str,
     StringConstraints(pattern=r"^(/[A-Za-z0-9/_.~%:@!,+-]*(\?[A-Za-z0-9/_.~%:@!,+=&-]*)?)?$"),
@@ -87,8 +87,9 @@ def find_actuator(
     base_path = _path(properties, BASE_PATH, "/actuator")
     site = _path(properties, CONTEXT_PATH) + _path(properties, SERVLET_PATH)
     prefix = _path(properties, OWN_CONTEXT_PATH) if has_own_port else site
-    # `properties` lacks a context path that is set inside the JAR. So if readiness_path points into
-    # Actuator, take the prefix from that path: /shop/actuator/health gives /shop.
+    # If readiness_path is one of Actuator's health endpoints, take the prefix from readiness_path
+    # instead. For example, /shop/actuator/health has the prefix /shop. The prefix computed above
+    # can be wrong, because `properties` doesn't include a context path that is set inside the JAR.
     health = re.match(rf"({PATH.pattern}?){re.escape(base_path)}/health(/|\?|$)", readiness_path)
     if health and base_path:
         prefix = health[1]

@@ -47,8 +47,9 @@ def key_in(content: bytes) -> bytes:
 def chain_in(content: bytes, key: bytes) -> bytes:
     """Return the certificate that belongs to a key, followed by its chain of issuers.
 
-    If the file lacks the certificate's issuer, all CA certificates in the file are appended
-    instead, so that validation reports a broken chain.
+    If `content` lacks the certificate's issuer, the certificate is followed by all CA certificates
+    in `content`. Dropping these wrong CA certificates would hide the mistake from the later
+    validation of the chain.
     """
     blocks = _blocks(content, "CERTIFICATE")
     try:
@@ -67,19 +68,20 @@ def chain_in(content: bytes, key: bytes) -> bytes:
 
 
 def missing_issuer(chain: bytes) -> str | None:
-    """Detect a missing intermediate certificate; return its name, or None.
+    """Return the name of an intermediate certificate that the chain lacks, or None.
 
-    An intermediate is missing if the issuer of the chain's last certificate is not among the root
-    certificates that browsers trust. The check is skipped if that last certificate is self-signed
-    or lacks the Authority Information Access extension.
+    In a complete chain, the last certificate is issued by a root that browsers trust. Any other
+    issuer is reported as missing. Nothing is reported if the last certificate is self-signed, or if
+    it lacks the Authority Information Access extension, which public CAs add.
     """
     try:
         last = x509.load_pem_x509_certificates(chain)[-1]
         last.extensions.get_extension_for_class(x509.AuthorityInformationAccess)
     except (ValueError, x509.ExtensionNotFound):
         return None
-    # Search the bytes of the root certificates instead of parsing them, because the `cryptography`
-    # package considers the serial numbers of some old roots invalid.
+    # Search for the issuer's name in the raw bytes of each root certificate. The roots aren't
+    # parsed, because the `cryptography` package considers the serial numbers of some old roots
+    # invalid.
     roots = ssl.create_default_context(cafile=certifi.where()).get_ca_certs(binary_form=True)
     is_known = any(last.issuer.public_bytes() in root for root in roots)
     return None if is_known or last.issuer == last.subject else last.issuer.rfc4514_string()

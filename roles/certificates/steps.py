@@ -1,9 +1,11 @@
 """Steps that create a self-signed certificate, or request one from a CA such as Let's Encrypt.
 
-Each load balancer gets its own certificate. The CA's validation request may reach any load
-balancer, so nginx forwards challenges that it doesn't know to the other load balancers. nginx must
-therefore be running before a certificate is requested, and uses a self-signed certificate until the
-CA has issued one.
+nginx serves the CA's HTTP challenge, so nginx must be running before a certificate is requested.
+Until the CA has issued the certificate, nginx uses a self-signed certificate.
+
+Each load balancer requests its own certificate, but the CA's validation request may reach any of
+the load balancers. So if nginx lacks the challenge file, it forwards the request to the other load
+balancers.
 """
 
 from collections.abc import Iterable
@@ -24,12 +26,13 @@ from roles.engine.templates import render
 
 # How long certbot's renewal hook waits for a deploy that is changing nginx's files, in seconds.
 HOOK_BUSY_TIMEOUT = 300
-# The timeouts for requesting the certificate, and for checking one host name, in seconds.
+# The timeouts, in seconds, for requesting the certificate, and for checking that one of the site's
+# host names reaches the load balancer.
 ACME_REQUEST_TIMEOUT = 300
 NAME_TIMEOUT = 60
-# The lifetime of a self-signed certificate. It is within the limit that the CA/Browser Forum set
-# for public certificates issued until March 2026, because some browsers apply that limit to
-# self-signed certificates too.
+# The lifetime of a self-signed certificate. The CA/Browser Forum allows at most 398 days for public
+# certificates issued until March 2026. Some browsers apply that limit to self-signed certificates
+# too.
 SELF_SIGNED_DAYS = 397
 SELF_SIGNED_TIMEOUT = 60
 CertificateRun = RoleRun[CertificateSettings, CertificateFacts]

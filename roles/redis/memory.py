@@ -4,11 +4,12 @@ from roles.engine.member import Member
 from roles.redis.facts import RedisFacts
 from roles.redis.group import RedisGroup
 
-# Percentages of the host's memory. DEFAULT_PERCENT is Redis's default limit. On a host that also
-# runs the app, the limit shrinks to leave SPARE_PERCENT free, but not below LEAST_PERCENT.
+# Percentages of the host's memory, which determine Redis's default limit. The limit is normally
+# DEFAULT_PERCENT. On a host that also runs the app, the limit is reduced until Redis and the app's
+# heap together leave SPARE_PERCENT free. The limit is never reduced below LEAST_PERCENT.
 DEFAULT_PERCENT, SPARE_PERCENT, LEAST_PERCENT = 60, 10, 10
-# The minimum memory of a Redis host. With less, Redis isn't useful, and a limit that is rounded
-# down to 0 would mean no limit at all.
+# The minimum memory of a Redis host. With less, Redis isn't useful. The minimum also keeps the
+# computed limit from being rounded down to 0 MB, which Redis would treat as unlimited.
 REDIS_MEMORY_MB = 100
 
 
@@ -17,12 +18,13 @@ def _share_mb(memory_mb: int, percent: int) -> int:
 
 
 def redis_memory_mb(memory_mb: int, percent: int, found_mb: int | None) -> int:
-    """Return `percent` of the host's memory as Redis's limit; `found_mb` is the current limit.
+    """Return `percent` of the host's memory as Redis's limit.
 
-    A host's total memory differs by a few megabytes between kernel versions, and a kernel update
-    shouldn't change Redis's configuration. So the current limit is kept if it is within 1 % of the
-    computed limit. The difference must also be below 0.5 % of the host's memory, so that changing
-    `percent` by one always takes effect.
+    If the current limit (`found_mb`) is almost the same, return the current limit instead. A kernel
+    update changes the host's total memory by a few megabytes, which shouldn't reconfigure Redis.
+
+    The tolerance is 1 % of the computed limit, but at most 0.5 % of the host's memory. This cap
+    ensures that a change of `percent`, even from 60 to 61, always exceeds the tolerance.
     """
     wanted = _share_mb(memory_mb, percent)
     if found_mb is not None and abs(found_mb - wanted) < min(wanted / 100, memory_mb / 200):
@@ -35,9 +37,10 @@ def redis_share_mb(
 ) -> int:
     """Return Redis's memory limit, according to the setting `redis_memory_percent`.
 
-    Without that setting, the default leaves room for an app on the same host. If the current limit
-    (`found_mb`) is above that default, it is kept, up to DEFAULT_PERCENT of the host's memory.
-    Lowering the limit could make Redis evict sessions at once.
+    Without that setting, the limit is DEFAULT_PERCENT of the host's memory, or less if the app runs
+    on the same host. However, an existing limit (`found_mb`) is not lowered to make room for the
+    app, because Redis could then evict sessions at once. An existing limit above DEFAULT_PERCENT is
+    still lowered to DEFAULT_PERCENT.
     """
     configured = group.settings.redis_memory_percent
     if configured is not None:

@@ -1,7 +1,8 @@
 """Finds the primary Redis, and the order in which the Redis hosts are changed.
 
-A replica can't load data from a newer Redis version, and deletes its own data before it detects the
-problem. So if the hosts' Redis versions differ, the primary must run the oldest of them.
+If the hosts' Redis versions differ, the primary must run the oldest version. During a full resync,
+a replica first deletes its own data, and then loads the primary's dump. A dump from a newer version
+fails to load, which leaves the replica empty.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -40,7 +41,8 @@ def _text(version: Version) -> str:
 def replication_error(facts: RedisFacts, primary: str, primaries: RedisFacts) -> str | None:
     """Return an error if a host's Redis is too old to replicate from the primary.
 
-    `primary` is the name of the primary, and `primaries` are its facts.
+    `facts` describes the host to check. `primary` is the name of the primary, and `primaries` holds
+    the facts of that one primary.
     """
     own, its = redis_version(facts), redis_version(primaries)
     if own is None or its is None or own >= its:
@@ -92,10 +94,11 @@ def mixed_version_messages(all_facts: Mapping[str, RedisFacts]) -> list[str]:
 class RedisState:
     """The facts about a Redis host that determine the primary and the order of changes.
 
-    `is_primary` is None if the kit hasn't set up Redis on the host, or if Redis doesn't respond.
-    `sentinel_primary` is the primary's address according to the host's Sentinel. `keys` is the
-    number of sessions. `has_password` is whether the host has the app's password, which the kit
-    copies from the primary to the replicas.
+    `is_primary` is whether the host's Redis reports itself as a primary. The value is None if the
+    kit hasn't set up Redis on the host, or if Redis doesn't respond. `sentinel_primary` is the
+    primary's address according to the host's Sentinel. `keys` is the number of sessions.
+    `has_password` is whether the host already stores the password with which the app logs in to
+    Redis.
     """
 
     name: str
@@ -171,12 +174,14 @@ def _refuse_other_sessions(primaries: Sequence[RedisState], primary: str) -> Non
 def redis_order(states: Sequence[RedisState], primary: str) -> list[str]:
     """Return the names of the Redis hosts in the order in which they are configured.
 
-    Existing replicas come first, then the primary, then new hosts, which need a configured primary.
-    If there are new hosts, the primary appears again at the end, because min-replicas-to-write can
-    be raised only once enough replicas are connected.
+    The usual order is the existing replicas, the primary, and then the new hosts. New hosts come
+    after the primary because they need a configured primary to replicate from.
 
-    A primary that lacks the app's password comes first, because the primary generates that password
-    for all hosts.
+    After any new hosts, the primary is configured a second time. Its min-replicas-to-write can be
+    raised only once the new replicas are connected.
+
+    The primary moves to the front if it doesn't have the app's Redis password yet. The password is
+    generated on the primary, and is then copied to the other hosts.
     """
     replicas = [
         state.name for state in states if state.is_primary is False and state.name != primary

@@ -10,9 +10,8 @@ LOCAL_INTERFACES = ("docker", "br-", "virbr", "lxdbr", "lxcbr", "cni", "podman")
 def candidates(facts: SystemFacts) -> list[str]:
     """Return the addresses at which other hosts may reach a host, the best first.
 
-    Addresses with the same IP version as the kit's SSH connection come first. Within an IP version,
-    private addresses come before public ones. The next criterion prefers the address on which the
-    host accepted the SSH connection.
+    The sort order prefers, first, the IP version of the kit's SSH connection; second, private
+    addresses; and third, the address on which the host accepted the SSH connection.
     """
     ssh = next((each for each in facts.addresses if str(each.network.ip) == facts.ssh_to), None)
 
@@ -21,9 +20,9 @@ def candidates(facts: SystemFacts) -> list[str]:
             each.network.version != (ssh.network.version if ssh else 4),
             not each.network.ip.is_private,
             each != ssh,
-            # At hosting providers, a private address on the public interface often reaches only the
-            # provider's gateway. Assume that SSH uses the public interface, and prefer other
-            # interfaces.
+            # Finally, prefer an interface that the SSH connection doesn't use. SSH is assumed to
+            # use the public interface. At hosting providers, a private address on that interface
+            # often reaches only the provider's gateway, not the other hosts.
             ssh is not None and each.interface == ssh.interface,
         )
 

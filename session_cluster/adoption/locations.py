@@ -22,15 +22,16 @@ ON_THIS_HOST = re.compile(r"unix:.*|(127\.[\d.]+|localhost|\[::1\]|0\.0\.0\.0)(:
 INNERMOST_GROUP = re.compile(r"(?<!\\)\((?:\?:|\?P?<\w+>)?([^()|]*)[^()]*\)")
 ANY_TEXT = re.compile(r"(?:(?<!\\)\.|\\w|\[[^]]*\])[*+]")
 RATE = re.compile(r"rate=([1-9]\d{0,8})r/([sm])")
-# nginx closes the connection instead of sending this status.
+# The special status that makes nginx close the connection without sending a response.
 CLOSES = 444
 
 
 def harmless_requests(location: Directive) -> list[tuple[str, str]]:
     """Return the (method, path) pairs that test a location without side effects.
 
-    A GET could trigger an action in a backend, so GET is used only for a made-up path, or for an
-    exact location that nginx serves itself. Other paths are requested with OPTIONS.
+    A GET of a real path could trigger an action in a backend, so the usual method is OPTIONS. GET
+    is safe in two cases. The first is a made-up path, which the backend doesn't know. The second is
+    an exact-match location (`location = /path`) that nginx serves without a backend.
     """
     modifier, text = kind_of(location)
     path = _example(text) if modifier.startswith("~") else text
@@ -43,7 +44,8 @@ def harmless_requests(location: Directive) -> list[tuple[str, str]]:
     made_up = path if MADE_UP in path else f"{path.removesuffix('/')}/{MADE_UP}"
     if modifier.startswith("~") and not matches_pattern(location, path):
         return []
-    # A rewrite to a fixed target could send even a made-up path to an endpoint with side effects.
+    # Send no GET if a proxied location has a `rewrite` whose target contains no variable. Such a
+    # rewrite could turn the made-up path into the path of a real endpoint with side effects.
     is_fixed = is_passed_on and any(
         "$" not in "".join(r.values[1:]) for r in location.named("rewrite")
     )
@@ -126,7 +128,11 @@ def _zone(directive: Directive) -> str:
 
 
 def _handlers(block: Directive) -> Iterator[Directive]:
-    """Yield the directives of a block, its `if` blocks and its named try_files fallback."""
+    """Yield the directives that may handle a request to `block`.
+
+    The result covers the block itself, the `if` blocks inside it, and any named location (@name) to
+    which its try_files falls back.
+    """
     server = block.around("server")
     names = {each.values[-1] for each in block.named("try_files") if each.values}
     named = [e for e in server.named("location") if e.value in names] if server and names else []

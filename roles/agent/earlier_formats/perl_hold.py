@@ -1,6 +1,7 @@
-"""Stops hold.pl, with which previous kit versions delayed requests during a restart.
+"""Stops hold.pl, which previous kit versions used to delay requests during a restart.
 
-Unlike services/hold.py, hold.pl does not exit when a new process takes over its socket.
+During a kit upgrade, the replacement service (services/hold.py) takes over the path of hold.pl's
+Unix socket. hold.pl doesn't exit by itself then, so the replacement uses this module to stop it.
 """
 
 import os
@@ -24,10 +25,12 @@ class EarlierService:
         if not self.is_running or abs(now - self._last_look) < HOLD_IDLE_POLL_SECONDS:
             return
         self._last_look, self.is_running = now, self._is_there()
-        # Count the sockets of hold.pl. /proc/net/unix lists each socket under the path that it was
-        # originally bound to. services/hold.py binds to a temporary path and then renames the file,
-        # so all entries with the final path belong to hold.pl. A single entry is just the listening
-        # socket, which means that hold.pl has no connections.
+        # hold.pl is idle if its listening socket is the only socket that it has left.
+        # /proc/net/unix has one line for the listening socket, and one line for each connection.
+        #
+        # The count excludes the sockets of the replacement service. That service binds to a
+        # temporary path and then renames the file, and /proc/net/unix keeps showing the temporary
+        # path.
         sockets = self._machine.files.text("/proc/net/unix").count(f" {self._socket_file}\n")
         if self.is_running and sockets <= 1:
             with suppress(ProcessLookupError):

@@ -16,7 +16,10 @@ def sum_of(*texts: str) -> str:
 
 
 def shared_sum(contents: Mapping[str, bytes | None]) -> str:
-    """Return the checksum of the files that both JVMs use. `contents` is keyed by path."""
+    """Return the checksum of the files that an app server's blue and green JVM have in common.
+
+    `contents` maps each file's path to its content.
+    """
     return sha256(b"".join(contents[path] or b"" for path in sorted(contents))).hexdigest()
 
 
@@ -25,7 +28,10 @@ def app_fingerprint(environment: str, properties: str, unit: str, release: str) 
 
 
 def write_fingerprint(files: Files, revision: str) -> None:
-    """Compute the fingerprint of the folder `revision`, and store it in that folder."""
+    """Compute and store the fingerprint of a revision (a release plus its settings).
+
+    `revision` is the path of the folder that holds the revision's files.
+    """
     environment, properties, unit = (files.text(f"{revision}/{name}") for name in REVISION_FILES)
     fingerprint = app_fingerprint(environment, properties, unit, files.line(f"{revision}/release"))
     files.write(f"{revision}/fingerprint", f"{fingerprint}\n")

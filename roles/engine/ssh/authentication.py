@@ -85,7 +85,10 @@ def inventory_key(data: Mapping[str, Any]) -> str:
 
 
 class Authentication:
-    """paramiko's `auth_strategy` for one connection. `data` holds pyinfra's ssh_* settings."""
+    """Authenticates one connection. An instance is passed to paramiko as `auth_strategy`.
+
+    `data` holds pyinfra's ssh_* settings for the host.
+    """
 
     def __init__(self, route: SshRoute, data: Mapping[str, Any]) -> None:
         self._route, self._data = route, data
@@ -96,8 +99,9 @@ class Authentication:
         if key := inventory_key(data):
             self._named_files = [key]
             return
-        # If no IdentityFile is configured, `ssh -G` lists ssh's default key files instead. Don't
-        # mistake these defaults for keys that the user has configured.
+        # Tell configured key files from ssh's defaults. `route.options` is the output of `ssh -G`,
+        # which lists the default files if no IdentityFile is configured. So a list that includes
+        # all of DEFAULT_KEYS is taken to mean that the user has configured no key.
         lists_defaults = set(DEFAULT_KEYS) <= set(route.options.get("identityfile", ()))
         files = route.paths("identityfile")
         self._named_files = [] if lists_defaults else files
@@ -137,12 +141,14 @@ class Authentication:
                     yield partial(transport.auth_publickey, user, each)
 
         yield "publickey", offers(self._first_keys(agent_keys))
-        # `auth_none` either logs the user in, or makes the server list its methods. The list avoids
-        # prompts for a method that the server doesn't accept.
+        # Find out which login methods the server accepts, so that the user isn't prompted in vain.
+        # `auth_none` tries to log in without credentials. A server that rejects this attempt
+        # responds with its list of methods.
         yield "password", iter([partial(transport.auth_none, user)])
         if password := self._data["ssh_password"]:
-            # Try the password once, with whichever of the two methods the server allows.
-            # `auth_password` falls back to keyboard-interactive by itself.
+            # Both methods share one iterator, so only one attempt is made with the configured
+            # password. `auth_password` works for both, because it falls back to
+            # keyboard-interactive.
             once = iter([partial(transport.auth_password, user, password)])
             yield from (("password", once), ("keyboard-interactive", once))
         yield "publickey", offers(self._unlocked_keys())
@@ -158,9 +164,10 @@ class Authentication:
         return os.environ.get(path, "") if path == "SSH_AUTH_SOCK" else path
 
     def _first_keys(self, agent_keys: Sequence[PKey]) -> Iterator[PKey]:
-        """Yield the keys to try before any password.
+        """Yield the keys to try before any password, starting with the configured keys.
 
-        Configured keys come first, because sshd disconnects after six rejected keys by default.
+        By default, sshd disconnects after six rejected keys. If an ssh-agent's other keys came
+        first, they could use up all six attempts.
         """
         yield from self._unencrypted_keys(self._named_files)
         named = {_fingerprint(file) for file in self._named_files if agent_keys}

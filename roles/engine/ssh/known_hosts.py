@@ -58,8 +58,8 @@ def known_hosts(files: Sequence[str]) -> KnownHosts:
     """Parse the given known_hosts files and the system-wide files, omitting revoked keys."""
     lines = [line.split() for file in (*files, *SYSTEM_KNOWN_HOSTS) for line in _lines(file)]
     revoked = {line[3] for line in lines if line[0] == "@revoked" and len(line) > 3}
-    # Skip all lines with an @ marker. Besides @revoked, the only marker is @cert-authority, which
-    # pyinfra doesn't support.
+    # Drop the revoked keys, and all lines that start with a marker such as @revoked. This also
+    # drops @cert-authority lines, because pyinfra doesn't support host certificates.
     named = [line for line in lines if not line[0].startswith("@") and revoked.isdisjoint(line)]
     return KnownHosts([entry for line in named for entry in _entry(line)])
 

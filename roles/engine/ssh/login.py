@@ -34,9 +34,10 @@ SSH_OPTIONS = {
     "ssh_known_hosts_file": "UserKnownHostsFile",
     "ssh_strict_host_key_checking": "StrictHostKeyChecking",
 }
-# The timeout for an ssh process. It exceeds the connection timeouts for the host and a jump host.
+# How long an ssh process may run before it is killed. The limit is longer than the connection
+# timeouts for the host and a jump host, so that ssh can report a failed connection itself.
 LIMIT_SECONDS = 30
-# The characters in a path that ssh interprets as a quote, escape, token, variable or pattern.
+# Matches the characters that have a special meaning in a path in ssh_config, such as % and *.
 SPECIAL = re.compile(r'["\\%$*?\[\n]')
 
 
@@ -61,12 +62,14 @@ def write_login(host: InventoryHost, config: Path, sudo_password: str | None = N
 def _render_config(host: InventoryHost, route: SshRoute, folder: Path) -> str:
     """Return an ssh_config that multiplexes one connection, with its control socket in `folder`."""
     lines = [
-        # Use the same host name as for pyinfra's connection, so that the same Host blocks of the
-        # user's ssh configuration apply.
+        # The kit also connects to this host through pyinfra. Use the same host name for both
+        # connections, so that both match the same Host blocks in the user's ssh configuration.
         f'Host "{route.name}"',
         *_options(host.data, folder),
-        # Multiplex only this host's connection. If the connection to a jump host were shared, one
-        # host's tunnel would depend on the ssh process of another host, which may exit first.
+        # Enable multiplexing in this Host block only, so that it doesn't apply to a jump host.
+        # Otherwise, the ssh processes of several hosts would share one connection to the jump host.
+        # When the process that opened that connection exited, the other hosts could lose their
+        # tunnels.
         "    ControlMaster auto",
         f"    ControlPath {folder}/%C",
         # Override options that the user may have configured for interactive logins.
@@ -76,8 +79,8 @@ def _render_config(host: InventoryHost, route: SshRoute, folder: Path) -> str:
         "Host *",
         *([] if can_prompt() or PROMPTS.answers else ["    BatchMode yes"]),
         "    LogLevel ERROR",
-        # Omit ConnectTimeout behind a jump host, where the timeout would include the time to log in
-        # to the jump host and to answer its prompts.
+        # Set ConnectTimeout only for direct connections. With a jump host, the timeout could expire
+        # while the user is still typing the password for the jump host.
         *([] if route.proxy_command else ["    ConnectTimeout 5"]),
         f'    Include "{_ssh_safe_path(route.configuration, folder)}"',
         *([] if host.data.get("ssh_config_file") else ["    Include /etc/ssh/ssh_config"]),
@@ -121,7 +124,8 @@ class SshLogin:
     route: SshRoute
     user: str | None
     config: Path
-    # Excluded from repr(), so that the output of a failed check doesn't show the password.
+    # Excluded from repr(), so that the password stays secret if a failure report prints this
+    # object.
     sudo_password: str | None = field(default=None, repr=False)
 
     def command(self, *options: str) -> list[str]:

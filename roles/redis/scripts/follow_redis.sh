@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Installs the service that closes an app's connections to former Redis primaries; removes it if
-# follower_unit_text is empty. The service needs the kernel option CONFIG_INET_DIAG_DESTROY, which
-# Debian and Ubuntu have.
+# Installs the follower service, which closes the app's connections to the former Redis primary after a failover. If
+# follower_unit_text is empty, the script uninstalls the service instead.
+# The service needs the kernel option CONFIG_INET_DIAG_DESTROY, which Debian and Ubuntu have.
 . engine/scripts/parts/common.sh
 wait_for_other_runs "$state" "$busy_timeout"
 if [ -z "$follower_unit_text" ]; then

@@ -30,9 +30,10 @@ WIDE = 180
 
 
 class NothingToExecuteError(CliError, PyinfraError):  # type: ignore[misc]
-    """Raised to print a result and exit pyinfra, even on success.
+    """Raised to print a command's result and exit pyinfra, even if the command has succeeded.
 
-    `status` and `backup` have no pyinfra operations, so they exit before the confirmation prompt.
+    `status` and `backup` do all their work while pyinfra is still planning. The exception stops
+    pyinfra before it prompts the user to confirm a plan that has no operations.
     """
 
     def __init__(self, output: str, advice: Sequence[str], is_for_machines: bool) -> None:
@@ -52,7 +53,8 @@ def show_status(run: Run) -> NoReturn:
     """Print the status and exit. The exit code is 1 if a host can't be read."""
     for member in run.cluster.members:
         run.facts_or_error(member)
-    # pyinfra calls this function once per host, but the result is cached and printed only once.
+    # pyinfra calls this function once per host. `_result` is cached, so every call raises the same
+    # exception. The status is printed only once.
     raise _result(run)
 
 
@@ -74,9 +76,10 @@ def _result(run: Run) -> NothingToExecuteError:
 
 
 def _with_reachability(run: Run, row: StatusRow, found: Found) -> StatusRow:
-    """Add a warning if this machine can't connect to a load balancer's port.
+    """Add a warning to a load balancer's row if this machine can't connect to the site's port.
 
-    The state isn't critical, because visitors on other networks may still be able to connect.
+    The problem counts as "warning" instead of "critical", because visitors on other networks may
+    still be able to connect.
     """
     if row.role != "lb" or health_of_row(run.cluster, row, found).outage:
         return row
@@ -114,7 +117,10 @@ def _page(run: Run, rows: Sequence[StatusRow], found: Found, locks: Iterable[str
 
 
 def _versions(rows: Sequence[StatusRow]) -> str:
-    """Return a line with the kit's version and the hosts last changed by a different version."""
+    """Return a line that shows the kit's version.
+
+    The line also names each host whose latest change was made by a different kit version.
+    """
     others = {row.host: row.kit_version for row in rows if row.kit_version not in (None, VERSION)}
     names = ", ".join(f"{host} with {version}" for host, version in others.items())
     return f"session-cluster {VERSION}{names and f'; last changed {names}'}"

@@ -27,7 +27,8 @@ def services(cluster: Cluster, member: Member) -> list[Service]:
     lbs = [lb.address for lb in cluster.every_lb]
     redis_clients = [each.address for each in (*cluster.every_app, *cluster.every_redis)]
     # The addresses that may connect to each port: [] allows everyone, and None allows no other
-    # host. A port without an entry raises a KeyError instead of being opened to everyone.
+    # host. The lookup below deliberately has no default. If a new port is missing from this table,
+    # the lookup raises KeyError instead of opening the port to everyone.
     sources: dict[str, list[str] | None] = {
         "http_port": [],
         "https_port": [],

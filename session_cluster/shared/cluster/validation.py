@@ -67,7 +67,7 @@ def build_settings(data: dict[str, Any]) -> Settings:
     settings = settings.model_copy(update=implied_settings(settings))
     if reason := contradiction(settings):
         raise RefusedError(reason)
-    # Read the property only to validate it: it raises RefusedError if the Actuator settings
+    # Validate the Actuator settings. Reading `settings.actuator` raises RefusedError if they
     # contradict each other.
     _ = settings.actuator
     if not settings.journey:
@@ -78,8 +78,8 @@ def build_settings(data: dict[str, Any]) -> Settings:
 def cluster_data(hosts: HostData) -> dict[str, Any]:
     """Merge the cluster's settings from the data of all hosts.
 
-    Keeps unknown keys, which are refused later. Raises RefusedError if two hosts have different
-    values for a setting.
+    The result includes unknown keys, so that `build_settings` can report them. Raises RefusedError
+    if two hosts have different values for a setting.
     """
     merged: dict[str, Any] = {}
     source: dict[str, str] = {}
@@ -100,7 +100,7 @@ def cluster_data(hosts: HostData) -> dict[str, Any]:
 
 
 def check_login(hosts: HostData, app_name: str) -> None:
-    """Refuse login data of the wrong type, and an app named like the SSH user."""
+    """Refuse sudo and shell settings of the wrong type, and an ssh_user that equals app_name."""
     for name, data in hosts.items():
         if error := shell_error(data):
             raise RefusedError(f"{name}: {error}")
@@ -127,7 +127,11 @@ def smoke_journey(data: Mapping[str, Any]) -> list[dict[str, object]] | None:
 
 
 def with_journey(data: Mapping[str, Any]) -> dict[str, Any]:
-    """Replace the legacy smoke_* settings with a journey. A custom `journey` takes precedence."""
+    """Return `data` with the legacy smoke_* settings converted to a `journey` setting.
+
+    If `data` already has a journey that differs from the sample app's journey, the smoke_* settings
+    are simply dropped.
+    """
     journey = smoke_journey(data)
     if journey is None:
         return dict(data)

@@ -31,8 +31,8 @@ from session_cluster.shared.run.run import Run
 # The timeout for reading the hosts' facts at the end of the run. The timeout is needed because the
 # run may have failed on a host that no longer responds.
 WAIT_SECONDS = 15
-# How long to wait for requests that are still open at the end, such as requests that nginx delayed
-# during a restart.
+# How long to wait at the end of the run for unfinished requests, such as requests that nginx
+# delayed during a restart. A request appears in the access log only after it has finished.
 OPEN_SECONDS = 5
 NEW_SITE = "The site is new, so there are no requests or sessions to compare."
 
@@ -75,8 +75,8 @@ def _facts_now(run: Run) -> dict[Member, HostFacts]:
 
 def _read_log(run: Run, lb: Member, began: float) -> tuple[ClassifiedRequests | None, list[str]]:
     """Return a load balancer's requests during the run, and descriptions of gaps in its log."""
-    # The initial facts hold the log's position at the start of the run. Without that position,
-    # older requests would be counted too, so report the requests as unknown.
+    # Report the requests as unknown if the load balancer's facts weren't read at the start of the
+    # run. Only those facts record where the run's requests begin in the access log.
     if not (first := run.first_facts.get(lb)):
         return None, [f"on {lb.name}"]
     settings, log = run.settings, AccessLog(run, lb, first.log_end)
@@ -117,8 +117,9 @@ def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
             0,
             *(each.process for each in after.slots),
         )
-        # A JVM may also be gone because it has finished draining, which is no crash. The host stops
-        # a slot that has no sessions left as soon as the run releases the deploy lock.
+        # Don't count a JVM that has finished draining as crashed. As soon as the run releases the
+        # deploy lock, the host itself stops a draining JVM that has no sessions left. That JVM may
+        # therefore be gone before the final facts are read.
         has_drained = any(
             each.name == old.name and each.state == "empty" and not each.lost
             for each in after.slots
@@ -148,9 +149,11 @@ def _format_total(counts: Sequence[int | None]) -> str:
 
 
 def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
-    """Count the sessions on draining slots that run an old revision or that this run replaced.
+    """Count the sessions still on the old release. None in the result is an unknown count.
 
-    A revision is a release plus its settings. None in the result is an unknown count.
+    The sessions of a draining slot count in two cases. Either the slot's JVM was the active JVM
+    when the run began, or the slot has a different revision (a release plus its settings) from the
+    active slot.
     """
     counts, drains_redis = list[int | None](), False
     for server in run.cluster.app:
@@ -158,8 +161,8 @@ def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
         slot, active = facts.slot("draining"), facts.slot("active")
         is_replaced = bool(slot.process) and slot.process == earlier.process
         is_old = is_replaced or slot.revision != active.revision
-        # The kit can't count the sessions of an unreadable host, or of the old app of a hand-made
-        # site that the kit is taking over.
+        # The count is unknown if the host couldn't be read. The count is also unknown if the host
+        # has `old_apps`, which are the apps of a hand-made site that the kit is taking over.
         if facts == HostFacts() or facts.old_apps:
             counts.append(None)
         elif is_old and slot.profile.saves_sessions:
@@ -175,8 +178,9 @@ def _left_in_redis(run: Run, measured: Measured) -> int | None:
 
     def with_latest_count(member: Member) -> HostFacts:
         before, after = measured.before[member], measured.after[member]
-        # If the run has reconfigured Redis, the new count may be for a different namespace, so use
-        # the count from before the run.
+        # Fall back to the count from before the run if there is no new count, or if Redis's
+        # configuration has changed. After such a change, the new count may cover a different Spring
+        # Session namespace, and so miss the sessions that were left behind.
         if after.sessions_in_redis is None or after.redis_files != before.redis_files:
             return before
         return replace(before, sessions_in_redis=after.sessions_in_redis)
@@ -238,9 +242,9 @@ def sentence(run: Run, measured: Measured) -> str:
     if is_adopting or run.settings.release == ORIGINAL:
         gaps.append("for the old site")
     uncounted = [None for slot in crashed if slot.profile.saves_sessions and not slot.is_shared]
-    # The `drill` command causes failures on purpose, and has already reported how many requests of
-    # its test visitors failed. This summary doesn't count those requests. Without this note, "0
-    # failed" would seem to contradict those reports.
+    # After the `drill` command, state that the summary excludes the drill's test requests. The
+    # drill causes outages on purpose, and has already printed how many of its test requests failed.
+    # An unexplained "0 failed" in the summary would seem to contradict that output.
     left_out = " That leaves out the drill's own visitors." if record.exercises else ""
     return (
         f"Requests: {_requests(measured.visited, gaps)}. "

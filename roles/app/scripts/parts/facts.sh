@@ -1,8 +1,10 @@
 # shellcheck shell=sh disable=SC2154
-# Prints the facts about an app server's user and Java, which roles/app/facts.py parses. The agent (the kit's Python
-# code on the host) prints the facts about the slots, revisions and releases.
+# Prints facts about the app's system user and the installed Java versions, which roles/app/facts.py parses. The facts
+# about the app's JVM instances and releases come from the agent (the kit's Python code on the host).
 
-print_javas() { # also sets `java` to the executable in the app's unit, or else to the configured executable
+# Prints the installed Java versions. Also sets `java` to the executable that the systemd unit of the app starts. If
+# there is no such executable, `java` is the executable that the settings select.
+print_javas() {
     java=$(desired_java "$java_command" "$java_package")
     version=
     [ -z "$java" ] || { version=$(version_of_java "$java") && printf 'java %s\njava_version %s\n' "$java" "$version"; }

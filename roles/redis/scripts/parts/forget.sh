@@ -5,9 +5,12 @@
 # `client` is $redis_cli with its options. No option or key contains a space, so word splitting is safe.
 delete_key() { printf '%s' "$1" | $client -x del; }
 
-# Spring Session's indexed repository has an additional `expires` key for each session. When that key is deleted, the
-# app reads the session and removes it from the index by user name. The session must still exist at that moment, so it
-# gets a short TTL. A session without an `expires` key is deleted at once.
+# Deletes each session in `keys`. An ordinary session is deleted at once.
+#
+# A session of Spring Session's indexed repository gets a short TTL instead. Such a session has an additional `expires`
+# key, which this function deletes first. Redis notifies the app of that deletion. The app then reads the session, in
+# order to remove it from the index of sessions by user name. If the session were already gone, the index entry would
+# remain.
 forget_sessions() {
     for key in $keys; do
         case $(delete_key "${key%:*}:expires:${key##*:}") in

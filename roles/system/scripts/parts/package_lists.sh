@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
 # Refreshes apt's package lists once no other process uses apt or dpkg; needs common.sh.
 interval=0.2
-# The script waits for these locks itself, because apt's DPkg::Lock::Timeout covers only the two locks of dpkg.
+# The lock files of apt and dpkg, which this script polls until all are free. The apt option DPkg::Lock::Timeout is not
+# enough, because it waits only for the two locks in /var/lib/dpkg.
 lists_lock=/var/lib/apt/lists/lock
 locks="$lists_lock /var/cache/apt/archives/lock /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock"
 

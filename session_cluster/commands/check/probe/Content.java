@@ -17,7 +17,10 @@ import java.util.function.Predicate;
 import org.springframework.beans.BeanUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Computes checksums of an object graph, one per field. Equal content has equal checksums in every JVM. */
+/**
+ * Computes checksums of an object graph, to detect changes. Each declared field, such as Cart.items, gets one checksum
+ * that covers all instances of its class. Equal content has equal checksums in every JVM.
+ */
 class Content {
 
     private static final int MAX_GRAPH_OBJECTS = 200_000;
@@ -48,8 +51,9 @@ class Content {
     }
 
     /**
-     * Returns the first field, in traversal order, whose checksum differs from `before`. Returns "" if nothing has
-     * changed, or if the root value has changed directly (for example, a list that gained an element).
+     * Returns the name of the first field, in traversal order, whose checksum differs from `before`. Returns "" if
+     * nothing has changed. The result is also "" for a change outside any field, as when the root value is a list that
+     * has gained an element.
      */
     String changedField(Content before) {
         return sums.keySet().stream()

@@ -4,15 +4,17 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 
 /**
- * A reason why a session would not work as before in another JVM. The message is worded to follow "because", and ends
- * with the remedy. It names classes and fields, but never contains a visitor's data.
+ * A reason why a session would not work as before in another JVM. The message has the form "reason. Remedy". The reason
+ * starts in lower case, because it is printed after the word "because". The message names classes and fields, but never
+ * contains a visitor's data.
  */
 final class Obstacle extends IOException {
 
     enum Kind {
         // An attribute can't be copied, or its copy would lose data.
         INCOMPLETE,
-        // The copy is complete, but loses its link to state outside the session.
+        // The session can be copied in full, but depends on state outside the session. An example is an object that
+        // several sessions share, of which each session would get a separate copy.
         DETACHED,
         NO_ROOM,
     }
@@ -41,7 +43,8 @@ final class Obstacle extends IOException {
     }
 
     static Obstacle changedByRedis(String type, String place, String remedy) {
-        // Don't advise "Make it Serializable" for a value that Java has just serialized.
+        // Replace the usual remedy for Java serialization, "Make it Serializable". This value is serializable already,
+        // but differs after it has been deserialized.
         return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would be altered by storing it in Redis",
                 remedy.equals(FOR_JAVA) ? "Save it in writeObject and restore it in readObject, or keep it out of the session" : remedy);
     }

@@ -6,9 +6,10 @@ import java.util.Set;
 import org.apache.catalina.Session;
 
 /**
- * A request during a handover, in which the old and the new JVM share their sessions through files. Only the JVM with a
- * session's turn (a lock between the JVMs) may use that session. The request holds the turn for its whole duration, and
- * writes the session's file before the response is sent.
+ * A request that is served during a handover, which moves in-memory sessions from the old JVM to the new JVM. During
+ * the handover, both JVMs share the sessions through files. Each session has a file lock, called its turn, and only the
+ * JVM that holds the turn may use the session. The request holds the turn for its whole duration, and writes the
+ * session's file before the response is sent.
  */
 final class SharedRequest {
 
@@ -26,8 +27,9 @@ final class SharedRequest {
     }
 
     /**
-     * Holds the session's turn until the request ends. No waiting is needed, because either this JVM already has the
-     * turn, or the other JVM doesn't know the ID yet.
+     * Takes the session's turn, without waiting, and holds it until the request ends. The other JVM is not expected to
+     * have the turn. For an existing session, this JVM has acquired the turn before this call. For a new session ID,
+     * the other JVM doesn't know the ID yet.
      */
     synchronized void hold(String id) {
         if (!hasEnded && SessionFolder.isUsableId(id) && !turns.contains(id) && sessions.turns.tryToBegin(id)) {
