@@ -14,12 +14,12 @@ from roles.engine.spelling import percent_encoded
 CONTEXT_PATH = "server.servlet.context-path"
 SERVLET_PATH = "spring.mvc.servlet.path"
 PORT = "management.server.port"
-OWN_CONTEXT_PATH = "management.server.base-path"
+MANAGEMENT_CONTEXT_PATH = "management.server.base-path"
 ADDRESS = "management.server.address"
 BASE_PATH = "management.endpoints.web.base-path"
 # The Spring properties that change the URL of the health checks. `find_actuator` doesn't read the
 # app's JAR, so a value that is set inside the JAR needs to be copied into the kit's settings.
-HEALTH_URL_PROPERTIES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)
+HEALTH_URL_PROPERTIES = (CONTEXT_PATH, SERVLET_PATH, PORT, MANAGEMENT_CONTEXT_PATH, BASE_PATH)
 LOOPBACK = "127.0.0.1"
 # The accepted values of management.server.address. The health checks connect to Actuator's separate
 # port through the loopback address, so Actuator must listen on that address.
@@ -86,7 +86,7 @@ def find_actuator(
     has_own_port = port not in (None, app_port)
     base_path = _path(properties, BASE_PATH, "/actuator")
     site = _path(properties, CONTEXT_PATH) + _path(properties, SERVLET_PATH)
-    prefix = _path(properties, OWN_CONTEXT_PATH) if has_own_port else site
+    prefix = _path(properties, MANAGEMENT_CONTEXT_PATH) if has_own_port else site
     # If readiness_path is one of Actuator's health endpoints, take the prefix from readiness_path
     # instead. For example, /shop/actuator/health has the prefix /shop. The prefix computed above
     # can be wrong, because `properties` doesn't include a context path that is set inside the JAR.

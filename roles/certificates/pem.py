@@ -57,11 +57,11 @@ def chain_in(content: bytes, key: bytes) -> bytes:
     except ValueError:
         return b"".join(blocks) or content
     wanted = public_key_of(key)
-    own = next((each for each in rest if certified_key(each) == wanted), rest[0])
-    chain, rest = [own], [each for each in rest if each != own and _is_ca(each)]
-    while after := next((each for each in rest if has_issued(each, chain[-1])), None):
-        chain.append(after)
-        rest.remove(after)
+    leaf = next((each for each in rest if certified_key(each) == wanted), rest[0])
+    chain, rest = [leaf], [each for each in rest if each != leaf and _is_ca(each)]
+    while next_issuer := next((each for each in rest if has_issued(each, chain[-1])), None):
+        chain.append(next_issuer)
+        rest.remove(next_issuer)
     # If an issuer was found, the remaining CA certificates are unrelated and are dropped.
     kept = chain if len(chain) > 1 else [*chain, *rest]
     return b"".join(each.public_bytes(Encoding.PEM) for each in kept)

@@ -89,13 +89,13 @@ def request_from_ca(run: CertificateRun, member: Member) -> Commands:
     if settings.tls != "acme":
         return
     facts = run.facts(member)
-    asks = needs_acme_certificate(settings, facts, datetime.now(UTC))
-    if not asks and is_renewed(facts, hook_sum(paths)):
+    needs_certificate = needs_acme_certificate(settings, facts, datetime.now(UTC))
+    if not needs_certificate and is_renewed(facts, hook_sum(paths)):
         return
-    moves = facts.acme is not None and facts.acme.directory != settings.acme_url
+    changes_ca = facts.acme is not None and facts.acme.directory != settings.acme_url
     variables = {
-        "asks": "yes" if asks else "",
-        "moves": "yes" if moves else "",
+        "asks": "yes" if needs_certificate else "",
+        "moves": "yes" if changes_ca else "",
         "directory": settings.acme_url,
         "email": settings.acme_email,
         "names": " ".join(settings.server_names),

@@ -47,11 +47,11 @@ def redis_share_mb(
         return redis_memory_mb(memory_mb, configured, found_mb)
     percent = DEFAULT_PERCENT
     if member in group.every_client:
-        left = 100 - SPARE_PERCENT - group.settings.app_heap_percent
-        percent = max(LEAST_PERCENT, min(percent, left))
+        available_percent = 100 - SPARE_PERCENT - group.settings.app_heap_percent
+        percent = max(LEAST_PERCENT, min(percent, available_percent))
     wanted = redis_memory_mb(memory_mb, percent, found_mb)
-    most = redis_memory_mb(memory_mb, DEFAULT_PERCENT, found_mb)
-    return min(max(wanted, found_mb or 0), most)
+    ceiling_mb = redis_memory_mb(memory_mb, DEFAULT_PERCENT, found_mb)
+    return min(max(wanted, found_mb or 0), ceiling_mb)
 
 
 def planned_room_kb(group: RedisGroup, member: Member, facts: RedisFacts) -> int | None:

@@ -23,7 +23,7 @@ INNERMOST_GROUP = re.compile(r"(?<!\\)\((?:\?:|\?P?<\w+>)?([^()|]*)[^()]*\)")
 ANY_TEXT = re.compile(r"(?:(?<!\\)\.|\\w|\[[^]]*\])[*+]")
 RATE = re.compile(r"rate=([1-9]\d{0,8})r/([sm])")
 # The special status that makes nginx close the connection without sending a response.
-CLOSES = 444
+CLOSE_CONNECTION_STATUS = 444
 
 
 def harmless_requests(location: Directive) -> list[tuple[str, str]]:
@@ -37,19 +37,19 @@ def harmless_requests(location: Directive) -> list[tuple[str, str]]:
     path = _example(text) if modifier.startswith("~") else text
     if not path.startswith("/"):
         return []
-    is_passed_on = bool(location.named("proxy_pass"))
+    is_proxied = bool(location.named("proxy_pass"))
     if modifier == "=":
-        is_nginxs = not is_passed_on and not location.named("rewrite", "try_files")
-        return [("GET" if is_nginxs else "OPTIONS", _encoded(path))]
+        is_served_by_nginx = not is_proxied and not location.named("rewrite", "try_files")
+        return [("GET" if is_served_by_nginx else "OPTIONS", _encoded(path))]
     made_up = path if MADE_UP in path else f"{path.removesuffix('/')}/{MADE_UP}"
     if modifier.startswith("~") and not matches_pattern(location, path):
         return []
     # Send no GET if a proxied location has a `rewrite` whose target contains no variable. Such a
     # rewrite could turn the made-up path into the path of a real endpoint with side effects.
-    is_fixed = is_passed_on and any(
+    has_fixed_rewrite = is_proxied and any(
         "$" not in "".join(r.values[1:]) for r in location.named("rewrite")
     )
-    if is_fixed or (modifier.startswith("~") and not matches_pattern(location, made_up)):
+    if has_fixed_rewrite or (modifier.startswith("~") and not matches_pattern(location, made_up)):
         return [("OPTIONS", _encoded(path))]
     return [("GET", _encoded(made_up)), ("OPTIONS", _encoded(path))]
 
@@ -120,7 +120,7 @@ class NginxConfiguration:
         interval = max((self._intervals.get(zone, 0) for zone in zones), default=0)
         statuses = (each.value for each in block.inherited("limit_req_status"))
         status = next((int(each) for each in statuses if each.isdecimal()), 503)
-        return RateLimit(interval, NO_RESPONSE if status == CLOSES else status)
+        return RateLimit(interval, NO_RESPONSE if status == CLOSE_CONNECTION_STATUS else status)
 
 
 def _zone(directive: Directive) -> str:

@@ -74,8 +74,8 @@ def read_key(file: str, passphrase: str = "") -> PKey | None:
 def _fingerprint(file: str) -> str:
     """Return the fingerprint of the key in a file. ssh-keygen needs no passphrase for that."""
     with suppress(OSError, IndexError):
-        ended = subprocess.run(["ssh-keygen", "-lf", file], capture_output=True, check=False)
-        return ended.stdout.split()[1].decode()
+        result = subprocess.run(["ssh-keygen", "-lf", file], capture_output=True, check=False)
+        return result.stdout.split()[1].decode()
     return ""
 
 

@@ -60,8 +60,8 @@ def known_hosts(files: Sequence[str]) -> KnownHosts:
     revoked = {line[3] for line in lines if line[0] == "@revoked" and len(line) > 3}
     # Drop the revoked keys, and all lines that start with a marker such as @revoked. This also
     # drops @cert-authority lines, because pyinfra doesn't support host certificates.
-    named = [line for line in lines if not line[0].startswith("@") and revoked.isdisjoint(line)]
-    return KnownHosts([entry for line in named for entry in _entry(line)])
+    usable = [line for line in lines if not line[0].startswith("@") and revoked.isdisjoint(line)]
+    return KnownHosts([entry for line in usable for entry in _entry(line)])
 
 
 def _lines(file: str) -> Iterator[str]:

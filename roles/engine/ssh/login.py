@@ -145,8 +145,8 @@ class SshLogin:
         if sudo and self.sudo_password:
             shell, script = f"{SUDO_WITH_PASSWORD} /bin/sh -s", f"{self.sudo_password}\n{script}"
         command = [*self.command(), shell]
-        ended = subprocess.run(command, input=script.encode(), capture_output=True, check=False)
-        return ended.stdout.decode(errors="replace").splitlines()
+        result = subprocess.run(command, input=script.encode(), capture_output=True, check=False)
+        return result.stdout.decode(errors="replace").splitlines()
 
     def hang_up(self) -> None:
         self.run("-O", "exit")
@@ -171,8 +171,10 @@ class SshLogin:
             output.seek(0)
             # Fall back to the exit status, because ssh can fail without any output if its
             # ProxyCommand exits early.
-            said = " ".join(output.read().split()) or f"ssh ended with status {process.returncode}"
-            return said if process.returncode else None
+            message = (
+                " ".join(output.read().split()) or f"ssh ended with status {process.returncode}"
+            )
+            return message if process.returncode else None
 
 
 def _wait_or_kill(process: "subprocess.Popen[bytes]") -> bool:

@@ -26,7 +26,7 @@ from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.run.run import Run
 
 # The output width when stdout isn't a terminal. It is large so that the table's cells don't wrap.
-WIDE = 180
+NON_TERMINAL_WIDTH = 180
 
 
 class NothingToExecuteError(CliError, PyinfraError):  # type: ignore[misc]
@@ -99,7 +99,7 @@ def show_backup(stored: BackupHosts) -> NoReturn:
 
 def _page(run: Run, rows: Sequence[StatusRow], found: Found, locks: Iterable[str]) -> str:
     is_terminal = sys.stdout.isatty()
-    console = Console(width=None if is_terminal else WIDE, force_terminal=is_terminal)
+    console = Console(width=None if is_terminal else NON_TERMINAL_WIDTH, force_terminal=is_terminal)
     with console.capture() as capture:
         console.print(status_table(rows))
         if backup := backup_warning(run.cluster, found):

@@ -54,8 +54,8 @@ def services(cluster: Cluster, member: Member) -> list[Service]:
             for p in (own.public_ports if own else ())
             if p not in known
         ]
-        vrrp, runs = f"ip/{PROTOCOLS['vrrp']}", bool(cluster.settings.virtual_ip)
-        found.append(Service("VRRP", vrrp, lbs if len(lbs) > 1 else None, runs))
+        vrrp, uses_vrrp = f"ip/{PROTOCOLS['vrrp']}", bool(cluster.settings.virtual_ip)
+        found.append(Service("VRRP", vrrp, lbs if len(lbs) > 1 else None, uses_vrrp))
     return found
 
 

@@ -80,15 +80,15 @@ def _read_log(run: Run, lb: Member, began: float) -> tuple[ClassifiedRequests | 
     if not (first := run.first_facts.get(lb)):
         return None, [f"on {lb.name}"]
     settings, log = run.settings, AccessLog(run, lb, first.log_end)
-    still = log.open_requests((settings.app_port, settings.second_port), OPEN_SECONDS)
-    if still.nginx_seconds is None or (requests := log.read()) is None:
+    unfinished = log.open_requests((settings.app_port, settings.second_port), OPEN_SECONDS)
+    if unfinished.nginx_seconds is None or (requests := log.read()) is None:
         return None, [f"on {lb.name}"]
     log.position = first.log_end
     earlier = (needs_earlier_requests(requests) and log.read(BASELINE_BYTES)) or []
     gaps = []
-    if count := len(still.waits) + still.held:
+    if count := len(unfinished.waits) + unfinished.held:
         gaps.append(f"for {count} still open on {lb.name}")
-    if first.upstream and still.nginx_seconds < int(time() - began) - 1:
+    if first.upstream and unfinished.nginx_seconds < int(time() - began) - 1:
         gaps.append(f"while nginx was down on {lb.name}")
     refusing = record_of(run).refusing
     return classify_requests(requests, earlier, began, settings.removed_pages, refusing), gaps
@@ -104,9 +104,9 @@ def measure(run: Run, changed_or_failed: bool, began: float) -> Measured:
     last = _facts_now(run) if changed_or_failed else first
     before, after = ({m: each.get(m, HostFacts()) for m in run.members} for each in (first, last))
     lbs = run.cluster.lb if changed_or_failed else ()
-    read = Group().map(lambda lb: _read_log(run, lb, began), lbs)
-    logs = {lb: visited for lb, (visited, _) in zip(lbs, read, strict=True)}
-    return Measured(before, after, logs, [gap for _, gaps in read for gap in gaps])
+    logs_and_gaps = Group().map(lambda lb: _read_log(run, lb, began), lbs)
+    logs = {lb: visited for lb, (visited, _) in zip(lbs, logs_and_gaps, strict=True)}
+    return Measured(before, after, logs, [gap for _, gaps in logs_and_gaps for gap in gaps])
 
 
 def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
