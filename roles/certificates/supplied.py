@@ -27,7 +27,8 @@ TLS_CIPHERS = ":".join(
 def supplied_certificate(settings: CertificateSettings) -> bytes | None:
     """Return the key and the certificate as one file; None if they aren't on this machine.
 
-    With one file, nginx never combines an old certificate with a new key.
+    A single file lets the kit replace both at once. With two files, nginx could reload between the
+    two updates, and combine an old certificate with a new key.
     """
     if settings.tls != "files" or settings.has_certificate_on_hosts:
         return None

@@ -25,7 +25,8 @@ ERROR = re.compile(r"^(?:--> (?:pyinfra error: )?|Error: )", re.MULTILINE)
 def find_inventory(typed: str) -> str:
     """Return the path of an inventory; raises RefusedError if there is no such file.
 
-    A symlink is not resolved, because the link's name and folder select the files in group_data/.
+    A symlink is not resolved. pyinfra chooses the group_data/ files by the inventory's name and
+    folder, so the link's target could get different settings than the link.
     """
     path = typed if "\0" in typed else expanduser(typed)
     if isfile(path):

@@ -88,9 +88,9 @@ class FirewallAction(StrEnum):
 def _rules(run: FirewallRun, member: Member, services: Sequence[Service]) -> list[str]:
     """Return the app's rules for a host, or an empty list if the host needs none.
 
-    A host that is shared with other apps gets this app's rules even if it has no firewall yet.
-    Otherwise another app with firewall="auto" would never enable the firewall, because that mode
-    requires a rules file from every other app on the host.
+    A host that is shared with other apps gets this app's rules even if the host has no firewall
+    yet. One of the other apps may want to enable the firewall later. With firewall="auto", that app
+    does so only if all other apps have a rules file, because an app without rules would be blocked.
     """
     facts = run.facts(member)
     others_need_them = run.settings.firewall != "off" and facts.firewall.other_apps
@@ -103,7 +103,7 @@ def _rules(run: FirewallRun, member: Member, services: Sequence[Service]) -> lis
 def rules_during_rollout(found: FoundFirewall, wanted: Sequence[str]) -> list[str]:
     """Return the rules that apply during the rollout: the installed rules plus the wanted ones.
 
-    A host without a firewall keeps its rules file unchanged, because it allows every connection.
+    A host without a firewall already accepts every connection, so no rules are added for that host.
     """
     if found.files is None or set(wanted) <= set(found.rules):
         return list(found.rules)

@@ -10,7 +10,8 @@ from roles.site import RedisConnection
 # connecting to one of several Redis hosts. group_data/app.py explains the values.
 TIMEOUT = 2500
 CONNECT_TIMEOUT, CONNECT_TIMEOUT_OF_SEVERAL = 1300, 600
-# A JVM's first TLS connection is slow, because the JVM must first load everything that TLS needs.
+# The default connect timeout with TLS. It is longer because a JVM must load everything that TLS
+# needs during its first connection.
 CONNECT_TIMEOUT_OF_TLS = 2500
 
 

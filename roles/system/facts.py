@@ -105,8 +105,8 @@ class SystemFacts:
     lock_age: int = number(0)
     # The version of the kit that last changed the host, if the audit log has it.
     kit_version: str | None = text()
-    # The format version of the kit's state on the host, or 0 if the host stores no version. Formats
-    # before 3 didn't store their version.
+    # The format version of the kit's state files on the host, or 0 if the host stores no version.
+    # The version has been stored only since format 3, so older formats also appear as 0.
     host_format: int = number(0)
     # The checksum of the file that excludes the site's services from needrestart.
     needrestart: str | None = text()

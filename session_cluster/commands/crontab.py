@@ -31,8 +31,8 @@ def backup_line(hour: int, minute: int, folder: str, inventory: str, age: str | 
         command = f'PATH="$PATH":{shlex.quote(os.path.dirname(age))} {command}'
     # cron mails any output, so print the output only if the backup fails.
     quiet = f'output=$(cd {shlex.quote(folder)} && {command} 2>&1) || echo "$output"'
-    # Escape %, which cron reads as a line break. Also put empty quotes after each backslash,
-    # because some cron versions read two adjacent backslashes as one.
+    # Escape %, which cron reads as a line break. Some cron versions also reduce two adjacent
+    # backslashes to one. To keep backslashes apart, follow each with '', which the shell removes.
     line = f"{minute} {hour} * * * " + quiet.replace("\\", "\\''").replace("%", r"\%")
     if "\n" in line or len(os.fsencode(line)) > LONGEST_LINE:
         raise RefusedError(

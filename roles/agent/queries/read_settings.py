@@ -8,9 +8,10 @@ from roles.agent.slots.layout import Layout
 
 
 class SettingsQuery(NamedTuple):
-    """The name of a stored revision (a release plus its settings).
+    """Selects the settings to print.
 
-    An empty name selects the installed files, including any manual edits.
+    `revision` names a stored revision (a release plus its settings). If `revision` is empty, the
+    currently installed files are printed, including any manual edits.
     """
 
     revision: str

@@ -1,7 +1,9 @@
 """Moves sessions from Redis into a JVM's memory, when the session profile becomes `sticky`.
 
+The main functions are:
+
 assign         gives the server its share of the sessions, defined by prefixes of their IDs
-move           the new slot (JVM instance) fetches that share through the old slot that uses Redis
+move           makes the new slot (JVM instance) fetch that share from Redis, via the old slot
 order_export   for a restart in place, tells the old JVM to move the share into a file at shutdown
 
 In a "restart in place", the old JVM stops before the new JVM starts.

@@ -2,14 +2,15 @@
 
 The state folder contains:
 
-revisions/NAME/  environment, properties, unit, release and fingerprint; optionally the journey
-                 (scripted test requests), migrations, their locations, and the cookie's name
+revisions/NAME/  one revision, as the files environment, properties, unit, release and fingerprint.
+                 Optional files hold the journey (scripted test requests), the database migrations,
+                 the locations of the migration scripts, and the session cookie's name.
 healthy          a link to the last revision that passed the health checks
 history          the revisions' names in the order of their deploys
 rolled-back      the revisions that were rolled back
-previous         the revision before the last change
-before/          history, rolled-back and previous as they were before the last change, to undo it
-moved            exists until the command that made the last change has finished
+previous         the revision that `healthy` pointed to before its last change
+before/          copies of `history`, `rolled-back` and `previous`, for undoing that change
+moved            a marker file, which exists until the command that changed `healthy` has finished
 
 A release is completely unpacked if it has the file SHA256SUMS, which release.sh writes last.
 """
@@ -141,7 +142,11 @@ def newest_revisions(history: list[str], release_count: int) -> list[str]:
 
 
 def remove_old(files: Files, layout: Layout, keep_releases: int) -> None:
-    """Delete old revisions except the running and the previous one, and then unused releases."""
+    """Delete old revisions, and then the releases that are no longer used.
+
+    The revisions of the newest `keep_releases` releases are kept. So are the revisions that
+    `healthy` and `previous` name.
+    """
     kept = newest_revisions(read_list(files, layout, "history"), keep_releases)
     kept += [healthy_revision(files, layout), *read_list(files, layout, "previous")]
     _remove_folders(files, layout.revisions, kept)

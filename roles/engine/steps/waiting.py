@@ -20,14 +20,15 @@ LOCK_POLL_SECONDS = 1
 
 
 class LockTimeout:
-    """A run's deadline for getting the deploy lock, which starts with the first call of `wait`.
+    """Limits how long a run waits for the deploy lock, counted from the first call of `wait`.
 
-    The same deadline covers all hosts, and the waits both before and after planning.
+    A run may wait for several hosts, and may wait both before and after it plans its changes. All
+    of these waits share one deadline.
     """
 
     def __init__(self, seconds: int) -> None:
         self.seconds = seconds
-        # The timeout in seconds once it has expired, and 0 before then.
+        # How many seconds the run waited before it gave up; 0 if the run hasn't timed out.
         self.timed_out_after = 0
         self._until: float | None = None
         self._logged = set[str]()
@@ -108,8 +109,9 @@ class LockAcquirer:
         """
         first = self.run.members[0]
         if self._first is None:
-            # Lock the first host in a new greenlet. pyinfra's pool may be full of other hosts'
-            # steps, which all wait for this result.
+            # Whichever host's step gets here first starts a greenlet that locks the first host.
+            # Leaving this to the first host's own step could deadlock. The other hosts' steps could
+            # fill pyinfra's pool while they wait, and the first host's step would never start.
             self._first = spawn(self._take, first)
         result = self._first.get()
         if member == first:

@@ -40,8 +40,9 @@ REPLY_SECONDS = 60
 # JVM options to omit, because they can name files on the real servers, or ports that two local
 # instances can't share.
 SERVER_ONLY_OPTIONS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
-# These network exceptions don't always name the unreachable address. If the log also shows an error
-# of a database driver, `last_error` adds the database's address to the message.
+# UNREACHABLE matches network exceptions, whose messages don't always name the address. If the log
+# also matches DRIVER_ERROR, `last_error` assumes that the database is unreachable, and adds the
+# database's address to the message.
 UNREACHABLE = re.compile(r"java\.net\.(Connect|NoRouteToHost|SocketTimeout|UnknownHost)Exception")
 DRIVER_ERROR = re.compile(r"SQL\w*Exception|SQLServerException|CommunicationsException")
 REJECTED_HISTORY = re.compile(r"FlywayValidateException|liquibase.*ValidationFailedException")

@@ -5,9 +5,13 @@ instances, blue or green). A run of the kit may be killed after any step, so eac
 invariants:
 1. Every nginx backend is running, has a fallback, or is held (nginx delays its requests).
 2. No visitor reaches a revision that hasn't passed its health checks.
-3. No session ends unless the plan has counted it.
+3. No session ends unless the plan reports the loss in `Plan.losses`.
 4. A session that has ended never becomes valid again.
-5. No visitor reaches the previous revision while a run carries out a breaking migration.
+5. No visitor reaches the previous revision while a run carries out a database migration that
+   breaks that revision.
+
+A slot's session profile determines where its sessions are: in memory (`sticky`) or in Redis
+(`clustered`).
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -79,13 +83,13 @@ class Planner:
     def __init__(self, site: Site, goal: Goal) -> None:
         self.site, self.goal, self.plan = site, goal, Plan()
         self.slots = {slot.key: slot for slot in site.slots}
-        # The backends that each load balancer will have. The set has one entry if they all agree.
+        # The load balancers' backend lists after the steps added so far. The set has a single entry
+        # if all load balancers have the same list.
         self.loaded = set(site.loaded)
         # The slots that are stopped for a migration, with their sessions saved and requests held.
         self.paused = set[str]()
-        # For each slot that restarts in place to change from Redis to in-memory sessions: the
-        # slot's state after the restart, by slot key. nginx routes by that state even before the
-        # restart; see `_route_ahead_of_export`.
+        # The future state of each slot that restarts in place from `clustered` to `sticky`, by slot
+        # key. nginx already routes requests by that future state before the slot restarts.
         self.successors: dict[str, Slot] = {}
         for slot in self._slots_in_state("active"):
             if slot.server in goal.failing:
@@ -102,8 +106,9 @@ class Planner:
     def free_slots(self) -> None:
         """Stop the draining slots that block the rollout, if their visitors don't need them."""
         if self.goal.suspends:
-            # A reboot during a handover (the move of in-memory sessions to the active JVM) would
-            # lose sessions. Stopping the draining slot completes the handover first.
+            # The server is about to be patched, and may reboot. A reboot would lose sessions if a
+            # handover (the move of in-memory sessions to the active JVM) were still in progress. So
+            # stop the draining slot now, which completes the handover.
             draining = self._slots_in_state("draining", self.goal.suspends)
             self._stop([slot for slot in draining if slot.is_shared])
         # If the active JVM has crashed and the draining JVM serves its visitors, make the draining
@@ -155,8 +160,8 @@ class Planner:
         if self.goal.draining != "keep":
             self._share(self._slots_in_state("draining"))
         elif not self.goal.lingers:
-            # If `until` is set, an earlier run has already left the slot to drain. Don't try to
-            # hand that slot's sessions over now.
+            # Hand over only the sessions of slots that have no drain deadline (`until`) yet. If a
+            # slot has a deadline, an earlier run has already decided to let that slot drain.
             self._share(slot for slot in self._slots_in_state("draining") if not slot.until)
         is_forced = self.goal.draining == "force" or bool(self.paused)
         restarting, stopping = self._to_restart_and_to_stop(is_forced)
@@ -238,11 +243,13 @@ class Planner:
         return replace(new, redis_obstacle="", kilobytes=0)
 
     def _keeps_prefixes(self, slot: Slot, next_profile: Profile) -> bool:
-        # When sessions move out of Redis, nginx routes them by the first character of their ID, and
-        # each slot owns some of these prefixes. A slot that uses Redis creates session IDs only
-        # with its own prefixes, if it has any. So the slot must keep its prefixes as long as any
-        # in-memory slot owns prefixes. Otherwise nginx could route a new session to that in-memory
-        # slot.
+        # A prefix is the first character of a session ID. When sessions move out of Redis, the
+        # prefixes are divided among the slots, and nginx routes each session by its prefix.
+        #
+        # A slot that will use Redis keeps its prefixes while another, in-memory slot has prefixes.
+        # The prefixes restrict which session IDs the Redis slot creates. Without that restriction,
+        # a new ID could start with a prefix of the in-memory slot. nginx would then send the
+        # visitor to the in-memory slot, which doesn't have the session.
         return (
             self._others_own_prefixes(slot)
             if next_profile.in_redis
@@ -253,13 +260,12 @@ class Planner:
         return any(each.prefixes and each.key != slot.key for each in self._in_memory())
 
     def _families_in_redis(self, slot: Slot, other: Slot) -> tuple[str, ...]:
-        """Return the families of a server's earlier slots, whose sessions are in Redis now.
+        """Return the families (slot ID prefixes) that a slot inherits when it starts to use Redis.
 
-        The ID of a session that was created in memory ends with its slot's ID. A family is the
-        first characters of a slot ID, and nginx sends a session to the slot that has the matching
-        family. Without the families, nginx would route a session that has moved into Redis by the
-        first character of the session ID, and might send it to a server that keeps sessions in
-        memory.
+        A session that was created in memory has its slot's ID at the end of the session ID, even
+        after a move into Redis. nginx sends such a session to the slot with a matching family. If
+        no family matches, nginx routes by the first character of the session ID instead. That
+        character may belong to an in-memory slot, which can't read the session from Redis.
         """
         if not self._others_own_prefixes(slot):
             return ()
@@ -277,8 +283,9 @@ class Planner:
     def _cost(self, old: Slot, new: Slot) -> float:
         """Return the cost of restarting `old` as `new`, in lost sessions.
 
-        If the restart may lose sessions, 1 is added to the expected loss. Such a restart is thus
-        never free, even with no sessions now, because new sessions may begin before the restart.
+        A restart that preserves all sessions costs 0. Any other restart costs the expected loss
+        plus 1. The extra 1 matters for a slot that has no sessions now, because a visitor may still
+        log in before the restart.
         """
         if old not in self._in_use(old.server):
             return 0
@@ -358,10 +365,11 @@ class Planner:
             if is_lost or self.goal.draining == "stop" or slot not in self._in_use(slot.server):
                 stopping.append(slot)
             elif moves and (is_forced or self._survives_restart(slot)):
-                # The restart gives the JVM the current version of the kit's Java library, which can
-                # export sessions from Redis. That requires the library to work with this app's
-                # Redis sessions, which a JVM reports as `can_take`. Accept that report from any
-                # slot, because a JVM that has just crashed reports nothing.
+                # Predict whether the restarted JVM can export sessions from Redis. The restart
+                # loads the current version of the kit's Java library, which supports exports. The
+                # library must also be compatible with this app's Redis sessions, which a running
+                # JVM reports as `can_take`. This slot's JVM may have crashed and reported nothing,
+                # so a report from any slot counts.
                 exports = slot.profile.in_redis and any(s.can_take for s in self.slots.values())
                 restarted = replace(slot, revision=revision, until=0, can_export=exports)
                 restarting.append(_running(restarted))
@@ -395,9 +403,9 @@ class Planner:
     def _watch(self, watched: Sequence[Slot], standby: Sequence[Slot]) -> None:
         self._add("watch", [self.slots[slot.key] for slot in watched])
         emptied = [self._note_stop(slot) for slot in standby]
-        # The `standby` slots kept the previous release running during the watch. Such a slot is an
-        # nginx backend only during a handover (`is_shared`), as the fallback for the active slot.
-        # Only then must nginx reload before the slot stops.
+        # Stop the `standby` slots, which have kept the previous release running during the watch.
+        # They are normally no longer nginx backends. During a handover (`is_shared`), however,
+        # nginx uses a standby slot as the active slot's fallback, so reload nginx first.
         if any(slot.is_shared for slot in standby):
             self._route(is_final=True)
         self._add("stop", emptied, is_optional=True)
@@ -432,9 +440,9 @@ class Planner:
     def _must_hand_over(self, slot: Slot) -> bool:
         """Return whether a draining slot that blocks the rollout must hand its sessions over.
 
-        The only exception is a deploy with the setting `linger`, two ports, and no change of the
-        slot's session profile. That deploy can restart the slot, which saves and reloads its
-        sessions.
+        The alternative is to restart the slot, which saves and reloads its sessions. Only a deploy
+        with `linger` and two ports uses that alternative, and only if the slot's session profile
+        doesn't change.
         """
         is_release = self.goal.draining == "keep" and len(self.goal.ports) > 1
         return not (self.goal.lingers and is_release) or self._has_other_profile(slot)
@@ -516,10 +524,10 @@ class Planner:
             s.answers and s.key not in self.paused for s in pair
         ):
             return False
-        # Every server must be able to find a moved session from the visitor's existing cookie.
-        # Current JVMs store the session under its original ID. A JVM that kit 0.4.0 started
-        # (`can_export` is false) looks only under a UUID derived from that ID. So a current JVM
-        # must not store the sessions while such an older JVM is active.
+        # Move the sessions only if every active JVM will be able to find them in Redis. This
+        # depends on the kit version that started each JVM. A current JVM stores a moved session
+        # under its original ID. A JVM from kit 0.4.0 (`can_export` is false) searches under a UUID
+        # derived from that ID, and so would miss the sessions that a current JVM stored.
         return all(
             each.profile.in_redis and each.can_take and (each.can_export or not pair[1].can_export)
             for each in self._slots_in_state("active")
@@ -536,7 +544,8 @@ class Planner:
     def _finish_swap(self) -> None:
         """Move the sessions into or out of Redis, and stop the emptied slots.
 
-        This follows the watch, so that a rollback during the watch has few sessions to move back.
+        The sessions move only after the watch. If the watch triggers a rollback, most sessions are
+        therefore still where the previous revision expects them.
         """
         self._move_out_of_redis()
         draining = self._slots_in_state("draining")
@@ -578,8 +587,12 @@ class Planner:
     def _move_out_of_redis(self) -> None:
         """Route visitors with a session in Redis to the `sticky` slots, then move the sessions.
 
-        The routing is needed even if the sessions only drain. Otherwise a visitor whose session has
-        expired would log in on the draining slot again, and keep that slot running.
+        Until a session has moved, the `sticky` slot forwards its requests to the draining slot that
+        uses Redis.
+
+        The routing changes even if the sessions will be left to expire in Redis. Otherwise nginx
+        would still send a visitor with an expired session to the draining slot. The visitor would
+        log in again on that slot, and the new session would keep the slot running.
         """
         exporters = [slot for slot in self._exporters() if not slot.is_vacant]
         importers = list(map(self._other, exporters))
@@ -599,7 +612,11 @@ class Planner:
             self._note(replace(slot, is_vacant=True))
 
     def _assign(self, slots: Sequence[Slot]) -> bool:
-        """Divide the sessions in Redis among `slots` by ID prefix; False if a slot has refused."""
+        """Divide the sessions in Redis among `slots`, by the first character of the session ID.
+
+        Returns False, and adds no step, if the assignment has already failed on an affected slot
+        during this run.
+        """
         shares = share_out(slots, self.slots.values())
         assigned = (
             replace(
@@ -616,10 +633,10 @@ class Planner:
         for slot in changed:
             if (other := self._other(slot)).profile.in_redis:
                 self._note(replace(other, prefixes=slot.prefixes))
-        # A slot that owned no prefixes has created session IDs with any first character. Some of
-        # these characters may belong to a server that has already changed to in-memory sessions.
-        # nginx routes the matching sessions to that server, which can no longer import them from
-        # Redis, so count a loss.
+        # Count a loss if nginx will send some sessions to a server that can't import them. A slot
+        # without prefixes has created session IDs with arbitrary first characters. Another server
+        # may already own some of these characters, and so gets the requests of those sessions. But
+        # that server has completed its change to `sticky`, and no longer reads from Redis.
         servers = {slot.server for slot in slots}
         has_other_owner = any(s.prefixes and s.server not in servers for s in self._in_memory())
         if has_other_owner and not all(slot.prefixes for slot in slots):
@@ -646,9 +663,10 @@ class Planner:
 
     def _as_successor(self, new: Slot) -> Slot:
         old = self.slots[new.key]
-        # During the restart, nginx's workers ask the hold service (which delays requests) where to
-        # send each request. Workers from before the reload still use the slot's old ID, so add the
-        # old ID to the families (the slot ID prefixes) that lead to the restarted slot.
+        # Keep the slot's old ID routable, by adding it to the slot's families (the slot ID prefixes
+        # that lead to the slot). During the restart, nginx asks the kit's hold service where to
+        # send each delayed request. nginx workers that started before the last reload still refer
+        # to the slot by its old ID.
         families = families_of([old.id, *old.families])
         return replace(new, loads_exported=True, prefixes=old.prefixes, families=families)
 
@@ -661,8 +679,9 @@ class Planner:
         exporting = {slot.key: slot for slot in slots if slot.loads_exported}
         self.successors |= exporting
         if exporting and len(self._redis_slots()) > 1:
-            # With round robin, other servers may still be processing requests of the sessions that
-            # are about to leave Redis. Wait for these requests to finish.
+            # Reload nginx, and wait for open requests to finish. Until this reload, round robin has
+            # spread each session's requests over all servers. So another server may still be using
+            # a session that is about to leave Redis.
             self._route(drains=True)
 
     def _in_memory(self) -> list[Slot]:
@@ -750,9 +769,10 @@ class Planner:
             if not new.profile.in_redis and not new.loads_exported:
                 self._count_share_in_redis(old)
         if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
-            # The restarting slots get no requests, so no reload is needed. A reload would also send
-            # visitors to the new release on the first server, which has run the migration, before
-            # the other servers are updated and the watch begins.
+            # Skip the reload, which is unnecessary because the restarting slots get no requests.
+            # The first server has already started the new release in order to migrate the database.
+            # A reload would send visitors to that release too early, before the other servers are
+            # updated and the watch begins.
             return
         # If requests are held, don't wait for open requests to finish before the restart. Otherwise
         # one visitor's long download would prolong the delay for all held requests.
@@ -829,9 +849,10 @@ class Planner:
             if each.prefixes and any(
                 slot.profile.in_redis for slot in self._slots_in_state("active")
             ):
-                # nginx would also send the removed server any session in Redis whose ID starts with
-                # one of that server's prefixes. So drop the prefixes, although the server's own
-                # sessions may depend on them.
+                # Drop the removed server's session ID prefixes, because an active slot uses Redis.
+                # The ID of a session in Redis could start with one of these prefixes, and nginx
+                # would wrongly send that session to the removed server. Count a loss, because some
+                # sessions on the removed server may be reachable only by prefix.
                 self._count_loss(f"on {each.host}", None)
                 each = replace(each, prefixes="")
             if is_final and self.goal.draining == "stop":

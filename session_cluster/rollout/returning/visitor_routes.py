@@ -93,8 +93,9 @@ class Routes:
         running = [each for each in self._slots.values() if each.runs]
         if slot.profile.in_redis:
             return [each for each in running if each.profile.in_redis or each.prefixes]
-        # If a change to `clustered` was rolled back, the session may have moved into Redis, and
-        # from there to another server. `prefixes` is set on the slots that get sessions from Redis.
+        # An in-memory session is normally still on its original server. However, a change to the
+        # profile `clustered` moves the session into Redis, and a rollback can then move it to any
+        # server. So include the slots that import sessions from Redis, which have `prefixes` set.
         return [each for each in running if each.server == slot.server or each.prefixes]
 
     def known_process(self, slot: Slot) -> int:

@@ -29,8 +29,9 @@ from session_cluster.shared.run.run import Run
 WATCH_POLL_SECONDS, JOURNEY_SECONDS = 1, 10
 # The maximum age of the previous release's requests that serve as the baseline.
 BASELINE_SECONDS = 3600
-# A watch can be extended if STUCK_REQUESTS requests have each been open for STUCK_SECONDS. The
-# extension lasts at most MOST_EXTRA_SECONDS.
+# Limits for extending a watch when a page may be hanging. The sign of a hang is that at least
+# STUCK_REQUESTS requests have each been open for STUCK_SECONDS. MOST_EXTRA_SECONDS limits the
+# length of the extension.
 STUCK_REQUESTS, STUCK_SECONDS, MOST_EXTRA_SECONDS = 3, 5, 300
 
 
@@ -66,10 +67,11 @@ class TrafficComparison:
 
 
 class Watch:
-    """One watch. `previous` holds the slots that still run the previous release.
+    """Monitors the slots in `new`. `previous` holds the slots that still run the previous release.
 
-    `cutover` is normally 0. If the change to be watched happened well before this watch, as in an
-    interrupted deploy, `cutover` is its Unix time. Only earlier requests then form the baseline.
+    `cutover` is the Unix time at which the new release went live, or 0 if that has only just
+    happened. The time is needed, for example, when an interrupted deploy is resumed. The log then
+    already has requests to the new release, which must not count towards the baseline.
     """
 
     def __init__(
@@ -93,8 +95,9 @@ class Watch:
 
     def _read(self, back: int = 0, until: int = 0) -> list[RequestGroup]:
         def read(log: AccessLog) -> list[RequestGroup]:
-            # Unless `until` is given, skip the requests from before the last cutover that preceded
-            # this deploy. Their errors may come from a release that was rolled back.
+            # By default, read back only as far as the previous cutover (not the cutover that is
+            # being watched). Older requests may have gone to a faulty release that was then rolled
+            # back, and their errors would distort the baseline.
             since = until - BASELINE_SECONDS if until else self.before[log.lb].last_cutover
             return log.read(back, since, until) or []
 
@@ -108,8 +111,9 @@ class Watch:
             return self._read(BASELINE_BYTES, cutover)
         addresses = {each.address for each in self.previous or self.new}
         earlier = self._read(BASELINE_BYTES)
-        # Add the requests logged during this deploy, except after restarts in place. Both releases
-        # then had the same address, so their requests can't be told apart.
+        # Add the requests logged during this deploy, if the previous release still runs in its own
+        # slots. After a restart in place, these requests could belong to either release, because
+        # both releases had the same upstream address.
         if self.previous:
             earlier += self._read()
         oldest = self.began - BASELINE_SECONDS
@@ -181,7 +185,9 @@ class Watch:
                     return self._prefer_crash_verdict(found)
                 if left <= 0 and not error and self._may_hang(seconds, -left):
                     left = JOURNEY_SECONDS
-                # Repeat a failed journey even after the time is up, unless an outage explains it.
+                # When the time is up, end the watch if the journey has passed, or if an outage
+                # unrelated to the release explains its failure. Otherwise repeat the journey to
+                # confirm the failure.
                 if left <= 0 and (not error or self.judge.excused):
                     return self._final_verdict(error)
                 wait = 0 if error else min(JOURNEY_SECONDS, left)
@@ -195,8 +201,9 @@ class Watch:
 
         nginx logs a request only when it ends, so requests that still wait are not in the log.
         """
-        # If a test request can't reproduce a hang, visitors' requests must time out twice in a row
-        # to confirm the hang. So allow enough time for two of nginx's read timeouts.
+        # Allow enough extra time for two of nginx's read timeouts. Some hangs can't be reproduced
+        # with a test request. For such a hang, the first timeouts of real requests only raise a
+        # suspicion, and a second round of timeouts must confirm it.
         most = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
         if extra <= most and self.requests.hangs.is_undecided(time()):
             return True

@@ -20,13 +20,15 @@ from session_cluster.shared.visits.walk import CSRF_FIELD
 SECONDS = 10
 # Orders are retried, because they often follow a restart or reload, which closes idle connections.
 ATTEMPTS = 3
-# With sessions in Redis, any JVM can end a session. But only one JVM lists the login in Spring
-# Security's in-memory SessionRegistry, and can remove that entry. Every other JVM responds to the
-# "end" order with this prefix, followed by a name that identifies the JVM.
+# The start of a JVM's response to the "end" order if the session is not in that JVM's
+# SessionRegistry (Spring Security's in-memory list of logins). The rest of the response identifies
+# the JVM. Any JVM can delete a session from Redis, but the order must also reach the one JVM that
+# has the registry entry.
 NOT_LISTED = "end unlisted "
-# The "end" order is repeated until round robin reaches the JVM that lists the session, or until one
-# JVM has responded this often. One request per JVM isn't enough, because other visitors' requests
-# also advance the round robin.
+# The retry limit for the "end" order: `log_out` gives up after this many NOT_LISTED responses from
+# the same JVM. The retries rely on nginx's round robin to reach the JVM with the registry entry.
+# Other visitors' requests also advance the round robin, so the retries may reach the same wrong JVM
+# several times.
 MOST_ANSWERS_PER_JVM = 10
 
 

@@ -20,8 +20,8 @@ from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
 # The names of the checks in a run's report.
 MOVED, SHARED, RETURNING = "moved session", "shared session", "returning visitor"
-# When a new JVM takes over the in-memory sessions, the kit's Java code inside the app normally
-# skips test sessions. A test session that was created with this header is moved too.
+# The request header that marks a test session as one to move when a new JVM takes over the
+# in-memory sessions. The kit's Java code inside the app normally leaves test sessions behind.
 AS_MOVING = {TEST_HEADER: "moving"}
 
 
@@ -73,8 +73,9 @@ def _use_with_either_journey(visitor: Visitor, visits: Visits, cookies: Mapping[
     try:
         use_session(visitor, visits, cookies)
     except StepFailedError as error:
-        # The visitor may have used the journey of another release. The last page may have a
-        # different path or text in the release under test, so retry with that release's journey.
+        # Retry with the journey of the release under test. Each release can have its own journey,
+        # and the visitor may have got its session with another release's journey. The last step may
+        # then fail only because the page's path or text differs between the releases.
         journey = visits.journeys[0]
         if (
             error.is_retryable
@@ -119,9 +120,12 @@ def _server_error(visitor: Visitor, seconds: int) -> str | None:
 def cookies_after_loss(visitor: Visitor, visits: Visits, seconds: int) -> dict[str, str] | None:
     """Return the session cookies that the app would set for a visitor who has lost its session.
 
-    The loss is simulated by sending the journey's last step without cookies. Returns None if a loss
-    can be detected without comparing cookies. That applies if the step fails, or if the journey
-    sends a token from an earlier response in a header.
+    The loss is simulated by sending the journey's last step without cookies. The caller uses the
+    result to recognise a real loss later.
+
+    Returns None if the step fails without cookies, because such a failure already reveals a loss.
+    Also returns None if the journey sends a token in a request header, because the session may then
+    not depend on cookies.
     """
     if visitor.walk.has_token:
         return None

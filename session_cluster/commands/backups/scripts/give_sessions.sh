@@ -31,13 +31,15 @@ done
     as_redis tail -n 5 "$redis_log"
     exit 1
 }
-# Check the open file's owner. Redis's user controls the path, and could use a symlink to make root read any file.
+# Verify that the opened file belongs to the Redis account. That account could replace the snapshot with a symlink to
+# any file on the host. This script runs as root, and would then read the link's target.
 exec 7<"$file"
 [ "$(stat -L -c %U /dev/fd/7)" = "$redis_account" ] || give_up "the snapshot $file doesn't belong to $redis_account"
 as_redis rm -f "$file"
 exec 8>&-
 
-# Test a restore if the host has enough memory. Otherwise validate only the file's format.
+# If the host has enough memory, test a restore by loading the snapshot into a temporary second Redis. Otherwise
+# validate only the file's format.
 available=$(sed -n 's/^MemAvailable: *\([0-9]*\) kB/\1/p' /proc/meminfo)
 if [ "$((available * 1024))" -gt "$(($(redis_info_field memory used_memory) * 5 / 4))" ]; then
     mkdir -m 0700 "$folder"

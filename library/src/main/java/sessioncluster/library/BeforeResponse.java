@@ -40,8 +40,9 @@ final class BeforeResponse implements ActionHook {
         if (isFirst || code == ActionCode.CLOSE) {
             task.run();
         }
-        // Remove this hook as soon as the response is closed. The library detects the end of an asynchronous request
-        // with a delay, by which time Tomcat may have reused the response object.
+        // Remove this hook as soon as the response is closed, without waiting for the caller to call `remove`. The
+        // caller learns of the end of an asynchronous request only after a delay. By then, Tomcat may have reused the
+        // response object, and the task would run for an unrelated request.
         if (code == ActionCode.CLOSE || code == ActionCode.CLOSE_NOW) {
             remove();
         }

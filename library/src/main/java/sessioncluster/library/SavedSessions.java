@@ -23,13 +23,15 @@ import org.apache.catalina.session.StandardSession;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * Saves the sessions in SESSIONS.ser at shutdown, with their number in SESSIONS.count, and loads them at the next
- * start. As in Tomcat's format, all real visitors' sessions are in one stream. Separate streams would duplicate shared
- * objects, which could fill the heap.
+ * Saves the sessions in SESSIONS.ser at shutdown, and loads them at the next start. SESSIONS.count records how many
+ * sessions were saved.
  *
- * <p>The kit's test visitors can request that their sessions are saved too. These test sessions come last in the file,
- * so kit version 0.4.0, which reads only the real sessions, can still load it. Each test session is a nested stream of
- * the same format, so that a failure to load it affects no other session.
+ * <p>All real visitors' sessions are serialized into one object stream, as in Tomcat's format. With one stream per
+ * session, an object that many sessions share would be loaded once for each session, which could fill the heap.
+ *
+ * <p>The kit's test visitors can request that their sessions are saved too. Each test session is serialized into its
+ * own nested stream, so that a failure to load it affects no other session. The test sessions come last in the file.
+ * Kit version 0.4.0 stops reading after the real sessions, and so can still load the file.
  */
 final class SavedSessions {
 
@@ -56,8 +58,8 @@ final class SavedSessions {
     }
 
     /**
-     * Renames SESSIONS.ser before Tomcat starts, and deletes the old count. If the app has enabled session persistence,
-     * Tomcat would otherwise load the file before the beans exist.
+     * Hides SESSIONS.ser from Tomcat by renaming it before Tomcat starts. If the app has enabled session persistence,
+     * Tomcat would otherwise load the file before the Spring beans exist. Also deletes the old SESSIONS.count.
      */
     static void setAside(Path folder) throws IOException {
         Files.deleteIfExists(folder.resolve("SESSIONS.count"));
@@ -67,8 +69,10 @@ final class SavedSessions {
     }
 
     /**
-     * Loads the saved sessions, and returns how many are complete. It deletes the file, because loading the file again
-     * after a crash would undo logouts.
+     * Loads the saved sessions, and returns how many were restored without losing a field's value.
+     *
+     * <p>The file is deleted so that it is loaded only once. Otherwise a restart after a crash would load the file
+     * again, and revive the sessions of users who have logged out in the meantime.
      */
     int load() {
         Path file = folder.resolve(SET_ASIDE);
@@ -117,9 +121,9 @@ final class SavedSessions {
         slot.singletons.update();
         SessionInput stream = new SessionInput(content, slot, manager.getContext().getLoader().getClassLoader());
         try {
-            // The count's type identifies the format. This class writes a Long, and after each session a list of the
-            // fields that serialization has skipped. Tomcat, which wrote the file under a previous kit version, writes
-            // an Integer and no such lists.
+            // The stream starts with the number of sessions, whose type identifies the format. A Long means that this
+            // class wrote the file. Each session is then followed by a list of the fields that serialization skipped.
+            // An Integer means that Tomcat wrote the file under a previous kit version, without such lists.
             Number count = (Number) stream.readObject();
             for (long left = count.longValue(); left > 0; left--) {
                 StandardSession session = (StandardSession) manager.createEmptySession();

@@ -11,9 +11,11 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Reads and deletes sessions in Redis, and treats a half-written session as ended. A session is half-written when a
- * request saves it just after another request has deleted it. The hash then has only the changed fields, until it
- * expires.
+ * Reads and deletes sessions in Redis, and treats a half-written session as ended.
+ *
+ * <p>A half-written session results from a race. One request deletes the session's Redis hash, for example at logout. A
+ * concurrent request then saves its changes to the same session. That recreates the hash with only the changed fields,
+ * and the incomplete hash remains until it expires.
  */
 final class StoredSessions {
     private static final String SPRING = "org.springframework.session.";
@@ -42,8 +44,9 @@ final class StoredSessions {
     }
 
     /**
-     * Makes the repository's mapper skip half-written sessions. This also covers the app's direct calls, such as the
-     * search for a user's sessions at login. Older repositories have no mapper, and remain unchanged.
+     * Wraps the repository's mapper, which converts a Redis hash to a session, so that it returns null for a
+     * half-written session. This also protects calls that bypass this class, such as the app's search for a user's
+     * sessions at login. In older Spring Session versions the repository has no mapper field, and remains unchanged.
      */
     @SuppressWarnings("unchecked")
     static void hideHalfWrittenIn(Object repository) {
