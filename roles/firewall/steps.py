@@ -96,8 +96,8 @@ def _rules(run: FirewallRun, member: Member, services: Sequence[Service]) -> lis
     others_need_them = run.settings.firewall != "off" and facts.firewall.other_apps
     if not (has_firewall(run.settings, services, facts) or others_need_them):
         return []
-    asks = enables_firewall(run.settings, services, facts)
-    return render_rules(run.settings, services, facts.firewall.ssh_ports, asks)
+    is_enabled = enables_firewall(run.settings, services, facts)
+    return render_rules(run.settings, services, facts.firewall.ssh_ports, is_enabled)
 
 
 def rules_during_rollout(found: FoundFirewall, wanted: Sequence[str]) -> list[str]:

@@ -433,9 +433,9 @@ class Planner:
         """Return whether a draining slot has no real visitors, and will get no new visitors."""
         if not slot.profile.in_redis:
             return slot.is_vacant and not slot.is_shared
-        is_left = not any(each.profile.in_redis for each in self._slots_in_state("active"))
+        has_left_redis = not any(each.profile.in_redis for each in self._slots_in_state("active"))
         is_empty = bool(slot.until) and self.site.sessions_in_redis == 0
-        return is_left and (slot.is_vacant or is_empty)
+        return has_left_redis and (slot.is_vacant or is_empty)
 
     def _must_hand_over(self, slot: Slot) -> bool:
         """Return whether a draining slot that blocks the rollout must hand its sessions over.
@@ -444,8 +444,8 @@ class Planner:
         with `linger` and two ports uses that alternative, and only if the slot's session profile
         doesn't change.
         """
-        is_release = self.goal.draining == "keep" and len(self.goal.ports) > 1
-        return not (self.goal.lingers and is_release) or self._has_other_profile(slot)
+        is_two_port_deploy = self.goal.draining == "keep" and len(self.goal.ports) > 1
+        return not (self.goal.lingers and is_two_port_deploy) or self._has_other_profile(slot)
 
     def _can_hand_over(self, slot: Slot) -> bool:
         """Return whether the active slot is expected to accept a draining slot's sessions."""
@@ -577,8 +577,10 @@ class Planner:
             return is_able and slot.state == "draining" and slot.key not in self.paused
 
         slots = self._redis_slots()
-        has_left = all(slot.profile.saves_sessions for slot in self._slots_in_state("active"))
-        return slots if has_left and all(map(is_ready, slots)) else []
+        all_active_are_sticky = all(
+            slot.profile.saves_sessions for slot in self._slots_in_state("active")
+        )
+        return slots if all_active_are_sticky and all(map(is_ready, slots)) else []
 
     def _can_move_out(self, slot: Slot) -> bool:
         is_possible = self._moves_sessions and not self.site.reason_to_stay_in_redis
@@ -898,7 +900,7 @@ class Planner:
         """Return a server's active slot, plus its draining slot if nginx must route to it."""
         active = self._slots_in_state("active", server)
         draining = self._slots_in_state("draining", server)
-        return active + [slot for slot in draining if active and _is_needed(slot, active[0])]
+        return active + [slot for slot in draining if active and _needs_backend(slot, active[0])]
 
     def _serving(self) -> list[Slot]:
         return [s for s in self._slots_in_state("active") if s.answers and s.key not in self.paused]
@@ -931,7 +933,7 @@ class Planner:
         return any(profile.in_redis for profile in profiles)
 
 
-def _is_needed(draining: Slot, active: Slot) -> bool:
+def _needs_backend(draining: Slot, active: Slot) -> bool:
     if draining.is_shared:
         return False
     if draining.profile.in_redis:

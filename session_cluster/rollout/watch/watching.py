@@ -123,9 +123,11 @@ class Watch:
         requests = self._read()
         new, old = ({each.address for each in slots} for slots in (self.new, self.previous))
         # Filter by time too: after a restart in place, the previous release had the same address.
-        own = [each for each in requests if each.upstream in new and each.time >= self.began - 1]
-        self.requests.add(own, [each for each in requests if each.upstream in old])
-        failing = {each.upstream for each in own if each.has_failed or each.is_abandoned_after_wait}
+        to_new = [each for each in requests if each.upstream in new and each.time >= self.began - 1]
+        self.requests.add(to_new, [each for each in requests if each.upstream in old])
+        failing = {
+            each.upstream for each in to_new if each.has_failed or each.is_abandoned_after_wait
+        }
         if not self._crash:
             self.suspect = next((s for s in self.new if s.address in failing), self.suspect)
 
@@ -149,7 +151,7 @@ class Watch:
                 return f"the journey fails on {instance}: {error}"
         return None
 
-    def _of_crash(self) -> WatchVerdict | None:
+    def _crash_verdict(self) -> WatchVerdict | None:
         if not self._crash:
             return None
         if self.slots.at_first.crashes >= MANY_CRASHES:
@@ -164,7 +166,7 @@ class Watch:
         if self._crash:
             return found
         Group().map(self._find_crash, self.new)
-        return self._of_crash() or found
+        return self._crash_verdict() or found
 
     def verdict(self, seconds: int) -> WatchVerdict | None:
         """Watch for `seconds`, or until the release is clearly worse; None if nothing is wrong."""
@@ -176,7 +178,7 @@ class Watch:
                 counting = gevent.spawn(self._count_requests)
                 Group().map(self._find_crash, self.new)
                 counting.get()
-                if found := self._of_crash() or self.requests.verdict():
+                if found := self._crash_verdict() or self.requests.verdict():
                     return self._prefer_crash_verdict(found)
                 if not journey.ready():
                     continue
@@ -207,7 +209,7 @@ class Watch:
         most = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
         if extra <= most and self.requests.hangs.is_undecided(time()):
             return True
-        if extra > most or not (missed := self.requests.hangs.missed(seconds)):
+        if extra > most or not (unanswered := self.requests.hangs.missed(seconds)):
             return False
         if not self._is_prolonged:
             ports = {each.port for each in self.new}
@@ -215,7 +217,7 @@ class Watch:
             self._is_prolonged = sum(each >= STUCK_SECONDS for each in waits) >= STUCK_REQUESTS
             if self._is_prolonged:
                 logger.warning(
-                    f"Watching longer: requests are waiting, and {missed[0]} has not responded "
+                    f"Watching longer: requests are waiting, and {unanswered[0]} has not responded "
                     "since the cutover."
                 )
         return self._is_prolonged
