@@ -14,9 +14,9 @@ _LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
 Tls = Literal["off", "self_signed", "files", "acme"]
 # Marks a path in tls_certificate or tls_key as a file on the load balancers, not on this machine.
 ON_THE_HOST = "host:"
-# tls_certificate and tls_key are just "host:", without a path, if the kit doesn't know where the
-# files are. That happens if the operator's nginx file (the setting nginx_site) gets its certificate
-# from another file or through a variable.
+# The value of tls_certificate and tls_key if nginx has a certificate whose paths the kit doesn't
+# know. The value is "host:" without a path. It is used if the operator's nginx file (the setting
+# nginx_site) gets its certificate from another file or through a variable.
 KNOWN_TO_NGINX = ON_THE_HOST
 # The default of `acme_directory`.
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"
@@ -85,8 +85,8 @@ class CertificateSettings(RoleSettings):
     def certificate_files(self, kit_file: str) -> tuple[str, str]:
         """Return the paths of the certificate and the key on a load balancer.
 
-        If the kit installs the certificate, both paths are `kit_file`, which also contains the key.
-        If the settings have the value KNOWN_TO_NGINX, both paths are empty.
+        If the kit installs the certificate, it puts the certificate and the key into `kit_file`, so
+        that path is returned twice. If only nginx knows the paths (KNOWN_TO_NGINX), both are "".
         """
         if not self.has_certificate_on_hosts:
             return kit_file, kit_file

@@ -1,7 +1,8 @@
 """Executes the steps of a rollout plan, and plans again if a step fails.
 
 The steps reload nginx, or act on slots (the two JVM instances of each app server). If no other plan
-can reach the goal, the runner raises StepError, and recovery.py takes over.
+can reach the goal, the runner raises StepError. recovery.py then starts a recovery, which is a
+second rollout that restores a working site.
 """
 
 from collections.abc import Callable, Collection, Iterable, Sequence
@@ -89,13 +90,15 @@ class Runner:
         self.router = Router(run, is_recovery)
         self.lbs = LoadBalancers(run.cluster, run, self.progress)
         self._out_of_redis = OutOfRedis(self.slots, partial(list_sessions, run), self.progress)
-        # Only a deploy is rolled back for breaking a start page, so other commands skip the check.
+        # Checks through nginx that the site's start pages still work after the cutover. The purpose
+        # is to roll back a faulty deploy, so other commands and recoveries skip the check.
         self.start_pages: StartPageCheck | None = None
         if run.command.installs_jar and not is_recovery:
             pages = partial(start_pages_of, run)
             self.start_pages = StartPageCheck(pages, self.observer, self.progress)
-        # The keys of the slots whose restart was not in the printed plan. Such a restart must fail
-        # rather than lose sessions.
+        # The keys of the slots whose restart was added after the plan had been printed. The user
+        # was not warned that these slots could lose sessions. So the restart of such a slot must
+        # fail if it would lose any session.
         self._unannounced = set[str]()
         self.plan = self._make_plan()
 
@@ -126,10 +129,12 @@ class Runner:
                 done += 1
             elif step.action in ("share", "move", "assign", "move_out"):
                 self._replan_after_refusal(step, problems)
-                # If the step has succeeded on some servers, the new plan has the same step at the
-                # same index for just these servers, so count the step as done. The exception is
-                # "assign", which divides the sessions in Redis among the servers. That division
-                # needs all servers, so the new plan drops the step altogether.
+                # Count the step as done if only some servers have refused it. In the new plan, the
+                # step at this index covers just the servers on which it has already succeeded.
+                #
+                # "assign" is an exception, because it divides the sessions in Redis among all
+                # servers. After any refusal, the new plan has no "assign" step, so `done` already
+                # points to the next step.
                 if len(problems) < len(step.slots) and step.action != "assign":
                     returning.note(self.plan.steps[done])
                     done += 1
@@ -214,9 +219,11 @@ class Runner:
             self._plan_again()
 
     def _prepare_restart(self, step: Step) -> None:
-        """Collect the baseline for the health checks while the old release still runs."""
+        """Test the old release while it still runs, to prepare the checks after the restart."""
         visitors, is_breaking = self.checks.visitors, self.goal.migrates == "breaking"
-        # Test the old release only before the first start, which may migrate the database.
+        # Find out whether the old release works before the migration, so that an existing fault
+        # isn't blamed on the migration. Once any new JVM has started, it is too late for this test,
+        # because that JVM may have migrated the database.
         if self.goal.migrates and not self.progress.record.started:
             for slot in filter(
                 self._still_answers, self.plan.replaced + self.plan.slots("recheck")
@@ -267,7 +274,8 @@ class Runner:
         def try_move() -> list[Problem]:
             return _as_unfit(step, self._act(Actions.try_move, step.slots))
 
-        # Without real sessions, it doesn't matter whether the new release could read them.
+        # Pick a slot that may have real sessions, and check that a test session from that slot
+        # works after moving into Redis. If no slot has sessions to lose, skip this check.
         giver = next((slot for slot in step.slots if slot.sessions != 0), None)
         if giver is None:
             return try_move()
@@ -290,8 +298,9 @@ class Runner:
         ]
 
     def _accept(self, step: Step) -> list[Problem]:
-        # "accept" normally fails rather than lose the sessions that the old JVM saved when it
-        # stopped. A recovery accepts that loss, because it must end with a running app.
+        # "accept" records a restarted slot as healthy. The step normally fails if it would lose the
+        # sessions that the old JVM saved at shutdown. A recovery tolerates the loss, because a
+        # recovery must end with a running app.
         declining = set() if self.is_recovery else keys_of(step.slots)
         return _as_unfit(step, self._act(Actions.accept, step.slots, declining))
 
@@ -303,9 +312,11 @@ class Runner:
         """Hand in-memory sessions over to the active slots; return the failures and refusals.
 
         On each server, the draining slot is the `giver` and the active slot is the receiver. A test
-        visitor's session is copied first, and must work on the receiver. That test runs only once
-        for each pair of old and new revision (a release plus its settings), because test visitors
-        with the same login could log each other out.
+        visitor's session is copied first, and must work on the receiver.
+
+        Servers with the same old and new revision (a release plus its settings) share the result of
+        a single test. Testing on all servers at once could fail, because test visitors with the
+        same login could log each other out.
         """
         earlier = Plan(self.plan.steps[: self.plan.steps.index(step)])
         receivers = {slot.server: slot for slot in self.final_slots(earlier)}
@@ -341,11 +352,15 @@ class Runner:
         return problems + problems_of(without_proof, proven)
 
     def _stop(self, step: Step) -> list[Problem]:
-        """Stop slots, and handle any slot that declines because it still has sessions.
+        """Stop the step's slots, and return the failures.
 
-        If the step is optional, such a slot keeps running. Otherwise the stop is forced if the
-        sessions merely have open requests, or if this is a recovery. Any other case raises
-        StepError.
+        A slot may decline to stop because it still has sessions. What happens then depends on the
+        first case that applies:
+
+        - The step is optional: the slot keeps running.
+        - Only open requests keep the sessions from moving: the stop is forced.
+        - This rollout is a recovery: the stop is forced.
+        - Any other case raises StepError.
         """
         problems = self._act(Actions.stop, step.slots, self._declining(step))
         declined = {each.host: each for each in problems if each.is_refusal}
@@ -395,11 +410,12 @@ class Runner:
             self.start_pages.check(self._outage, will_watch)
 
     def _outage(self) -> str | None:
-        """Return a description of an outage if all servers now fail the journey, or else None.
+        """Test whether an outage explains a failing start page; return a description, or None.
 
-        The journey (a test visitor's scripted requests) passed on this release before the cutover,
-        and doesn't go through nginx. So a failure now points to an outage of the database or Redis,
-        rather than to the release or nginx's configuration.
+        This repeats the journey (a test visitor's scripted requests) on every server. If all
+        servers fail, the database or Redis is probably down. The release is an unlikely cause,
+        because it passed the journey before the cutover. nginx can't be the cause, because the
+        journey bypasses nginx.
         """
         errors = Group().map(self.checks.visitors.failed_journey, self.final_slots(self.plan))
         if not errors or not all(errors):
@@ -441,8 +457,9 @@ class Runner:
     def _replan_after_refusal(self, step: Step, problems: list[Problem]) -> None:
         """Plan again after some hosts have refused to move sessions; raises StepError.
 
-        The hosts are not read again, so the new plan begins with the same steps as the old plan,
-        and still includes the watch. `roll_out` can thus continue at its current position.
+        The new plan is deliberately made from the same host state as the old plan. It therefore
+        begins with the steps that are already done, and `roll_out` can continue at the same index.
+        The new plan also keeps the step that monitors errors after the cutover.
         """
         if failures := [each for each in problems if not each.is_refusal]:
             raise StepError(step, failures)
@@ -586,16 +603,21 @@ def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> b
     if step.action == "stop":
         return f"on {slot}" not in plan.losses and goal.draining != "stop"
     if slot.loads_exported:
-        # A deploy fails if sessions can't leave Redis. A rollback continues, and counts the loss.
+        # This restart moves sessions from Redis into the JVM's memory. If some sessions can't move,
+        # a deploy ("keep") fails. A rollback continues, and counts the lost sessions.
         return goal.draining == "keep"
-    # A restart in place may be declined if the server could start a second JVM instead.
+    # A restart in place should fail if the server can fall back to starting a second JVM. A
+    # server's `drawback` is a reason to avoid a second JVM, but doesn't rule it out.
     server = next(each for each in site.servers if each.name == slot.server)
     has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)
     return has_choice and slot in plan.methods.get("in place", []) and goal.migrates != "breaking"
 
 
 def rehearsed_slots(site: Site, plan: Plan) -> list[Slot]:
-    """Return the active slots whose sessions in Redis a different revision will have to read."""
+    """Return the active slots that get another release or other settings, and keep using Redis.
+
+    The new JVM must read these slots' sessions, so it is rehearsed (tested on session copies).
+    """
     started = {slot.server: slot for slot in plan.slots("start") if slot.state == "active"}
     return [
         old

@@ -14,7 +14,7 @@ FINDING_PROPERTY = "saw"
 
 @dataclass(frozen=True)
 class VerificationCheck:
-    """A check; `failure` has the expected and the actual result, and is empty if it passed."""
+    """The result of one check. `failure` is the error message, or "" if the check passed."""
 
     name: str
     failure: str = ""

@@ -1,4 +1,4 @@
-"""Prints a host's facts as metrics, in Prometheus's text format."""
+"""Prints a host's facts (its state, as collected by the kit) as Prometheus text metrics."""
 
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -49,7 +49,7 @@ class MonitoredSite(NamedTuple):
 
 
 class Sample(NamedTuple):
-    """A metric's value; "" if it is unknown."""
+    """One sample of a metric. An unknown `value` is "", and such a sample is not printed."""
 
     name: str
     value: float | str

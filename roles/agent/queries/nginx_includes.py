@@ -17,7 +17,12 @@ INCLUDE = r"""(?m)(?:^|[;{}])[ \t]*include\s+["']?([^\s;"']+)"""
 
 
 class Includes(NamedTuple):
-    """The absolute paths that nginx_site includes, one on each line; they may have wildcards."""
+    """The arguments of this query.
+
+    `own_includes` has the absolute paths that nginx_site includes, one per line. The paths may have
+    wildcards. `nginx_conf` is the path of nginx.conf, whose folder is the base of relative
+    includes.
+    """
 
     own_includes: str
     nginx_conf: str

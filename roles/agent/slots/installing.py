@@ -74,8 +74,8 @@ def _has_app_files(files: Files, slot: HostSlot) -> bool:
 def _options_of_drop_ins(files: Files, slot: HostSlot) -> str:
     """Return the JDK_JAVA_OPTIONS that the operator has set with Environment= in a drop-in.
 
-    The kit sets the same variable in an EnvironmentFile=, which overrides Environment=. The
-    operator's options would be lost unless that file repeated them.
+    The caller copies these options into the slot's EnvironmentFile=, in which the kit sets the same
+    variable. systemd prefers that file to Environment=, so the options would otherwise be lost.
     """
     folders = (f"{slot.layout.unit_file}.d", f"{slot.unit_file}.d")
     paths = (f"{folder}/{name}" for folder in folders for name in files.names(folder))
@@ -96,18 +96,19 @@ def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
     files.write(slot.unit_file, unit, 0o644)
     files.make_folder(f"{slot.unit_file}.d")
     options = [f"SyslogIdentifier={slot.name}/{release}"]
-    # In a unit from a previous kit version (state format 1), the working directory is the link
-    # `current`, which may point to the other slot's release. Use this slot's release instead.
+    # Make the JVM run in the folder of this slot's release. A unit from a previous kit version
+    # (state format 1) uses the link `current`, which may point to the other slot's release.
     if f"WorkingDirectory={layout.current}" in unit.splitlines():
         options.append(f"WorkingDirectory={layout.releases}/{release}")
     _write_drop_in(files, f"{slot.unit_file}.d/00-release.conf", options)
-    # The drop-in 00-slot.conf resets the unit's BindPaths=, so the mounts go into a drop-in whose
-    # name sorts after it.
+    # Turn the unit's "# Mounts:" comments into BindPaths= options in 10-mounts.conf. In the unit
+    # itself, the options would have no effect, because the kit's drop-in 00-slot.conf resets
+    # BindPaths=. systemd reads 10-mounts.conf after that reset.
     mounts = [f"BindPaths={each}" for each in re.findall("^# Mounts: (.*)", unit, re.MULTILINE)]
     if _has_app_files(files, slot):
         mounts.insert(0, f"BindReadOnlyPaths={slot.app_files}:{layout.app_files_folder}")
-    # If the app runs as a user that the kit didn't create, that user's group may have other
-    # members, such as nginx. Remove the group's access, so that they can't read saved sessions.
+    # Make the state and cache folders private if the app runs as a user that the kit didn't create.
+    # Other members of that user's group, such as nginx, could otherwise read saved sessions.
     is_shared_group = user_in(unit) not in ("", layout.app_name)
     modes = ["StateDirectoryMode=0700", "CacheDirectoryMode=0700"] if is_shared_group else []
     _write_drop_in(files, f"{slot.unit_file}.d/10-mounts.conf", mounts + modes)

@@ -7,8 +7,8 @@
 . app/scripts/parts/java.sh
 
 give_up() { # give_up WHY
-    # Record the reason in java.options, as a comment that the JVM ignores. This also keeps the next deploy from
-    # retrying, because only an empty java.options means that the archive is yet to be created.
+    # Record the reason in java.options, as a comment that the JVM ignores. A deploy tries to create the archive only if
+    # that file is empty, so the comment also prevents another attempt.
     echo "# no class archive: $1" >"$release_folder/java.options"
     rm -rf "$release_folder/.app.jsa" "$release_folder/app.jsa" "$scratch"
     say "no class archive: $1"
@@ -20,18 +20,19 @@ renice -n 19 -p $$ >/dev/null
 scratch=${release_folder%/*}/.archiving
 jar=app.jar
 [ -e "$release_folder/$jar" ] || jar=app.war
-# Before Spring Boot 3.2, the app ignores spring.context.exit, which should make it exit right after start-up. The extra
-# JVM would keep running, and take memory from the live site, until the timeout.
+# Skip apps older than Spring Boot 3.2. This script sets spring.context.exit to make the extra JVM exit right after
+# start-up, and older versions ignore that property. The JVM would take memory from the live site until the timeout.
 ! grep -aqE 'INF/lib/spring-boot-([12]|3\.[01])\.' "$release_folder/$jar" || give_up "it needs Spring Boot 3.2"
 # With less than 512 MB available, the extra JVM could leave too little memory for an old JVM that is still draining.
 awk '/^MemAvailable:/ { exit $2 < 512 * 1024 }' /proc/meminfo ||
     give_up "the host has less than 512 MB of memory available"
-# The size limit of the archive. The extra 150 MB are for the JDK's classes, which the archive also contains.
+# The maximum size of the archive in bytes, which `take` enforces below. The limit is twice the size of the release,
+# plus 150 MB for the JDK's classes.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))
 
-# `take` runs the command in the sandbox and prints its output, which is the archive. The JVM must run from the final
-# release folder, because the archive records the path of each JAR. The flags of dd protect against an app that leaves a
-# symlink or a named pipe in place of the archive.
+# Create the archive in the sandbox, and copy it out through standard output. `take` (parts/confinement.sh) runs a
+# command in the sandbox. The JAR must already be at its final path, because the archive records the path of each JAR.
+# The app could replace the archive with a symlink or a named pipe, so dd neither follows links nor blocks.
 made=$release_folder/.app.jsa
 began=$(cut -d. -f1 /proc/uptime)
 if take "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \

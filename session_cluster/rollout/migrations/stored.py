@@ -21,7 +21,11 @@ LIST_SECONDS = 60
 
 @dataclass(frozen=True)
 class StoredMigrations:
-    """A revision's migrations. Without a stored list, they are estimated from file names."""
+    """A revision's migrations.
+
+    `is_estimate` is true if the server has no list for the revision, and the migrations were
+    inferred from the names of the release's files.
+    """
 
     migrations: Sequence[Migration]
     is_estimate: bool = False
@@ -42,8 +46,9 @@ def read_list(
 ) -> StoredMigrations:
     """Read a revision's list of migrations from a server.
 
-    Previous kit versions stored no list. For such a revision, `likely` gives the candidates (the
-    migrations of another release), and the result has each candidate whose file is in the release.
+    A revision that a previous kit version deployed may have no list. The list is then estimated
+    from `likely`, the migrations of another release. Each of these migrations is included if the
+    requested revision has a file with the same name.
     """
     has_list = revision in run.facts(server).with_migrations
     if not has_list and not likely:
@@ -71,12 +76,14 @@ def read_list(
 
 @dataclass(frozen=True)
 class DesiredMigrations:
-    """The migrations of a deploy's JAR.
+    """The migrations in the JAR that is being deployed.
 
-    An app reports its Flyway or Liquibase locations only once it has started. The deploy is planned
-    before that, so the JAR is first searched at the locations of the running release (`running`).
-    Once the new release has started, `reported` has its locations by server name. The stored list
-    of migrations is built from the reported locations.
+    `read` searches the JAR at the given Flyway or Liquibase locations. An app reports its locations
+    only once it has started, which is too late for planning the deploy. So there are two sources:
+
+    - `running` has the locations of the old release. The plan is based on these locations.
+    - `reported` has the locations of the new release by server name, once that release has started.
+      The list that is stored with the revision is based on these locations.
     """
 
     read: Callable[[Locations], Sequence[Migration]]
@@ -93,7 +100,7 @@ class DesiredMigrations:
         return [each for each in found if each.file not in known and not each.doubt]
 
     def files(self, server: str) -> dict[str, str]:
-        """Return the contents of a revision's files `migrations` and `locations`."""
+        """Return the files to store with the new revision on `server`, as contents by file name."""
         locations = self.reported.get(server, self.running)
         return {
             "migrations": render_list(self.read(locations)),

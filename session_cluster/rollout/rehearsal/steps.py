@@ -69,14 +69,15 @@ def _session_of(settings: Settings, cookies: Mapping[str, str]) -> tuple[str | N
         (name, key.rpartition(":")[2])
         for key, name in session_keys(settings, known or cookies).items()
     ]
-    # If no cookie has a known name, accept only a base64-encoded UUID. A plain UUID may be
-    # something else, such as a CSRF token.
+    # If the session cookie can't be recognised by its name, recognise it by its value. By default,
+    # Spring Session uses a base64-encoded UUID. Ignore a plain UUID, which could be a CSRF token.
     found = [
         (name, session)
         for name, session in found
         if known or (session != cookies[name] and UUID.fullmatch(session))
     ]
-    # `session_keys` lists a cookie's decoded value after its raw value, so take the last entry.
+    # Take the last entry, to prefer the base64-decoded ID. `session_keys` lists a cookie's raw
+    # value first, and its decoded value second.
     return found[-1] if found else (None, str(uuid4()))
 
 

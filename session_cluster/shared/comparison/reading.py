@@ -19,7 +19,10 @@ READING_TIMEOUT = 60
 
 
 def plain_variables(run: Run) -> frozenset[str]:
-    """Return the canonical names of the variables whose values may be shown."""
+    """Return the names of the kit's environment variables whose values are safe to print.
+
+    The names are in lower case and without separators, so SERVER_PORT becomes "serverport".
+    """
     of_redis = redis_defaults(run.redis.group)
     return plain_names(run.settings, run.settings.uses_tls, of_redis)
 
@@ -27,8 +30,9 @@ def plain_variables(run: Run) -> frozenset[str]:
 def app_changes(run: Run) -> list[AppChange]:
     """Return the configuration changes of the servers that need an update; raises RefusedError.
 
-    Servers on the same revision (a release plus its settings) share one entry, unless their
-    configuration files have changed since the last successful health check.
+    Servers on the same revision (a release plus its settings) have the same changes, so the list
+    has one entry per revision. A server gets a separate entry if its configuration files have been
+    modified since its last successful health check.
     """
     if not run.command.changes_revision:
         return []

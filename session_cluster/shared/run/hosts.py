@@ -1,7 +1,7 @@
-"""Reads the facts of an inventory's hosts concurrently, and caches them for each pyinfra stage.
+"""Reads the facts of an inventory's hosts concurrently, and caches them.
 
-The facts are the state that facts.sh reports about a host. They are read once for planning the
-steps, and again for executing them.
+The facts are the state that facts.sh reports about a host. pyinfra plans the steps in one stage,
+and executes them in a later stage. The facts are read afresh in each stage.
 """
 
 from collections.abc import Iterable
@@ -61,8 +61,8 @@ class ClusterHosts(Hosts):
         self.settings = self.cluster.settings
         super().__init__(inventory, self.cluster.members, self.settings.paths)
         self._facts: dict[StateStage, dict[str, Greenlet[..., HostFacts | RefusedError]]] = {}
-        # Each host's facts as they were first read in the latest pyinfra stage. They show the state
-        # before the command changed the host.
+        # Each host's facts from before the command changed the host. Reading a host again doesn't
+        # update its entry, until the next pyinfra stage begins.
         self.first_facts: dict[Member, HostFacts] = {}
         # The Redis keys that may hold sessions of the kit's own test requests. These keys are
         # excluded when sessions are counted.
@@ -70,10 +70,10 @@ class ClusterHosts(Hosts):
 
     @property
     def test_session_ids(self) -> list[str]:
-        """The session IDs in `test_sessions`, without the Redis namespace.
+        """The session IDs in `test_sessions`, without the Redis namespace (the key prefix).
 
-        The namespace is removed because a draining JVM may use a different namespace from the one
-        in the settings.
+        An old JVM that is still draining may store a test session under a previous namespace. The
+        full key would not match that session, but the ID does.
         """
         return sorted(key.rpartition(":")[2] for key in self.test_sessions)
 

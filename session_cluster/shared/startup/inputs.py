@@ -55,8 +55,9 @@ from session_cluster.shared.startup.operator_files import (
 _stray: dict[str, tuple[str, Any]] = {}
 DEFAULTS = KIT / "group_data"
 
-# pyinfra would turn `--data NAME=0042` into 42. The settings in TEXTS always remain strings. The
-# settings in NAMES never become numbers, but may be null or a list.
+# The settings whose --data values must not be parsed as numbers. pyinfra would turn a password such
+# as 0042 into 42. The settings in NAMES can still be parsed as other JSON values, such as null or a
+# list. The settings in TEXTS always remain strings.
 NAMES = {"spring_profiles", "without", *SSH_FILES, *SSH_NAMES, *SSH_PASSWORDS}
 TEXTS = {name for name, field in Settings.model_fields.items() if field.annotation is str} - NAMES
 
@@ -105,10 +106,10 @@ def _group_data(folder: str) -> dict[str, dict[str, Any]]:
 
 
 def _add_defaults(inventory: Inventory) -> None:
-    """Give each host the defaults that it still lacks.
+    """Give each host the kit's default for every setting that the user hasn't set.
 
-    The defaults are added last, instead of being loaded as group data. As group data, the defaults
-    of a group such as app would override the settings in the user's all.py.
+    The defaults can't be loaded as ordinary group data, because pyinfra ranks a group's file above
+    all.py. A default in the kit's app.py would then override a value in the user's all.py.
     """
     defaults = _read_defaults(["all", *inventory.groups])
     for host in inventory:
@@ -123,16 +124,17 @@ def _read_defaults(groups: Sequence[str]) -> dict[str, dict[str, Any]]:
     defaults = {file.stem: settings_of(run_file(file)) for file in files if file.is_file()}
     _warn_of_repeated_defaults(defaults)
     if not Path(state.cwd or "").samefile(KIT) and not isfile(defaults["all"][KNOWN_HOSTS]):
-        # The default path, inventory/known_hosts, only fits a checkout of the kit. Other projects
-        # default to a file named known_hosts, without a subfolder.
+        # Outside a checkout of the kit, change the default from inventory/known_hosts to
+        # known_hosts, unless the first file exists. A user's project may have no inventory/ folder.
         defaults["all"][KNOWN_HOSTS] = "known_hosts"
     return {group: resolve_file_paths(_folder(), settings) for group, settings in defaults.items()}
 
 
 def _warn_of_repeated_defaults(defaults: Mapping[str, Mapping[str, Any]]) -> None:
-    """Warn if the kit's all.py and a role's file in group_data/ set a name to different values.
+    """Warn if a value in the kit's group_data/all.py is overridden by a file such as app.py.
 
-    In a checkout, users can edit both files, and the kit can't tell which value the user wrote.
+    A user who works in a checkout of the kit may have edited either file. The kit can't tell which
+    value is the user's, so it uses the value from the role's file and prints a warning.
     """
     for group in ROLES:
         for name, value in defaults.get(group, {}).items():

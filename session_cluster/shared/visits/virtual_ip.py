@@ -10,7 +10,7 @@ from roles.engine.member import url_address
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.site import reason, status_of
 
-# The timeouts, in seconds, for the virtual IP to become reachable and for a single request.
+# How long to keep retrying until the virtual IP responds, and the timeout of each attempt.
 VIRTUAL_IP_WAIT_SECONDS, REQUEST_SECONDS = 12, 2
 INTERVAL = 0.3
 

@@ -14,7 +14,8 @@ keep() { # keep PATH...
 
 put_back() {
     while read -r path; do
-        # The temporary copy is a hidden file, because nginx would load any other file in sites-enabled.
+        # Restore the file atomically, by renaming a temporary copy in the same folder. The name of the copy starts with
+        # a dot, so that nginx doesn't load the copy if the folder is sites-enabled.
         sibling=${path%/*}/.${path##*/}.kept
         if [ -e "$work/kept$path" ] || [ -L "$work/kept$path" ]; then
             cp -pP "$work/kept$path" "$sibling" && mv -T "$sibling" "$path"
@@ -25,8 +26,10 @@ put_back() {
 }
 
 # A change that could lock out the operators is made as a trial, like "commit confirmed" on a router. A timer reverts
-# the change unless confirm.sh runs in time, over a new connection. The trial's files are only in /run, so a host that
-# reboots during the trial comes up without the change.
+# the change unless confirm.sh runs in time, over a new connection.
+#
+# The timer and the trial's folder in /run don't survive a reboot. If a reboot must also undo the unconfirmed change,
+# the caller has to arrange that, for example by writing the permanent files only on confirmation.
 
 begin_trial() { # begin_trial FOLDER SECONDS REVERT KEEP: call before the change
     # REVERT is the shell code that undoes the change, and KEEP is the shell code that makes it permanent.

@@ -13,7 +13,7 @@ import org.apache.catalina.Manager;
 import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardSession;
 
-/** Serializes a sample of the sessions once, to estimate how many would not work as before in another JVM. */
+/** Estimates how many sessions would be lost or altered by a move to another JVM, by serializing a sample. */
 final class Inspection {
 
     static final Duration LONGEST = Duration.ofSeconds(2);
@@ -38,7 +38,12 @@ final class Inspection {
         redis = isForRedis ? new RedisFit(slot.code) : null;
     }
 
-    /** Inspects the manager's sessions, and returns the result lines that library/README.md describes. */
+    /**
+     * Inspects the manager's sessions, and returns a report with one result per line. "unsaveable N" counts the
+     * sessions that can't move intact. "unchecked N" counts the sessions that were busy, or were skipped for lack of
+     * time or heap. "stays REASON" explains why a session can't move. library/README.md lists the extra lines for
+     * Redis.
+     */
     String of(Manager manager) {
         List<StandardSession> all = Arrays.stream(manager.findSessions()).filter(session -> !slot.visitors.isTest(session))
                 .map(StandardSession.class::cast).collect(Collectors.toList());

@@ -32,8 +32,8 @@ final class MoveGiver {
     private static final Duration RESERVATION_TIMEOUT = OtherSlot.PATIENCE.multipliedBy(2);
     // The delay before retrying sessions that could not move.
     private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
-    // The time limit for moving the sessions of the kit's test visitors. Anybody can create such sessions by sending a
-    // header, so without a limit a flood of them could stall the move.
+    // The time limit for moving test sessions, which belong to the kit's scripted visitors. A request header marks a
+    // session as a test session, so anybody can create many of them. Without a limit, they could stall the move.
     private static final Duration TEST_MOVE_TIMEOUT = Duration.ofSeconds(3);
     private final StandardManager manager;
     private final Slot slot;
@@ -52,7 +52,10 @@ final class MoveGiver {
         this.whenMoved = whenMoved;
     }
 
-    /** Stops the move. Call this before the save at shutdown, so that no session is both on disk and in Redis. */
+    /**
+     * Stops the move. Call this at shutdown, before the remaining sessions are written to disk. A session that Redis
+     * may already have is removed from memory, so that it can't end up both on disk and in Redis.
+     */
     synchronized void stop() {
         hasStopped = true;
         if (inDoubt != null) {
@@ -69,16 +72,20 @@ final class MoveGiver {
     }
 
     /**
-     * Forgets an unconfirmed save. Called once the kit has ended the move by removing its MoveOrder, because the other
-     * slot can then no longer be told to delete the copy in Redis.
+     * Stops trying to undo a save that Redis has not confirmed. Called once the kit has ended the move by deleting the
+     * MoveOrder file. That file held the secret for requests to the other slot, so this JVM can no longer request the
+     * deletion of the copy in Redis.
      */
     void endMove() {
         inDoubt = null;
     }
 
     /**
-     * Runs the phase that the kit's MoveOrder names: `try` tests a sample of the sessions, and `move` saves all
-     * sessions in Redis. Call this repeatedly in the other phases too, so that an unconfirmed save is still undone.
+     * Carries out the kit's current command, the MoveOrder. The phase `try` checks that a sample of the sessions could
+     * move. The phase `move` saves all sessions in Redis.
+     *
+     * <p>Call this repeatedly, whatever the phase. If Redis has not confirmed an earlier save, each call tries to undo
+     * that save by deleting the session from Redis.
      */
     void follow(MoveOrder current, boolean isNew) throws IOException {
         if (isNew) {
@@ -115,7 +122,8 @@ final class MoveGiver {
         if (sessions.isEmpty()) {
             return "";
         }
-        // Ping first. If Redis is down, a save would stay unconfirmed, and that session's requests would get 503.
+        // Check that Redis is up before sending a session. Otherwise the first save would fail and could not be undone.
+        // That session would remain `inDoubt`, and its requests would get status 503.
         String answer = receiver.ask(current, Question.PING, new byte[0]);
         if (!answer.equals(DONE) || inDoubt != null) {
             return answer.equals(DONE) ? MoveReceiver.REDIS_FAILS + "has just failed. Deploy again" : answer;
@@ -150,7 +158,8 @@ final class MoveGiver {
             StandardSession session = waiting.remove();
             String answer = offerIfIdle(current, Question.SAVE, session, appState);
             if (inDoubt != null) {
-                // Drop the test session, because its unconfirmed save would block the move of the real sessions.
+                // Redis has not confirmed the save, so discard this test session. No real session can move while
+                // `inDoubt` is set.
                 release(session);
                 inDoubt = null;
             } else if (!answer.equals(DONE)) {
@@ -169,7 +178,8 @@ final class MoveGiver {
         try {
             slot.requests.runIfIdle(session, reservedUntil, () -> answer[0] = offer(current, question, session, appState, reservedUntil));
         } catch (Packing.PostponedException changing) {
-            // The session is being modified, or may have changed. A later call of `follow` can retry it.
+            // Skip the session, because it may have changed during or after serialization. A later call of `follow` can
+            // retry it.
         }
         return answer[0];
     }
@@ -196,9 +206,11 @@ final class MoveGiver {
     }
 
     /**
-     * Sends the session to the receiver to be saved, and returns the reply. The session's requests wait only until
-     * `reservedUntil`, and either JVM may stall for longer. So `inDoubt` is set before sending: requests then get
-     * status 503 instead of changing a session that Redis may already have.
+     * Sends the session to the receiver to be saved in Redis, and returns the reply.
+     *
+     * <p>The session's requests are blocked during the save, but only until `reservedUntil`. If either JVM stalls for
+     * longer, a request could change the session in memory although Redis already has a copy. To prevent that,
+     * `inDoubt` is set before sending, which makes such a request fail with status 503.
      */
     private String save(MoveOrder current, StandardSession session, byte[] packed, long reservedUntil) throws Packing.PostponedException {
         inDoubt = session;
@@ -221,8 +233,8 @@ final class MoveGiver {
     }
 
     /**
-     * Removes a moved session from Tomcat without notifying the app's listeners, because the session continues in
-     * Redis. Tomcat's counters include it as expired.
+     * Removes a moved session from Tomcat. The app's session listeners are not notified, because the session continues
+     * in Redis. Tomcat's statistics still count the session as expired.
      */
     private void release(StandardSession session) {
         whenMoved.accept(session.getIdInternal());

@@ -28,7 +28,7 @@ final class OtherJvm {
     // Authenticates forwarded requests, so that a visitor can't spoof a client address through HEADER.
     private static final String SECRET = UUID.randomUUID().toString();
 
-    // The other JVM's slot ID; "" once that JVM has left the handover.
+    // The ID of the other JVM's slot (the blue or green instance); "" once that JVM has left the handover.
     volatile String id = "";
 
     private final Path folder;
@@ -59,13 +59,13 @@ final class OtherJvm {
     }
 
     /**
-     * Writes this JVM's address, port and secret to a file for the other JVM. It also takes a lock named after that
-     * file, by which the other JVM can tell that this JVM is running.
+     * Writes this JVM's address, port and secret to a file that the other JVM reads. This JVM also takes a lock and
+     * keeps it. The other JVM tests that lock in `isRunning`, to find out whether this JVM is still alive.
      */
     void introduce(Connector own) throws IOException {
         Report.replace(folder.resolve(fileOf(ownId)), addressOf(own).getHostAddress() + " " + own.getLocalPort() + " " + SECRET);
         for (int tries = 0; tries < 1000 && !turns.tryToBegin(fileOf(ownId)); tries++) {
-            // The other JVM holds this lock briefly in `isRunning`.
+            // Retry, because the other JVM briefly takes the lock whenever it tests the lock in `isRunning`.
             Thread.yield();
         }
     }
@@ -98,8 +98,9 @@ final class OtherJvm {
     }
 
     /**
-     * Passes on the request with which one of the kit's test visitors has ended its session (see TestOrders). The other
-     * JVM then drops its copy of the session at once, so that the copy can't block the same user's next login.
+     * Notifies the other JVM that one of the kit's test visitors has ended its session with `request`. The other JVM
+     * then drops its copy of the session at once. If the app limits the sessions per user, a leftover copy could block
+     * the test user's next login.
      */
     void repeatEnd(Request request) {
         try {

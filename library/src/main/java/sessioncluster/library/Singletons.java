@@ -19,9 +19,11 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Assigns names to the objects that exist once per JVM: Spring's singletons, and stateful objects in final fields of
- * the app's beans and classes. A session's reference to such an object is serialized as the name, which the other JVM
- * resolves to its own instance.
+ * Assigns names to the objects that exist once per JVM, so that they aren't copied along with a session. If a session
+ * refers to such an object, only the name is serialized. The JVM that loads the session resolves the name to its own
+ * instance.
+ *
+ * <p>Spring's singleton beans get names. So do stateful objects in final fields of the app's beans and classes.
  */
 final class Singletons {
 
@@ -34,8 +36,8 @@ final class Singletons {
 
         // The lookup key, such as "the bean cartService". It also appears in messages.
         final String text;
-        // The lazy bean to create, or the class to initialize, if the singleton doesn't exist yet. One of the two
-        // fields is null.
+        // How the loading JVM can create the singleton if it doesn't exist yet. `bean` names a lazy bean to create. For
+        // a singleton in a static field, `type` names the class to initialize instead. The unused field is null.
         final String bean;
         final String type;
 
@@ -62,7 +64,10 @@ final class Singletons {
         contexts.add(context);
     }
 
-    /** Registers new beans. No bean is ever removed, because Spring may destroy beans before the sessions are saved. */
+    /**
+     * Names the beans that Spring has created since the last call. Destroyed beans keep their names. At shutdown,
+     * Spring may destroy a bean before the sessions that refer to it are saved.
+     */
     synchronized void update() {
         int count = contexts.stream().filter(ConfigurableApplicationContext::isActive)
                 .mapToInt(context -> context.getBeanFactory().getSingletonCount()).sum();
@@ -77,7 +82,8 @@ final class Singletons {
                 addBeansOf(context, found, beans);
             }
         }
-        // Name the fields last, so that a bean in another bean's field keeps its bean name.
+        // Name the values of the beans' fields after all beans, because an object keeps its first name. Otherwise an
+        // injected bean could be named after the field that holds it.
         beans.forEach((bean, name) -> addFieldsOf(bean, name, found));
         names = found;
     }
@@ -150,7 +156,8 @@ final class Singletons {
         for (String bean : factory.getSingletonNames()) {
             Object singleton = factory.getSingleton(bean);
             Object layer = singleton instanceof FactoryBean ? productOf(factory, bean) : singleton;
-            // Also name the targets of AOP proxies. An object that a bean has created may refer to the target directly.
+            // Name the bean and, if it is an AOP proxy, each target behind it. A session can refer to a target
+            // directly, for example if the bean has passed `this` to an object in the session.
             for (String text = "the bean " + bean + place; layer != null; text = "the target of " + text) {
                 Name name = new Name(text, bean, null);
                 if (!(layer instanceof Enum) && (!AppCode.isJdk(layer.getClass()) || isState(layer))) {
@@ -191,8 +198,9 @@ final class Singletons {
     }
 
     /**
-     * Returns whether the value is mutable or not Serializable, and so needs a name. Other values are copied, because
-     * the next release may have a different value under the same name.
+     * Returns whether the value needs a name, because it is mutable or not Serializable. An immutable value, such as a
+     * String constant, is serialized normally. If it were saved by name, a release that changes the constant would also
+     * change the value in existing sessions.
      */
     private boolean isState(Object value) {
         Shape shape = code.shapeOf(value.getClass());

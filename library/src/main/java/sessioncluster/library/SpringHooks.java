@@ -50,8 +50,9 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
     }
 
     /**
-     * Inspects a bean after its initialization. Any earlier, the app's customizers could still replace the listener
-     * that the library adds to the web server factory.
+     * Installs the hook that fits the bean's type, if any. This must happen after the bean's initialization, because
+     * one hook adds a listener to the web server factory. The app's customizers run before the factory's
+     * initialization, and could replace a listener that had already been added.
      */
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
@@ -62,8 +63,9 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             slot.testOrders.springSessionFilter = bean;
             // Read the cookie's name first, because MoveReceiver replaces the filter's resolver of session IDs.
             describeLibraryCookie(() -> SessionCookies.ofSpringSession(bean));
-            // Only a JVM that uses the kit's Redis needs a MoveReceiver. `slot.id()` is set if the kit is configured
-            // for in-memory sessions (the profile `sticky`), even if the app uses Spring Session on its own.
+            // Install the MoveReceiver, which saves sessions from the server's other JVM in the kit's Redis. Skip this
+            // if `slot.id()` is set, which means that the kit is configured for in-memory sessions (the profile
+            // `sticky`). In that case, the app has set up Spring Session itself.
             if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
                 Tasks.attempt("hook into this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
             }
@@ -139,8 +141,9 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
     }
 
     /**
-     * Records the session cookie of Spring Session, WebFlux or Shiro. If the lookup fails, the name remains "", so that
-     * the servlet container's unused cookie isn't reported instead.
+     * Records the name of the session cookie of Spring Session, WebFlux or Shiro. The name is first set to ""
+     * (unknown), in case the lookup fails. With no name set at all, the servlet container's cookie would be reported,
+     * which the app doesn't use.
      */
     private void describeLibraryCookie(Supplier<String> name) {
         slot.description.setLibraryCookie("");
@@ -154,8 +157,8 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             // The default registry is not a bean, so read it from the filter.
             inspectSecurityBean(new DirectFieldAccessor(bean).getPropertyValue("sessionRegistry"));
         } else if (hasClientsInSession.test(bean)) {
-            // The OAuth2 tokens are in the session. Spring Boot still creates the in-memory service, but logins don't
-            // use it.
+            // Allow the sessions to move to another JVM, because they contain the OAuth2 tokens. Spring Boot still
+            // creates the in-memory token service that the next branch detects, but logins don't use that service.
             areClientsInSession = true;
             slot.reasonToStay = Optional.empty();
         } else if (hasClientsInMemory.test(bean) && !areClientsInSession) {
