@@ -99,7 +99,7 @@ class Runner:
         # The keys of the slots whose restart was added after the plan had been printed. The user
         # was not warned that these slots could lose sessions. So the restart of such a slot must
         # fail if it would lose any session.
-        self._unannounced = set[str]()
+        self._unannounced_restarts = set[str]()
         self.plan = self._make_plan()
 
     @cached_property
@@ -237,7 +237,7 @@ class Runner:
             Group().map(visitors.prepare, starting)
 
     def _start(self, step: Step) -> list[Problem]:
-        declining = self._declining(step) | self._unannounced
+        declining = self._declining(step) | self._unannounced_restarts
 
         def start(slot: Slot) -> Problem | None:
             can_drain = slot.key in declining
@@ -272,7 +272,7 @@ class Runner:
 
     def _try_move(self, step: Step) -> list[Problem]:
         def try_move() -> list[Problem]:
-            return _as_unfit(step, self._act(Actions.try_move, step.slots))
+            return _refusals_as_failures(step, self._act(Actions.try_move, step.slots))
 
         # Pick a slot that may have real sessions, and check that a test session from that slot
         # works after moving into Redis. If no slot has sessions to lose, skip this check.
@@ -302,7 +302,7 @@ class Runner:
         # sessions that the old JVM saved at shutdown. A recovery tolerates the loss, because a
         # recovery must end with a running app.
         declining = set() if self.is_recovery else keys_of(step.slots)
-        return _as_unfit(step, self._act(Actions.accept, step.slots, declining))
+        return _refusals_as_failures(step, self._act(Actions.accept, step.slots, declining))
 
     def _recheck(self, step: Step) -> list[Problem]:
         errors = ((slot, self.checks.visitors.harm_by_migration(slot)) for slot in step.slots)
@@ -332,7 +332,7 @@ class Runner:
                 return self.slots.act(Actions.withdraw, giver) or refusal
             return self.slots.act(Actions.share, giver)
 
-        def with_proof(giver: Slot) -> Problem | None:
+        def test_and_hand_over(giver: Slot) -> Problem | None:
             offer = partial(self.slots.act, Actions.offer, giver)
             result = self.checks.try_handover(giver, receivers[giver.server], offer)
             if isinstance(result, Problem):
@@ -340,16 +340,16 @@ class Runner:
             verdicts[revisions(giver)] = result
             return conclude(giver)
 
-        def without_proof(giver: Slot) -> Problem | None:
+        def reuse_test_result(giver: Slot) -> Problem | None:
             return self.slots.act(Actions.offer, giver) or conclude(giver)
 
-        problems, proven = [], []
+        problems, already_tested = [], []
         for giver in step.slots:
             if revisions(giver) in verdicts:
-                proven.append(giver)
-            elif problem := with_proof(giver):
+                already_tested.append(giver)
+            elif problem := test_and_hand_over(giver):
                 problems.append(problem)
-        return problems + problems_of(without_proof, proven)
+        return problems + problems_of(reuse_test_result, already_tested)
 
     def _stop(self, step: Step) -> list[Problem]:
         """Stop the step's slots, and return the failures.
@@ -463,7 +463,7 @@ class Runner:
         """
         if failures := [each for each in problems if not each.is_refusal]:
             raise StepError(step, failures)
-        self._note_staying(step, problems)
+        self._record_refusal(step, problems)
         plan = plan_rollout(self.site, self.goal)
         may_end_sessions = self.is_recovery or self.goal.draining == "stop"
         if plan.losses.keys() - self.plan.losses.keys() and not may_end_sessions:
@@ -480,7 +480,7 @@ class Runner:
         if held := [slot for slot in plan.held if slot.key not in keys_of(self.plan.held)]:
             logger.warning(f"    So requests for {listed(held)} wait for a restart.")
             if not may_end_sessions:
-                self._unannounced |= keys_of(held)
+                self._unannounced_restarts |= keys_of(held)
         self._continue_with(plan)
 
     def _replan_after_failure(self, step: Step, problems: list[Problem]) -> None:
@@ -493,7 +493,7 @@ class Runner:
             self._treat_migration_as_breaking(first)
         elif cannot_load and step.is_optional:
             self._leave_draining(step, problems)
-        elif cannot_load and self._unannounced & keys_of(step.slots):
+        elif cannot_load and self._unannounced_restarts & keys_of(step.slots):
             reason = NO_SLOT_IS_FREE.format(drain=_drain_command(self.site))
             raise StepError(step, [Problem(first.host, reason)])
         elif not self._change_method(problems):
@@ -510,14 +510,14 @@ class Runner:
         self.goal = replace(self.goal, migrates="breaking")
 
     def _leave_draining(self, step: Step, problems: list[Problem]) -> None:
-        self._note_staying(step, problems)
+        self._record_refusal(step, problems)
         for each in problems:
             logger.warning(
                 f"    The draining slot of {each.host} keeps its release, because the active "
                 "one can't load its sessions."
             )
 
-    def _note_staying(self, step: Step, problems: list[Problem]) -> None:
+    def _record_refusal(self, step: Step, problems: list[Problem]) -> None:
         hosts = {each.host for each in problems}
         staying = keys_of(slot for slot in step.slots if slot.server in hosts)
         self.goal = self.goal.after_refusal(step.action, staying)
@@ -561,11 +561,11 @@ class Runner:
     def _step_changes(self, step: Step, member: Member) -> bool:
         if step.action == "route":
             return member in self.lbs.outdated(self.routing(step))
-        is_question = step.action in ("probe", "recheck")
-        return not is_question and any(slot.server == member.name for slot in step.slots)
+        is_read_only = step.action in ("probe", "recheck")
+        return not is_read_only and any(slot.server == member.name for slot in step.slots)
 
 
-def _as_unfit(step: Step, problems: list[Problem]) -> list[Problem]:
+def _refusals_as_failures(step: Step, problems: list[Problem]) -> list[Problem]:
     """Turn refusals to move sessions into Redis into failures that advise how to proceed."""
     slots = {slot.server: slot for slot in step.slots}
     return [
@@ -582,8 +582,10 @@ def _with_fix_first_advice(reason: str) -> str:
     The old JVM serializes the sessions for the move into Redis, so a fix in the new release comes
     too late. The user must deploy the fix first, and change the session profile afterwards.
     """
-    is_about_writing = any(word in reason for word in ("Serializable", "transient", "writeObject"))
-    return f"{reason}. {RELEASE_FIX_FIRST}" if is_about_writing else reason
+    is_about_serialization = any(
+        word in reason for word in ("Serializable", "transient", "writeObject")
+    )
+    return f"{reason}. {RELEASE_FIX_FIRST}" if is_about_serialization else reason
 
 
 def _would_end_sessions(step: Step, problem: Problem, site: Site) -> StepError:

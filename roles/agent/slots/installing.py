@@ -34,9 +34,9 @@ def install_slot(files: Files, slot: HostSlot, must_load: int = 0) -> None:
 def install_variables(files: Files, slot: HostSlot, must_load: int = 0) -> None:
     """Write the slot-specific variables, which override the revision's environment."""
     layout, record, environment = slot.layout, slot.record, files.text(slot.environment)
-    own_files = f"file:{layout.app_files_folder}/," if _has_app_files(files, slot) else ""
-    own_options = value_in(environment, JAVA_OPTIONS) or _options_of_drop_ins(files, slot)
-    options = f"-javaagent:{layout.loader_jar} {own_options}".strip()
+    app_files_location = f"file:{layout.app_files_folder}/," if _has_app_files(files, slot) else ""
+    operator_options = value_in(environment, JAVA_OPTIONS) or _options_of_drop_ins(files, slot)
+    options = f"-javaagent:{layout.loader_jar} {operator_options}".strip()
     variables: dict[str, object] = {
         JAVA_OPTIONS: f'"{options}"',
         "SERVER_PORT": record.port,
@@ -45,7 +45,7 @@ def install_variables(files: Files, slot: HostSlot, must_load: int = 0) -> None:
         "SLOT_MOVE": layout.move_order,
         "SLOT_SAVED": f"{slot.sessions_folder}/saved.ser",
         "SLOT_SHARED": layout.shared_sessions,
-        "SPRING_CONFIG_ADDITIONALLOCATION": f"{own_files}file:{slot.properties}",
+        "SPRING_CONFIG_ADDITIONALLOCATION": f"{app_files_location}file:{slot.properties}",
     }
     if port := own_port(comment_in(environment, "Actuator"), environment, record.port):
         variables["MANAGEMENT_SERVER_PORT"] = port

@@ -108,8 +108,10 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVe
     if used == 0 and not forward.unreadable:
         reason = "the page doesn't use the session. Set rehearsal_path, or session_cookie"
         return RehearsalVerdict((f"No rehearsal: {reason}.",))
-    if partial := sum(copy.is_partial for copy in copies):
-        notes.append(f"Not rehearsed: attributes with a refresh token, in {partial} of the copies.")
+    if partial_copies := sum(copy.is_partial for copy in copies):
+        notes.append(
+            f"Not rehearsed: attributes with a refresh token, in {partial_copies} of the copies."
+        )
     if back.unreadable:
         notes.append(f"{ROLLBACK_BREAKS_SESSIONS} that the new release has saved: {back.sentence}.")
     return verdict(forward, run.settings.tolerated_sessions(forward.tested), tuple(notes))

@@ -96,13 +96,13 @@ final class MoveGiver {
         if (current.phase.equals("try") && isNew) {
             String reason = offerAll(current, Question.TRY);
             if (reason.isEmpty()) {
-                moveTests(current, session -> slot.visitors.travelOf(session) == Travel.FIRST);
+                moveTestSessions(current, session -> slot.visitors.travelOf(session) == Travel.FIRST);
             }
             current.answer(slot, 0, 0, reason);
         } else if (current.phase.equals("move") && System.nanoTime() - retryAt >= 0) {
             String reason = offerAll(current, Question.SAVE);
             if (!OtherSlot.isFailure(reason)) {
-                moveTests(current, slot.visitors::isKept);
+                moveTestSessions(current, slot.visitors::isKept);
             }
             retryAt = System.nanoTime() + (reason.isEmpty() ? 0 : RETRY_DELAY.toNanos());
             current.answer(slot, moved, realSessions().size(), reason);
@@ -147,7 +147,7 @@ final class MoveGiver {
     }
 
     /** Moves the test sessions that match `isDue` into Redis, without counting them or reporting failures. */
-    private void moveTests(MoveOrder current, Predicate<Session> isDue) throws IOException {
+    private void moveTestSessions(MoveOrder current, Predicate<Session> isDue) throws IOException {
         Deque<StandardSession> waiting = new ArrayDeque<>(sessionsThat(isDue));
         if (waiting.isEmpty() || inDoubt != null || !receiver.ask(current, Question.PING, new byte[0]).equals(DONE)) {
             return;

@@ -160,7 +160,7 @@ final class Singletons {
             // directly, for example if the bean has passed `this` to an object in the session.
             for (String text = "the bean " + bean + place; layer != null; text = "the target of " + text) {
                 Name name = new Name(text, bean, null);
-                if (!(layer instanceof Enum) && (!AppCode.isJdk(layer.getClass()) || isState(layer))) {
+                if (!(layer instanceof Enum) && (!AppCode.isJdk(layer.getClass()) || needsName(layer))) {
                     put(layer, name, found);
                     own.putIfAbsent(layer, name);
                 }
@@ -179,7 +179,7 @@ final class Singletons {
         for (List<Field> fields : List.of(shape.skipped, shape.references)) {
             for (Field field : fields) {
                 Object value = Modifier.isFinal(field.getModifiers()) ? Shape.read(field, bean) : null;
-                if (value != null && isState(value)) {
+                if (value != null && needsName(value)) {
                     put(value, new Name("the field " + field.getName() + " of " + name.text, name.bean, null), found);
                 }
             }
@@ -191,7 +191,7 @@ final class Singletons {
             Object value = Shape.read(field, null);
             // Also name a constant that is an instance of its own class, such as `static final Role ADMIN` in Role.
             // Apps compare such constants with ==, which would fail for a copy.
-            if (value != null && !(value instanceof Enum) && (isState(value) || field.getDeclaringClass().isInstance(value))) {
+            if (value != null && !(value instanceof Enum) && (needsName(value) || field.getDeclaringClass().isInstance(value))) {
                 put(value, new Name("the field " + Obstacle.nameOf(field), null, field.getDeclaringClass().getName()), found);
             }
         }
@@ -202,7 +202,7 @@ final class Singletons {
      * String constant, is serialized normally. If it were saved by name, a release that changes the constant would also
      * change the value in existing sessions.
      */
-    private boolean isState(Object value) {
+    private boolean needsName(Object value) {
         Shape shape = code.shapeOf(value.getClass());
         boolean isEmptyArray = value instanceof Object[] && ((Object[]) value).length == 0;
         return shape.isMutable || (shape.isContainer && !isEmptyArray) || !(value instanceof Serializable);

@@ -62,7 +62,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             slot.report.hide("Spring Session keeps the sessions");
             slot.testOrders.springSessionFilter = bean;
             // Read the cookie's name first, because MoveReceiver replaces the filter's resolver of session IDs.
-            describeLibraryCookie(() -> SessionCookies.ofSpringSession(bean));
+            recordFrameworkCookie(() -> SessionCookies.ofSpringSession(bean));
             // Install the MoveReceiver, which saves sessions from the server's other JVM in the kit's Redis. Skip this
             // if `slot.id()` is set, which means that the kit is configured for in-memory sessions (the profile
             // `sticky`). In that case, the app has set up Spring Session itself.
@@ -72,7 +72,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             // Wrap the repository last, because MoveReceiver needs the original.
             Tasks.attempt("wrap the repository of Spring Session", () -> RepositoryProxy.addTo(bean, new AppProperties(context.getEnvironment()), slot.prefixes));
         } else if (isWebFluxSessions.test(bean)) {
-            describeLibraryCookie(() -> SessionCookies.ofWebFlux(bean));
+            recordFrameworkCookie(() -> SessionCookies.ofWebFlux(bean));
         } else if (isShiro.test(bean)) {
             slot.attempt("ask Shiro where its sessions are", () -> inspectShiro(bean));
         } else {
@@ -136,7 +136,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         if (!(Boolean) usesTomcat.invoke(securityManager)) {
             slot.report.hide("Shiro keeps the sessions");
             slot.description.setStore("Shiro");
-            describeLibraryCookie(() -> SessionCookies.ofShiro(securityManager));
+            recordFrameworkCookie(() -> SessionCookies.ofShiro(securityManager));
         }
     }
 
@@ -145,7 +145,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
      * (unknown), in case the lookup fails. With no name set at all, the servlet container's cookie would be reported,
      * which the app doesn't use.
      */
-    private void describeLibraryCookie(Supplier<String> name) {
+    private void recordFrameworkCookie(Supplier<String> name) {
         slot.description.setLibraryCookie("");
         Tasks.attempt(Description.TASK, () -> slot.description.setLibraryCookie(name.get()));
     }
