@@ -52,8 +52,8 @@ def restore_tcp_timeout(run: AppRun, member: Member) -> Commands:
 def install_slots(run: AppRun, member: Member) -> Commands:
     """Install the files that both slots (the server's two JVM instances) share.
 
-    If the running JVM was started by a previous kit version without slots, that JVM is assigned to
-    a slot.
+    Early kit versions had no slots. If such a version started the running JVM, this step also
+    assigns that JVM to a slot.
     """
     shared = shared_files(run.settings, member.url_address)
     if run.facts(member).shared_by_slots != shared_sum(shared):
@@ -65,8 +65,8 @@ def install_slots(run: AppRun, member: Member) -> Commands:
 def incoming_file(run: AppRun, kind: str) -> str:
     """Return the path for an upload on a host.
 
-    The path is unique to this run (one execution of a command). An upload that continues after its
-    run has lost the deploy lock therefore can't corrupt the upload of another run.
+    Each run (one execution of a command) gets its own path. A run may lose the deploy lock to
+    another run and still be uploading. With a shared path, both runs would write to the same file.
     """
     return f"{run.settings.paths.releases}/incoming-{run.lease.id}.{kind}"
 
@@ -77,7 +77,9 @@ def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands
     release = artifact.release(run.settings.release_label)
     if release in facts.whole:
         return
-    # Reuse the running release's libraries only if its files still match their checksums.
+    # Leave out of the upload the libraries that the server already has in its running release. That
+    # release must be listed in `facts.whole`, which means that its files still match their
+    # checksums.
     kept = facts.libraries if facts.release in facts.whole else ()
     parts = delta(artifact.path, frozenset(kept))
     yield from upload(run, parts.path, incoming, run.settings.paths.uploads)
@@ -157,7 +159,7 @@ def prepare(run: AppRun, member: Member) -> None:
         system=True,
         home=run.settings.paths.home,
         create_home=False,
-        # pyinfra would make the user the owner of the home folder, which root must own.
+        # Root must own the home folder. By default, pyinfra would make the new user its owner.
         ensure_home=False,
         shell=SHELL,
     )

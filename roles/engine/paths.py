@@ -30,8 +30,9 @@ class EnginePaths:
     # lock.sh holds a flock on this file while it reads or changes `lock_file`. Unlike `lock_file`,
     # this file remains after the deploy lock is released.
     lock_guard = AppPath("/var/lib/session-cluster/{app}/lock.guard")
-    # This marker exists from the time a command switches the server to another revision (a release
-    # plus its settings) until the command ends. An interrupted command leaves the marker behind.
+    # A marker file that shows an unfinished rollout. A command creates the file when it switches
+    # the server to another revision (a release plus its settings), and deletes the file at the end.
+    # If the command is interrupted, the file remains for later commands to find.
     moved = AppPath("/var/lib/session-cluster/{app}/moved")
     audit_log = AppPath("/var/log/session-cluster/{app}.log")
     # The logrotate file of the audit log.

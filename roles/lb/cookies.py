@@ -39,7 +39,10 @@ class CookieNames:
 
 @dataclass(frozen=True)
 class SessionCookies:
-    """The session cookies of a site; `override` is the setting session_cookie."""
+    """The session cookies of a site.
+
+    `override` is the cookie name from the setting session_cookie. It takes precedence over `names`.
+    """
 
     backends: Sequence[Backend]
     names: CookieNames
@@ -57,8 +60,8 @@ class SessionCookies:
     def is_redis_name_reported(self) -> bool:
         """Return whether a JVM has reported the cookie name for sessions in Redis.
 
-        The hosts store the reported name with the revision. So the result becomes false again once
-        all revisions that used Redis have been deleted.
+        The JVM needn't be running any more, because the hosts store the name with the JVM's
+        revision. The name is forgotten when the last revision that used Redis is deleted.
         """
         return bool(self._reported(Profile.CLUSTERED))
 
@@ -83,8 +86,9 @@ class SessionCookies:
         pair = (self.in_memory, self.in_redis)
         if self.in_memory == self.in_redis or not all(map(fits_nginx_variable, pair)):
             return False
-        # Require names that JVMs have reported, or the two default names. With any other guess,
-        # nginx might delete the cookie of another site on this domain.
+        # Allow the deletion only if JVMs have reported both names, or if both names are the
+        # defaults. Otherwise a name may be wrong, and nginx might delete a cookie that belongs to
+        # another site on this domain.
         are_reported = all(map(self._reported, (Profile.STICKY, Profile.CLUSTERED)))
         return are_reported or pair == (SERVLET_COOKIE, SPRING_COOKIE)
 
@@ -100,10 +104,13 @@ class SessionCookies:
     def _redis_value(self, name: str) -> str:
         """Return a pattern for the cookie value of a session in Redis; "" matches any value.
 
-        Normally any value may match, because nginx has already recognised in-memory sessions by the
-        slot ID in their cookies. But the cookies of an adopted app (started by hand, before the kit
-        took over) contain no slot ID. If that app uses the same cookie name, only the UUID format
-        identifies a session in Redis.
+        Normally the cookie's name is enough. nginx first recognises in-memory sessions by the slot
+        ID in the cookie, so any remaining session is in Redis.
+
+        The exception is an adopted app, which was started by hand before the kit took over. Its
+        sessions are in memory, but its cookies contain no slot ID. If that app uses the same cookie
+        name, nginx would mistake its sessions for sessions in Redis. The pattern then requires a
+        UUID, the format of Spring Session's IDs.
         """
         has_adopted = any(each.state == ADOPTED for each in self.backends)
         return f"({ENCODED_UUID}|{PLAIN_UUID})" if has_adopted and name == self.in_memory else ""

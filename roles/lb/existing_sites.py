@@ -33,7 +33,10 @@ class NginxSite:
 
     @property
     def is_for_any_name(self) -> bool:
-        """Return whether the site has no `server_name` other than `_`. "" counts as a name."""
+        """Return whether the site has no `server_name`, or only the placeholder name `_`.
+
+        The result is False for a site with `server_name "";`.
+        """
         return not set(self.names) - {"_"}
 
 
@@ -68,7 +71,10 @@ def read_nginx(text: str) -> Iterator[NginxSite | NginxUpstream]:
 
 
 def http_blocks(file: Directive, *names: str) -> list[Directive]:
-    """Return the blocks with these names, except if unclosed or inside `stream` or `mail`."""
+    """Return the file's blocks that have one of these names.
+
+    Skips blocks that lack their closing brace, and blocks inside `stream` or `mail`.
+    """
     found = (block for block in file.below(*names) if block.inside and block.end)
     return [block for block in found if not (block.around("stream") or block.around("mail"))]
 

@@ -40,13 +40,17 @@ LbRun = RoleRun[LbSettings, LbFacts]
 class Routing:
     """The backends to configure on the load balancers `lbs`, and the options for nginx's reload.
 
-    With `drains`, the step waits after the reload until the old workers have finished their
-    requests. `is_final` means that all app servers run the desired release and settings. With
-    `holds_long`, nginx may delay requests long enough for several JVM starts in a row.
+    With `drains`, `load` waits after the reload until nginx's old workers have finished their
+    requests. `is_final` means that all app servers run the desired release and settings.
+
+    nginx delays requests while the app restarts. `holds_long` raises the time limit of that delay,
+    for a database migration during which the previous release must not run.
 
     `static` is the version of the static files (the setting static_folder) to serve; "" keeps the
-    current version. For a rollback, `restored` maps paths to previous texts, which are installed
-    instead of the rendered texts.
+    current version.
+
+    `restored` is used to roll nginx's files back. It maps each path to the file's previous content,
+    which is installed instead of the newly rendered content.
     """
 
     lbs: Sequence[Member]
@@ -124,7 +128,10 @@ def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None
 
 
 def installed_files(run: LbRun, member: Member, routing: Routing) -> list[InstalledFile]:
-    """Return a load balancer's files for a routing, without the worker limits in nginx.conf."""
+    """Return the files that a load balancer needs for a routing.
+
+    The list omits nginx.conf, in which the kit edits the worker limits.
+    """
     texts = _texts(run, member, routing)
     own = run.settings.paths.own_site_file
     return [
@@ -193,7 +200,11 @@ def _old_site_variables(run: LbRun, member: Member) -> dict[str, str]:
 def _with_operator_line_numbers(
     run: LbRun, member: Member, routing: Routing, result: ScriptResult
 ) -> ScriptResult:
-    """Return a result in which nginx's messages name the operator's own file and line."""
+    """Translate the file names and line numbers in nginx's messages.
+
+    The operator can supply an nginx file (the setting nginx_site). nginx reports errors in the
+    rendered copy on the host, but the operator needs their position in the original file.
+    """
     settings, nginx = run.settings, _nginx(run, member)
     state = _site_state(run, member, routing)
     own = render_own_site(settings, _peers(member, routing), nginx, state)
@@ -220,10 +231,13 @@ def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
 
 
 def announce(run: LbRun, member: Member, routing: Routing | None) -> ScriptResult:
-    """Send a load balancer the next upstream file ahead of its reload; None deletes that copy.
+    """Store a copy of the next upstream file on a load balancer, before any nginx reloads.
 
-    Another load balancer may reload first, and create sessions in a new JVM. The copy lets this
-    load balancer route these sessions too.
+    Load balancers don't reload at the same moment. The first to reload sends visitors to a new JVM,
+    which creates sessions. A load balancer that has not reloaded yet needs the copy to route these
+    sessions to the new JVM.
+
+    If `routing` is None, the copy is deleted instead.
     """
     upstream = render_upstream(run.settings, routing.backends, routing.app) if routing else ""
     timeout = BUSY_TIMEOUT + LOAD_TIMEOUT

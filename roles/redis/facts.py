@@ -46,8 +46,9 @@ class FoundRedisTls:
     `renews` is whether the host creates and renews the certificate itself. `chain` is Redis's
     certificate, followed by the CA certificate.
 
-    `protocols` records what Redis must accept for this app: "tls", "" (plain TCP), or "both" while
-    the app servers switch. Any other value means that a change was interrupted.
+    `protocols` records which connections Redis must accept for this app. The value is "tls" for
+    TLS, and "" for plain TCP. It is "both" while the app servers switch between TLS and plain TCP.
+    Any other value means that a change was interrupted.
     """
 
     files: str
@@ -127,7 +128,8 @@ class RedisFacts(SystemFacts):
     # The checksum of the files of the service that deletes cache entries before Redis is full. The
     # value is "stopped" if that service is installed but not running.
     redis_room: str | None = text()
-    # The checksum of the app's and Sentinel's passwords, which must be equal on all Redis hosts.
+    # One checksum over the app's password and Sentinel's password. Every Redis host must report the
+    # same checksum.
     redis_secrets: str | None = text()
     # Whether a password rotation has started and not finished.
     rotates_passwords: bool = flag()
@@ -144,6 +146,6 @@ class RedisFacts(SystemFacts):
     # The primary's address according to the host's Sentinel; "-" if Sentinel returns no address.
     sentinel_primary: str | None = text()
     sentinel_listens: int | None = number()
-    # App servers run a service that closes the app's connections to the former primary after a
-    # failover. This field is the checksum of that service's files.
+    # The checksum of the files of the "follower" service, which runs on app servers. After a
+    # failover, that service closes the app's connections to the former primary.
     follower: str | None = text()

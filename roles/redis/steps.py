@@ -40,9 +40,12 @@ HOST_TIMEOUT = 300
 def _check(redis: RedisRun, member: Member, earlier_visits: int = 0) -> ScriptResult:
     """Return the result of redis.sh's check, which fails if the host's Redis needs a change.
 
-    The first call starts the checks of all hosts in parallel, and the results are cached per
-    pyinfra stage. A deploy may configure the primary twice. The second time, `earlier_visits` is 1,
-    which forces a new check.
+    The first call starts the checks of all hosts in parallel. Each result is cached for the current
+    pyinfra stage (planning or execution).
+
+    `earlier_visits` is the number of turns that the host has already had in this deploy. The
+    primary may get a second turn after new replicas have joined. The number is part of the cache
+    key, so the second turn gets a fresh check.
     """
     _start_checks(redis)
     result: ScriptResult = _start_check(redis, member, redis.run.stage, earlier_visits).get()
@@ -121,8 +124,8 @@ def _configure(state: State, host: Host, redis: RedisRun, member: Member) -> boo
 def configure(redis: RedisRun, member: Member, position: int) -> Commands:
     """Configure the host's Redis if the host is at `position` in `redis.order()`.
 
-    pyinfra runs an operation on all hosts at once. So `apply` adds this operation once for each
-    position, and only one host acts each time.
+    The hosts must be configured one at a time, but pyinfra runs an operation on all hosts at once.
+    So `apply` adds this operation once for each position, and only one host acts each time.
     """
     order = redis.order()
     if position >= len(order) or order[position] != member.name:
@@ -174,8 +177,8 @@ def apply(redis: RedisRun, member: Member) -> None:
 def remove_rights(redis: RedisRun, member: Member) -> Commands:
     if redis.is_set_up_by_app(False) and not redis.is_set_up_by_app(True):
         variables = redis_variables(redis, member, RedisAction.APPLY, is_last=True)
-        # The primary's secrets aren't passed to the script, because the host already has the
-        # passwords and the other apps' ACL users.
+        # Unlike `_configure`, this step doesn't copy the passwords and the other apps' ACL users
+        # from the primary. The host already has them at this point.
         yield script_step(redis.run, "redis", variables, BUSY_TIMEOUT + HOST_TIMEOUT)
 
 

@@ -10,16 +10,18 @@ from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.cluster.old_apps import OldAppEndpoint, old_apps
 from session_cluster.shared.run.run import Run
 
-# The length of the ID that the hand-made site's app gets as an nginx backend. nginx routes a
-# session by the backend ID at the end of the session ID. The kit's JVMs have longer IDs, so their
-# sessions never match the hand-made site's app.
+# The length of the backend IDs for the hand-made site's JVMs. nginx routes a session by the backend
+# ID at the end of the session ID. JVMs that the kit starts have longer backend IDs, so the two
+# kinds of ID can't collide.
 ID_LENGTH = 8
 
 
 def is_pending(run: Run) -> bool:
-    """Return whether a load balancer still serves the old site, or awaits the final confirmation.
+    """Return whether the adoption is unfinished on any load balancer.
 
-    Until a deploy confirms the adoption, the load balancer may restore the old site by itself.
+    Either the load balancer still serves the hand-made site, or it has switched to the kit's site
+    on trial. The trial lasts until the deploy confirms the adoption. During the trial, the load
+    balancer may restore the hand-made site by itself.
     """
     named = set(run.settings.adopt_nginx)
     return any(
@@ -57,8 +59,8 @@ def keeps_visitors(run: Run) -> bool:
 def old_backends(run: Run, state: str = ADOPTED) -> list[Backend]:
     """Return the hand-made site's JVMs as nginx backends, including the JVMs that have stopped.
 
-    ip_hash sends each visitor to the same JVM as before only if the number and the order of the
-    backends are unchanged.
+    nginx's ip_hash depends on the number and the order of the backends. Omitting a stopped JVM
+    would therefore send visitors to JVMs that don't have their sessions.
     """
     return [
         Backend(sha256(address.encode()).hexdigest()[:ID_LENGTH], address, Profile.STICKY, state)

@@ -38,7 +38,11 @@ class ProbedStartPage(NamedTuple):
 
 
 class IgnoredStatuses(NamedTuple):
-    """The settings under which an error status is expected, and is not a failure."""
+    """The settings under which an error status is expected, and is not a failure.
+
+    With `maintenance`, any page may return 503. A page whose path matches a glob pattern in
+    `removed_pages` may return any 4xx status.
+    """
 
     maintenance: bool
     removed_pages: Iterable[str]
@@ -53,7 +57,11 @@ def condition_of(status: int) -> Condition:
 
 
 def is_loop(request: ProbeRequest, response: ProbeResponse) -> bool:
-    """Return whether a page redirects to itself without setting a cookie that may end the loop."""
+    """Return whether a page redirects to itself endlessly.
+
+    A redirect that sets a cookie doesn't count, because the page may respond differently once the
+    client sends that cookie.
+    """
     is_redirect = 300 <= response.status < 400
     return is_redirect and response.location == request.url and not response.cookies
 

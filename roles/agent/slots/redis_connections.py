@@ -13,7 +13,8 @@ from roles.agent.slots.environment import redis_places, value_in
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import read_slots
 
-# With one check per second, a connection is closed about 6 s after its first lost packet.
+# How long a connection may wait for a TCP acknowledgement before it is closed. Connections are
+# checked once per second, so closing can take about a second longer.
 SILENT_SECONDS = 5
 # Matches the output of `ss` if the kernel has retransmitted at least once.
 RETRYING = re.compile(r"timer:\((on|persist),[^,]*,[1-9]")
@@ -60,8 +61,9 @@ class RedisConnections:
     def _filters(self) -> Iterator[str]:
         """Yield an `ss` filter for each remote Redis and Sentinel that either JVM uses."""
         files = self._machine.files
-        # With Sentinel, the app's environment has only the Sentinels' ports. Read Redis's port from
-        # the unit of the "follower", the service that makes the app reconnect after a failover.
+        # Find Redis's port if the app uses Sentinel, because the app's environment then lists only
+        # the Sentinels' ports. Redis's port is in the unit file of the "follower", the kit's
+        # service that makes the app reconnect after a failover.
         other_ports = re.findall(r"REDIS_PORT=(\d+)", files.text(self._follower_unit_file))
         for slot in read_slots(files, self._layout):
             environment = files.text(slot.environment)
@@ -71,8 +73,9 @@ class RedisConnections:
                 if host.strip("[]") in local:
                     continue
                 for port in (own_port, *other_ports):
-                    # For a host name, match only the port. After a failover, the name no longer
-                    # resolves to the unreachable host.
+                    # If Redis is configured by host name, filter by port only. After a failover,
+                    # the name resolves to the new host. A filter by name would then miss the
+                    # connections to the old, unreachable host.
                     yield f"dst {host}:{port}" if ADDRESS.fullmatch(host) else f"dport = :{port}"
 
     def _close(self, source: str, target: str) -> None:

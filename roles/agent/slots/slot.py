@@ -1,15 +1,18 @@
 """Reads the state of an app server's slots: its two JVM instances, blue and green.
 
-Each slot runs a revision, which is a release plus its settings. The slots' folder contains:
+Each slot runs a revision, which is a release plus its settings. The state is stored in the folder
+`layout.slots`, which has the following entries. NAME is blue or green.
 
 active            a link to the slot that gets new visitors; the other slot is draining or empty
 NAME/checked/     the revision that has passed the health checks in this slot, and the `SlotRecord`
-NAME/suspended    exists during a restart, and contains the ID of the deploy that began it
-NAME/saved        how many sessions the stopped JVM has saved, and how many of them are damaged
+NAME/suspended    exists during a restart, and contains the ID of the deploy that restarts the slot
+NAME/saved        how many sessions the stopped JVM has saved, and how many won't work as before
 NAME/candidate/   the new revision, until it has passed the health checks
-NAME/former/      the old checked revision, briefly, while the candidate is renamed to checked/
+NAME/former/      a temporary name for the old checked/ folder while candidate/ replaces it
 NAME/refused      exists if the active revision could not take over this slot's sessions
 NAME/lost         how many sessions were lost when the supervisor service stopped or restarted a JVM
+
+The supervisor service is the kit's background process that monitors the slots.
 """
 
 import re
@@ -25,13 +28,18 @@ from roles.profile import Profile
 class SlotRecord(NamedTuple):
     """The persistent state of a slot.
 
-    `until` is the Unix time at which draining ends, and `drained_by` is the ID of the deploy that
-    set it. `is_past` is true once the supervisor service has handled that deadline.
+    `until` is the deadline for draining this slot, as a Unix time. `drained_by` is the ID of the
+    deploy that set the deadline. The supervisor service sets `is_past` when it handles the expired
+    deadline.
 
-    `families` and `prefixes` determine which further sessions nginx routes to this slot. `families`
-    is a comma-separated list of the ID prefixes of earlier slots whose sessions this slot has taken
-    over. `prefixes`, such as "048c", applies to sessions that move from Redis into memory: the slot
-    gets each session whose ID begins with one of these characters.
+    nginx routes a session to the slot whose `id` is in the visitor's cookie. Two fields make nginx
+    also route sessions to this slot that were created elsewhere.
+
+    `families` identifies the earlier slots whose sessions this slot has taken over. It is a
+    comma-separated list with the first six characters of each earlier slot's ID.
+
+    `prefixes` is this slot's share of the sessions that move from Redis into memory. For example,
+    "048c" means every session whose session ID begins with 0, 4, 8 or c.
     """
 
     revision: str = ""
@@ -69,7 +77,8 @@ def parse_record(text: str) -> SlotRecord:
 class HostSlot(NamedTuple):
     """A slot on this host. `files` is the path of the folder that stores the slot's revision.
 
-    `unit_file`, `environment` and `properties` are the paths at which the revision is installed.
+    `unit_file`, `environment` and `properties` are the paths of the installed copies of the
+    revision's files. systemd and the JVM read these copies.
     """
 
     layout: Layout
@@ -137,7 +146,7 @@ def is_suspended(files: Files, slot: HostSlot) -> bool:
 def is_standby(files: Files, slot: HostSlot) -> bool:
     """Return whether a slot is draining, and both slots keep their sessions in Redis.
 
-    The active slot then serves all visitors, and nginx doesn't list the draining slot.
+    The active slot then serves all visitors, and nginx's upstream omits the draining slot.
     """
     if slot.state != "draining" or not slot.record.profile.in_redis:
         return False

@@ -44,8 +44,9 @@ class Conditions:
     def define(self, node: Node, applies: Applies) -> None:
         """Record a changelog property. As in Liquibase, the first definition wins.
 
-        Once the changelog has loaded a properties file, later values are treated as unknown,
-        because that file may have defined them first.
+        A changelog can also load properties from a file, which this class doesn't read. The file
+        could hold the first definition of any property. So each property that is defined after such
+        a file is recorded with an unknown value.
         """
         if node["file"]:
             self._has_property_file = True
@@ -88,8 +89,9 @@ class Conditions:
         names = dbms.replace(",", " ").split()
         if not names or "all" in names:
             return Applies.YES
-        # In a changelog in SQL format, the value of dbms ends at the first space, so `dbms:h2,
-        # mysql` is parsed as "h2,". Treat a list with a trailing comma as incomplete.
+        # A trailing comma means that the list of databases was cut short. This happens in SQL
+        # changelogs, where the value ends at the first space. For example, `dbms:h2, mysql` reaches
+        # this method as "h2,".
         is_readable = all(re.fullmatch(r"!?[\w-]+", name) for name in names) and not dbms.endswith(
             ","
         )
@@ -105,8 +107,9 @@ class Conditions:
 
     def _by_context(self, context: str) -> Applies:
         if not context or not self._contexts:
-            # If no context is active, Liquibase runs every element, except those with a context
-            # such as @test, which must be activated explicitly. The app's code might activate it.
+            # An element applies if it has no context, or if the app configures no contexts. The
+            # exception is a context with @, such as @test, which applies only if it is activated
+            # explicitly. The result is then uncertain, because the app's code might activate it.
             return Applies.PERHAPS if "@" in context else Applies.YES
         if re.search(r"[^\w\s.,@!()-]", context):
             return Applies.PERHAPS

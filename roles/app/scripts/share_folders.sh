@@ -1,7 +1,9 @@
 # shellcheck shell=sh
-# When the kit takes over a hand-made site, the new app needs access to the old app's data folders (`folders`). This
-# script fails unless each folder has an ACL for the new app's user. If `shares` is set, the script adds the missing
-# ACLs instead. No owner is changed, and the old app can use the files that the new app writes.
+# Gives the new app access to the old app's data folders (`folders`) when the kit takes over a hand-made site. The
+# script uses ACLs and changes no owner. The old app can also use the files that the new app writes.
+#
+# If `shares` is set, the script adds the missing ACLs. Otherwise it only checks, and fails if a folder has no ACL for
+# the new app's user.
 . engine/scripts/parts/common.sh
 . app/scripts/parts/entering.sh
 
@@ -19,15 +21,17 @@ share() { # share FOLDER
         [ -n "$(find "$above" -maxdepth 0 -perm -001)" ] || (enter "$above" && setfacl -m "u:$app_name:x" .)
         above=${above%/*}
     done
-    # -depth makes FOLDER itself get its ACL last. The loop at the end of this script skips a folder that has the ACL,
-    # so this order ensures that interrupted work is repeated. -execdir and -P avoid following symlinks. Executables
-    # that root owns get no ACL, because the app should not edit a program that root may run. The app can still
-    # replace such a file, since it may write to the folder.
+    # Let the app read and write the existing files. -execdir and -P avoid following symlinks.
+    #
+    # Executables that root owns are skipped, because the app should not edit a program that root may run. This
+    # protection is incomplete: the app may write to the folder, so it can still replace such a file.
     find . -xdev -depth -type f ! \( -user root -perm /111 \) -execdir setfacl -P -m "u:$app_name:rwX" {} +
     # Files that the new app creates belong to the app's group. If a folder's group (for example www-data) can read the
     # folder, add a default ACL so that this group can read the new files too.
     find . -xdev -depth -type d -perm -050 -execdir \
         sh -c 'setfacl -P -m "d:g:$(stat -c %g "$1"):rx" "$1"' sh {} \;
+    # Let the app write to the folders. With -depth, FOLDER itself gets its ACL last, so that ACL shows that the work is
+    # complete. If the script is interrupted, FOLDER still lacks the ACL, and the next deploy repeats the work.
     find . -xdev -depth -type d -execdir setfacl -P -m "u:$app_name:rwx,d:u:$app_name:rwx,d:u:$(stat -c %u .):rwx" {} +
 }
 

@@ -25,7 +25,8 @@ class ProxyError(OSError):
 def open_socket(route: SshRoute, seconds: float) -> socket.socket:
     if not route.proxy_command:
         return socket.create_connection((route.address, route.port), seconds)
-    # paramiko's own ProxyCommand class ignores short writes to its pipe, which corrupts uploads.
+    # Connect the proxy command through a socket pair instead of using paramiko's ProxyCommand
+    # class. That class ignores short writes to its pipe, which corrupts uploads.
     connection, other_end = socket.socketpair()
     with other_end, TemporaryFile("a+", errors="replace") as errors:
         # Make the socket blocking, as the proxy command expects. gevent's sockets are non-blocking.
@@ -40,9 +41,12 @@ def open_socket(route: SshRoute, seconds: float) -> socket.socket:
         )
         atexit.register(process.kill)
         other_end.close()
-        # Allow `seconds` for the host and for each jump host. Count one-second polls instead of
-        # using a deadline, because a password prompt blocks this whole process. However long the
-        # user takes to type, the prompt then uses up only one poll.
+        # Wait for the first byte from sshd. The timeout is `seconds` for the target host, plus
+        # `seconds` for each jump host.
+        #
+        # The timeout is counted in one-second polls, so that it excludes the time in which the user
+        # types a password. A password prompt blocks this whole Python process, and therefore uses
+        # up only one poll. A fixed deadline could expire during the prompt.
         hosts = 2 + route.option("proxyjump").count(",")
         is_ready = any(
             select.select([connection], [], [], 1)[0] for _ in range(int(hosts * seconds))

@@ -126,8 +126,9 @@ def refusal(lock: Lock, waited: int = 0) -> str:
 
 
 def _machine() -> str:
-    """Return an identifier of this boot and PID namespace, within which process IDs are unique.
+    """Return an identifier of this machine, made of its boot ID and PID namespace.
 
+    The process ID in a lock is only meaningful within the same boot and PID namespace.
     /etc/machine-id isn't used, because machines cloned from one image may share it.
     """
     try:
@@ -149,9 +150,11 @@ class Lease:
 
     def __init__(self) -> None:
         self.id = new_id()
-        # The time of the last renewal, by host. The monotonic clock stops while this machine is
-        # suspended, so `lost_on` misses a lock that expires during a suspension. To cover that
-        # case, each script that changes a host also checks the lock on the host.
+        # The time of the last renewal by host, from which `lost_on` detects an expired lock.
+        #
+        # The monotonic clock stops while this machine is asleep, so a lock can expire without
+        # `lost_on` noticing. This is safe, because each script that changes a host also checks the
+        # lock on that host.
         self._renewed: dict[str, float] = {}
         self._lost: list[str] = []
 

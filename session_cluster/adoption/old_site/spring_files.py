@@ -1,7 +1,8 @@
-"""Reads a hand-made app's configuration files and their imports, in the order that Spring does.
+"""Reads an app's configuration files and their imports, in the order that Spring does.
 
-The files remain on the host, where the new app reads them too. `init --adopt` derives the kit's
-settings from them.
+`init --adopt` prepares the kit to take over an app that was deployed by hand, and derives the kit's
+settings from these files. The files remain on the host, and the app still reads them once the kit
+deploys it.
 """
 
 import re
@@ -77,8 +78,9 @@ class SpringFiles:
             self.unread.add(source)
             return
         if importer and not source and not written.startswith("/"):
-            # Spring resolves such an import relative to the importing file. If that file is in the
-            # JAR, `folder` isn't absolute, and the import is skipped below.
+            # Spring resolves a relative path without a prefix against the importing file's folder.
+            # If the importing file is inside the JAR, there is nothing to read on the host.
+            # `folder` is then a relative path, so the next check skips the import.
             folder = dirname(importer.file)
         if not written or source == "classpath" or not folder.startswith("/"):
             return

@@ -9,21 +9,25 @@ from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import REDIRECTS
 from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
+# A page becomes a suspect once the new release has refused this many clients on it. A suspect is
+# then tested: the kit requests the page from both releases, and compares the responses.
 LEAST_CLIENTS = 2
-# If LEAST_CLIENTS clients are refused on a page, the page becomes a suspect, and is requested from
-# both releases for comparison. Vulnerability scanners request thousands of pages, so the tests are
-# limited: at most MOST_UNKNOWN_PAGES pages that the previous release's log lacks, and at most
-# PROBES_PER_POLL pages in each call of `verdict`.
+# Limits on the tests, because vulnerability scanners request thousands of pages that don't exist.
+# MOST_UNKNOWN_PAGES limits the total number of suspects that never appeared in the previous
+# release's access log. PROBES_PER_POLL limits the suspects that one call of `verdict` tests.
 MOST_UNKNOWN_PAGES, PROBES_PER_POLL = 20, 3
 
 
 class Refusals:
     """Finds the pages on which the new release refuses visitors.
 
-    `pages` holds the previous release's requests, and `add` adds the new release's requests.
+    To refuse a visitor means to respond with a 4xx status or with a redirect to a login.
+
+    `pages` initially holds the requests that the previous release served. `add` adds the new
+    release's requests from the access log. `witness` sends test requests to both releases.
+
     `has_ended_sessions` means that the rollout has logged visitors out. Refusals in the access log
-    are then expected, so a page is reported only if test requests (sent by `witness`) confirm the
-    refusal.
+    are then expected, so a page is reported only if the test requests confirm the refusal.
     """
 
     def __init__(

@@ -48,9 +48,9 @@ from session_cluster.shared.visits.walk import StepFailedError
 # The names of this module's checks. Two other health checks, "start" and "readiness", run on the
 # app server instead.
 SESSIONS, SMOKE = "sessions", "smoke"
-# A new JVM is slow, so a test visitor warms it up before real visitors arrive. The warm-up ends
-# when the last WARM_UP_WINDOW requests were hardly faster than the earlier requests, or after
-# MAX_WARM_UP_REQUESTS requests.
+# A new JVM is slow, so a test visitor warms it up with at most MAX_WARM_UP_REQUESTS requests. The
+# warm-up ends sooner if the last WARM_UP_WINDOW requests show no clear improvement. A clear
+# improvement is a response time below WARM_DURATION_RATIO times the best earlier response time.
 WARM_UP_WINDOW, MAX_WARM_UP_REQUESTS = 4, 30
 WARM_DURATION_RATIO = 0.9
 OLD_SESSION = "a session of the previous release can't be read"
@@ -79,7 +79,8 @@ class SharedUser:
     login is then refused, or ends the oldest session.
     """
 
-    # The number of journeys that test visitors have started. Each journey may have logged in.
+    # The number of possible logins so far, counted as one for each journey started. When a test
+    # visitor loses its session, this counter shows whether another login may be the cause.
     logins: int = 0
     # Some test visitors stay logged in during a rollout, to check that their sessions survive it.
     # This callback logs them out, so that the app accepts another login. It returns whether there
@@ -95,12 +96,13 @@ def shared_user_of(run: Run) -> SharedUser:
 class Visits:
     """Runs the test visitors of one slot, and collects their messages for the user in `said`.
 
-    With `is_plain`, the visitors use the site's http:// URL even if the site has HTTPS. This is for
-    an app that the kit didn't start. Such an app may ignore X-Forwarded-Proto and redirect to
-    http://, which would otherwise count as leaving the site.
+    With `is_plain`, the visitors use the site's http:// URL even if the site has HTTPS. This option
+    is for an app that the kit didn't start. Such an app may ignore X-Forwarded-Proto and redirect
+    to http://. A visitor who began at https:// would treat that as a redirect to another site.
 
-    `revision` (a release plus its settings) selects the journey, because the hosts store a journey
-    with each revision. The default is the revision that the server should run after this command.
+    `revision` names the revision (a release plus its settings) to test, and is used to look up the
+    journey that was stored with it. The default is the revision that the server should run after
+    this command.
     """
 
     def __init__(
@@ -160,9 +162,11 @@ class Visits:
     def failed_check(self, keeps_in_redis: bool, warms_up: bool = True) -> str | None:
         """Run the health checks; return the failed check's name and error, or None if all pass.
 
-        The test session from the previous release is checked and logged out before the smoke check,
-        because an app may allow only one session per user. If both checks fail, the smoke check's
-        error is returned, because a failed smoke check means that no visitor can use the server.
+        The "sessions" check comes first. Its visitor logs out before the smoke check logs in,
+        because an app may allow only one session per user.
+
+        If both checks fail, the smoke check's error is returned. That error is the more serious,
+        because it means that even new visitors can't use the server.
         """
         unread = self._session_check()
         self._log_out()
@@ -198,8 +202,9 @@ class Visits:
         keys = self._session_keys | {key for each, _ in self._visitors for key in self._keys(each)}
         forgotten = forget(self.run, keys)
         self._log_out()
-        # Delete sessions a second time. Without the kit's Java library in the app, the visitors use
-        # the app's logout page, which may have created a new session.
+        # Also delete any session that the logout itself has created. That can happen if the app
+        # lacks the kit's Java library, because the visitors then log out through the app's logout
+        # page.
         forget(self.run, self._session_keys - keys)
         self._session_keys.clear()
         return forgotten
@@ -240,8 +245,9 @@ class Visits:
     def receive_copy(self, visitor: Visitor, seconds: int) -> Visitor:
         """Return a copy of a visitor, connected to this slot.
 
-        The cookies are copied without their paths, because the visitor may have got them through
-        nginx, which may rewrite cookie paths.
+        The copied cookies have no Path attribute, so they are sent with every request. The original
+        cookies may have come through nginx, which can rewrite Path. A rewritten Path might not
+        match a request that goes directly to the slot.
         """
         twin = copy(visitor)
         twin.walk = copy(visitor.walk)
@@ -327,12 +333,16 @@ class Visits:
         return tried.failed
 
     def _clear_caches(self) -> None:
-        """During a rollback, clear the Redis caches, which the newer release may have refilled."""
+        """Clear the app's caches in Redis if a rollback is in progress.
+
+        The newer release may still be running and writing cache entries. The older release may fail
+        a health check because it can't deserialize these entries.
+        """
         if self.run.command.rolls_back or self.run.failure:
             self.said += [line for line in clear_caches(self.run) if line not in self.said]
 
     def _reuse_old_session(self) -> None:
-        """Repeat the last request with the old session; raises StepFailedError if it is lost.
+        """Repeat the visitor's last request; raises StepFailedError if the old session is lost.
 
         If the journey only requests the start page, that request succeeds even after the session is
         lost. The only sign of the loss is then a changed session cookie.
@@ -373,9 +383,9 @@ class Visits:
         def arrive() -> None:
             passed.append(self.attempt(Visitor.arrive_and_reject_error_pages, seconds))
 
-        # Unlike Actuator's readiness probe, an ordinary page responds before the app's start-up
-        # tasks have finished. If the readiness_path setting names such a page, the app may still be
-        # starting, so retry after any error.
+        # Retry after any kind of error if the app may still be starting. That is possible if the
+        # readiness_path setting names an ordinary page instead of Actuator's readiness probe. An
+        # ordinary page already responds before the app's start-up tasks have finished.
         page = self.settings.readiness_path
         is_starting = bool(page) and not re.search("/health|/readyz", page)
         tried = keep_trying(

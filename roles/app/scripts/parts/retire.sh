@@ -8,8 +8,8 @@ has_app() {
     return 1
 }
 
-# Prints the other hosts that are connected to the app. This reveals the load balancers that still use this server,
-# because they keep their upstream connections open.
+# Prints the addresses of the other hosts that are connected to the app. nginx keeps its upstream connections open, so
+# the output shows which load balancers still use this server.
 callers() {
     port=$(sed -n 's/^SERVER_PORT="\([0-9]*\)"$/\1/p' "$environment_file" 2>/dev/null)
     # ss shows a JVM's IPv4 connections with IPv4-mapped IPv6 addresses, which sed converts to plain IPv4.

@@ -1,6 +1,9 @@
 # shellcheck shell=sh
-# Prints the files in `paths` for --diff, one per line: the path and the base64-encoded content. If `connections` is
-# set, also prints nginx.conf as it would be with the new worker limits. Changes nothing.
+# Prints the files in `paths` for `deploy --diff`, and changes nothing. Each output line has a file's path and its
+# base64-encoded content.
+#
+# `connections` and `open_files` are the new limits for each nginx worker. If `connections` is set, the script also
+# prints a copy of nginx.conf with these limits, under the name "sized".
 set -eu
 . lb/scripts/parts/nginx.sh
 

@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
-# Functions that call copies.lua. Session IDs are as secret as passwords, so they never appear on a command line.
+# Functions that call copies.lua, the Redis script that makes and deletes copies of live sessions. The kit tests a new
+# release on these copies. Session IDs are as secret as passwords, so they never appear on a command line.
 
-# `client` is $redis_cli with its options, which contain no spaces.
+# `client` is the $redis_cli command with its options. No option contains a space, so word splitting is safe.
 # shellcheck disable=SC2086
 redis() { $client "$@" | tr -d '\r'; }
 
@@ -10,8 +11,8 @@ give_up() { # give_up REPLY
     exit 1
 }
 
-# Loads copies.lua into Redis, or exits successfully on a replica. Every Redis host runs the calling script, because the
-# primary can change at any time.
+# Loads copies.lua if this host's Redis is the primary. On a replica, ends the whole script with status 0. The kit runs
+# the script on every Redis host, because a failover can change the primary at any time.
 connect_if_primary() {
     REDISCLI_AUTH=$(sh -c "$password")
     [ -z "$REDISCLI_AUTH" ] || export REDISCLI_AUTH

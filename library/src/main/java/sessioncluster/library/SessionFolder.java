@@ -61,14 +61,17 @@ final class SessionFolder {
     }
 
     /**
-     * Returns whether the folder exists. The folder is always renamed before it is deleted, so while it exists, a
-     * missing file means that the session has ended.
+     * Returns whether the folder exists. While the folder exists, a missing session file means that the session has
+     * ended. The clean-up after a handover can't be the cause, because the folder is renamed before it is emptied.
      */
     boolean exists() {
         return Files.isDirectory(folder);
     }
 
-    /** Renames the folder at the end of the handover, so that no JVM loads files that are no longer updated. */
+    /**
+     * Renames the folder at the end of the handover. The files are not updated after that point, so a JVM that could
+     * still find them would load stale sessions.
+     */
     void retire() throws IOException {
         Files.move(folder, folder.resolveSibling(folder.getFileName() + ENDED));
     }
@@ -96,12 +99,16 @@ final class SessionFolder {
         return ids;
     }
 
-    /** Returns the version of a session's file, or empty if the session has ended or never existed. */
+    /**
+     * Returns the number that identifies the content of a session's file (`Snapshot.version`). The result is empty if
+     * the session has ended or never existed.
+     */
     OptionalLong version(String id) throws IOException {
         try (DataInputStream file = new DataInputStream(new FileInputStream(file(id, "")))) {
             return file(id, ENDED).exists() ? OptionalLong.empty() : OptionalLong.of(file.readLong());
         } catch (FileNotFoundException failure) {
-            // Java throws this exception for any failure to open a file, such as too many open files.
+            // Report the session as ended only if the folder exists and the file really is missing. Java also throws
+            // FileNotFoundException for other failures, such as too many open files.
             if (file(id, "").exists() || !exists()) {
                 throw failure;
             }
@@ -120,8 +127,9 @@ final class SessionFolder {
     }
 
     /**
-     * Marks a session as a kept test session: one that belongs to a test visitor of the kit, but moves like a real
-     * session. The marker is a separate file, so that a JVM sees it even if the session fails to load.
+     * Marks a session as a "kept" test session. Such a session belongs to one of the kit's test visitors, but is handed
+     * over like a real session. The marker is a separate file, so that a JVM can recognise a test session even if it
+     * can't deserialize the session.
      */
     void markKept(String id, Travel travel) throws IOException {
         file(id, "." + travel).createNewFile();
@@ -136,8 +144,8 @@ final class SessionFolder {
     }
 
     /**
-     * Records that the session has changes that are not yet in its file. If this JVM crashes before writing them, the
-     * other JVM finds the marker, and counts the session as damaged.
+     * Creates a marker to show that the session has changes that are not yet in its file. If this JVM crashes before
+     * writing the changes, the other JVM finds the marker and reports the session as lost.
      */
     void markOutdated(String id) throws IOException {
         file(id, OUTDATED).createNewFile();

@@ -11,15 +11,17 @@ import java.util.List;
 /** A serialized session with its metadata, as one JVM passes it to another in a file or a request. */
 final class Snapshot {
 
-    // Identifies the file format, because a restarted JVM may find files that a previous kit version has written. The
-    // field `version` is unrelated, and identifies the session's content.
+    // Identifies the file format. A restarted JVM may find files that a previous kit version wrote in another format,
+    // and `read` rejects such files.
     private static final int FORMAT = 0x5343_0002;
 
+    // Identifies this state of the session's content.
     final long version;
     final long created;
     final int timeout;
     final boolean isTest;
-    // Why only the JVM that wrote the snapshot can serve the session; "" if both JVMs can.
+    // The reason why the session can't move to another JVM, such as an attribute that isn't serializable. The value is
+    // "" if the session can move.
     final String obstacle;
     final List<Part> parts = new ArrayList<>();
 
