@@ -80,8 +80,8 @@ def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands
     # Leave out of the upload the libraries that the server already has in its running release. That
     # release must be listed in `facts.whole`, which means that its files still match their
     # checksums.
-    kept = facts.libraries if facts.release in facts.whole else ()
-    parts = delta(artifact.path, frozenset(kept))
+    reusable_libraries = facts.libraries if facts.release in facts.whole else ()
+    parts = delta(artifact.path, frozenset(reusable_libraries))
     yield from upload(run, parts.path, incoming, run.settings.paths.uploads)
     variables = {
         **_release_variables(run, release, java_path(run.settings, facts, artifact)),

@@ -69,8 +69,8 @@ def _in_maintenance(run: LbRun, routing: Routing) -> bool:
     If a deploy switches the setting `maintenance` on, the page appears with the first reload. If a
     deploy switches the setting off, the page remains until all app servers have been updated.
     """
-    found = any(run.facts(member).maintenance for member in routing.lbs)
-    return run.settings.maintenance or (found and not routing.is_final)
+    is_page_shown = any(run.facts(member).maintenance for member in routing.lbs)
+    return run.settings.maintenance or (is_page_shown and not routing.is_final)
 
 
 def lb_secrets(run: LbRun, lbs: Sequence[Member]) -> dict[str, bytes]:
@@ -93,8 +93,8 @@ def certificate_sum(run: LbRun, member: Member) -> str:
 
 def _certificate(run: LbRun) -> bytes | None:
     """Return the content of the kit's certificate file: None to keep it, b"" to remove it."""
-    settings, kits = run.settings, run.settings.paths.certificate_file
-    if not settings.uses_tls or settings.certificate_files(kits) != (kits, kits):
+    settings, kit_file = run.settings, run.settings.paths.certificate_file
+    if not settings.uses_tls or settings.certificate_files(kit_file) != (kit_file, kit_file):
         return b""
     return supplied_certificate(settings)
 
@@ -223,8 +223,10 @@ def has_new_own_site(run: LbRun, member: Member, routing: Routing) -> bool:
 
 def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     """Have nginx test the new files in a copy of its configuration."""
-    inside = f" {dirname(LbPaths.nginx_conf)}/"
-    lines = "".join(line for line in _file_lines(run, member, routing) if inside in line)
+    nginx_folder_prefix = f" {dirname(LbPaths.nginx_conf)}/"
+    lines = "".join(
+        line for line in _file_lines(run, member, routing) if nginx_folder_prefix in line
+    )
     variables = {"file_lines": lines, **_old_site_variables(run, member)}
     result = run.ask(member, "try_nginx", variables, LOAD_TIMEOUT)
     return _with_operator_line_numbers(run, member, routing, result)

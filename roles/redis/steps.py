@@ -102,8 +102,8 @@ def announced_restart(redis: RedisRun) -> list[str]:
 
 
 def announced_versions(redis: RedisRun) -> list[str]:
-    several = redis.group.members if redis.group.replicates else ()
-    return mixed_version_messages({each.name: redis.facts(each) for each in several})
+    replicating_members = redis.group.members if redis.group.replicates else ()
+    return mixed_version_messages({each.name: redis.facts(each) for each in replicating_members})
 
 
 def _has_replica(redis: RedisRun) -> bool:
@@ -165,8 +165,8 @@ def apply(redis: RedisRun, member: Member) -> None:
     # joined (see `redis_order` in primary.py).
     positions = hosts + 1 if hosts > 1 else 1
     for position in host.loop(range(positions)):
-        which = f", host {position + 1} of at most {positions}" if hosts > 1 else ""
-        name = f"Configure Redis and wait until it answers{which}"
+        progress = f", host {position + 1} of at most {positions}" if hosts > 1 else ""
+        name = f"Configure Redis and wait until it answers{progress}"
         configure(name=name, redis=redis, member=member, position=position)
     if not redis.group.replicates:
         redis_tls.apply(redis, member)

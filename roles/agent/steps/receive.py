@@ -35,16 +35,18 @@ def main(machine: Machine, layout: Layout, upload: Upload) -> None:
     files.remove(upload.incoming)
     machine.commands.require("sync", "-f", unpacked)
 
-    given = f"{unpacked}/{upload.revision}"
-    environment = with_value(files.text(f"{given}/environment"), "SERVER_ADDRESS", upload.address)
-    files.write(f"{given}/environment", environment)
-    write_fingerprint(files, given)
-    release, kept = f"{layout.releases}/{upload.release}", f"{layout.revisions}/{upload.revision}"
-    files.remove(release, kept)
+    received = f"{unpacked}/{upload.revision}"
+    environment = with_value(
+        files.text(f"{received}/environment"), "SERVER_ADDRESS", upload.address
+    )
+    files.write(f"{received}/environment", environment)
+    write_fingerprint(files, received)
+    release, stored = f"{layout.releases}/{upload.release}", f"{layout.revisions}/{upload.revision}"
+    files.remove(release, stored)
     files.move(f"{unpacked}/{upload.release}", release)
     # Copy instead of renaming, because the state folder may be on another file system.
     files.make_folder(layout.revisions, 0o700)
-    files.copy_folder(given, f"{layout.revisions}/.new")
-    files.move(f"{layout.revisions}/.new", kept)
+    files.copy_folder(received, f"{layout.revisions}/.new")
+    files.move(f"{layout.revisions}/.new", stored)
     files.remove(unpacked)
     machine.say(f"received {upload.revision} from another server")

@@ -92,10 +92,8 @@ class Conditions:
         # A trailing comma means that the list of databases was cut short. This happens in SQL
         # changelogs, where the value ends at the first space. For example, `dbms:h2, mysql` reaches
         # this method as "h2,".
-        is_readable = all(re.fullmatch(r"!?[\w-]+", name) for name in names) and not dbms.endswith(
-            ","
-        )
-        if not self._vendor or not is_readable:
+        is_valid = all(re.fullmatch(r"!?[\w-]+", name) for name in names) and not dbms.endswith(",")
+        if not self._vendor or not is_valid:
             return Applies.PERHAPS
         wanted = {name for name in names if not name.startswith("!")}
         if f"!{self._vendor}" in names:

@@ -47,9 +47,9 @@ def open_socket(route: SshRoute, seconds: float) -> socket.socket:
         # The timeout is counted in one-second polls, so that it excludes the time in which the user
         # types a password. A password prompt blocks this whole Python process, and therefore uses
         # up only one poll. A fixed deadline could expire during the prompt.
-        hosts = 2 + route.option("proxyjump").count(",")
+        hop_count = 2 + route.option("proxyjump").count(",")
         is_ready = any(
-            select.select([connection], [], [], 1)[0] for _ in range(int(hosts * seconds))
+            select.select([connection], [], [], 1)[0] for _ in range(int(hop_count * seconds))
         )
         if is_ready and connection.recv(1, socket.MSG_PEEK):
             return connection

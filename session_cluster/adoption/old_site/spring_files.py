@@ -47,12 +47,16 @@ class SpringFiles:
         self.documents: list[Document] = []
         self.unread: set[str] = set()
         self._count = 0
-        given = configure(())
-        self._names = given.values("spring.config.name") or ["application"]
-        locations = given.value(LOCATION) or DEFAULT_LOCATIONS
+        without_files = configure(())
+        self._names = without_files.values("spring.config.name") or ["application"]
+        locations = without_files.value(LOCATION) or DEFAULT_LOCATIONS
         if "classpath:" in locations:
             self._add(packaged)
-        for groups in (locations, given.value(MORE_LOCATIONS), given.value("spring.config.import")):
+        for groups in (
+            locations,
+            without_files.value(MORE_LOCATIONS),
+            without_files.value("spring.config.import"),
+        ):
             for group in filter(None, groups.split(",")):
                 self._add(self._read_group(group, None))
 
@@ -72,22 +76,22 @@ class SpringFiles:
 
     def _read(self, place: str, importer: Document | None) -> Iterator[Document]:
         parts = PLACE.fullmatch(place)
-        source, written, hint = parts.groups("") if parts else ("", "", "")
+        source, raw_path, hint = parts.groups("") if parts else ("", "", "")
         folder = self._process.folder
         if source not in ("", "file", "configtree", "classpath"):
             self.unread.add(source)
             return
-        if importer and not source and not written.startswith("/"):
+        if importer and not source and not raw_path.startswith("/"):
             # Spring resolves a relative path without a prefix against the importing file's folder.
             # If the importing file is inside the JAR, there is nothing to read on the host.
             # `folder` is then a relative path, so the next check skips the import.
             folder = dirname(importer.file)
-        if not written or source == "classpath" or not folder.startswith("/"):
+        if not raw_path or source == "classpath" or not folder.startswith("/"):
             return
-        path = normpath(join(folder, written))
+        path = normpath(join(folder, raw_path))
         if source == "configtree":
             yield from self._read_tree(path)
-        elif written.endswith("/"):
+        elif raw_path.endswith("/"):
             for name in self._names:
                 yield from self._read_files(path, name, {kind: kind for kind in KIND_ORDER})
         else:
@@ -106,9 +110,12 @@ class SpringFiles:
 
     def _read_tree(self, folder: str) -> Iterator[Document]:
         """Read a `configtree:` folder, in which each file holds one property."""
-        above = len(folder.split("/"))
+        folder_depth = len(folder.split("/"))
         properties = tuple(
-            (".".join(path.split("/")[above:]), content.decode(errors="replace").rstrip("\r\n"))
+            (
+                ".".join(path.split("/")[folder_depth:]),
+                content.decode(errors="replace").rstrip("\r\n"),
+            )
             for path in self._files_in(folder, TREE_DEPTH)
             if (content := self._content(path))
         )

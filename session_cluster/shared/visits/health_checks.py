@@ -168,11 +168,11 @@ class Visits:
         If both checks fail, the smoke check's error is returned. That error is the more serious,
         because it means that even new visitors can't use the server.
         """
-        unread = self._session_check()
+        session_error = self._session_check()
         self._log_out()
         began = monotonic()
         smoke, failed = self._smoke_check()
-        if smoke and warms_up and not unread:
+        if smoke and warms_up and not session_error:
             self._warm_up(smoke)
         # Save the cookies first, because the logout may delete them.
         cookies = smoke.cookies if smoke and self.expects_session(smoke) else None
@@ -180,7 +180,7 @@ class Visits:
         if keeps_in_redis and cookies is not None:
             failed = self._redis_check(cookies, forgotten)
         record_of(self.run).note_check(self.member.name, SMOKE, began, not failed)
-        return failed or unread
+        return failed or session_error
 
     def unreadable(self, visitor: Visitor) -> str | None:
         """Return why this slot can't read a session from another release; None if it can."""
@@ -280,8 +280,8 @@ class Visits:
                 raise
             try:
                 visitor = self._complete_journey(others[0], arrive, seconds, self.port)
-            except StepFailedError as again:
-                error.is_retryable = again.is_retryable
+            except StepFailedError as fallback_error:
+                error.is_retryable = fallback_error.is_retryable
                 raise error from None
             passed, failed = "the configured journey", "its stored journey"
             if first == self.settings.journey:
@@ -387,9 +387,9 @@ class Visits:
         # readiness_path setting names an ordinary page instead of Actuator's readiness probe. An
         # ordinary page already responds before the app's start-up tasks have finished.
         page = self.settings.readiness_path
-        is_starting = bool(page) and not re.search("/health|/readyz", page)
+        may_be_starting = bool(page) and not re.search("/health|/readyz", page)
         tried = keep_trying(
-            SMOKE, seconds, "smoke_timeout", arrive, is_starting, self._clear_caches
+            SMOKE, seconds, "smoke_timeout", arrive, may_be_starting, self._clear_caches
         )
         return passed[0] if passed else None, tried
 

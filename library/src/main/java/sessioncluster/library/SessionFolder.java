@@ -87,11 +87,11 @@ final class SessionFolder {
             throw new IOException("cannot list " + folder);
         }
         Set<String> ids = new HashSet<>();
-        long oldest = System.currentTimeMillis() - END_MARKER_LIFETIME.toMillis();
+        long markerCutoff = System.currentTimeMillis() - END_MARKER_LIFETIME.toMillis();
         for (String name : names) {
             if (name.indexOf('.') < 0) {
                 ids.add(new String(Base64.getUrlDecoder().decode(name), StandardCharsets.UTF_8));
-            } else if (name.endsWith(ENDED) && folder.resolve(name).toFile().lastModified() < oldest) {
+            } else if (name.endsWith(ENDED) && folder.resolve(name).toFile().lastModified() < markerCutoff) {
                 Files.deleteIfExists(folder.resolve(name.replace(ENDED, "")));
                 Files.deleteIfExists(folder.resolve(name));
             }
