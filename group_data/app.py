@@ -22,9 +22,9 @@ java_command = ""
 app_heap_percent = 50
 app_java_opts = ""
 
-# The value of SPRING_PROFILES_ACTIVE, as "prod,eu" or a list; "" sets no profile, None means
-# "prod". If the JAR activates other profiles itself (spring.profiles.active), the first deploy is
-# refused until you set spring_profiles.
+# The value of SPRING_PROFILES_ACTIVE, as "prod,eu" or a list. "" sets no profile. None means
+# "prod". With None, the first deploy is refused if the JAR activates other profiles itself
+# (spring.profiles.active). Set spring_profiles explicitly in that case.
 spring_profiles: str | list[str] | None = None
 
 # Further Spring properties, nested or dotted: {"logging.level.root": "WARN"}.
@@ -53,8 +53,8 @@ app_folders: list[str] = []
 
 # An existing user that the app runs as: "ubuntu", or with a group "ubuntu:www-data". The app then
 # has that user's home and permissions, and runs without systemd's sandboxing. "" creates a
-# dedicated user named after the app. When it takes over a hand-made site, `init --adopt` sets
-# app_user to the old app's user. See docs/apps.md.
+# dedicated user named after the app. `init --adopt`, which prepares the takeover of a hand-made
+# site, sets app_user to the user that the site's app already runs as. See docs/apps.md.
 app_user = ""
 
 # The app's working directory if app_user is set; "" means /. The directory must exist on each app
@@ -73,8 +73,9 @@ release_label = ""
 keep_releases = 5
 
 # Only for `session-cluster rollback`: the release or revision (a release plus specific settings) to
-# roll back to. A release gets the settings that it last ran with. "" selects the previous revision.
-# "original" restores the hand-made site that the kit adopted.
+# roll back to. If you name a release, the rollback also restores the settings that the release last
+# ran with. "" selects the previous revision. If the kit has taken over a hand-made site, "original"
+# restores that site.
 release = ""
 
 # What is rolled back when a server fails a health check. "fleet": all servers that were already
@@ -85,49 +86,51 @@ rollback_on_failure = "fleet"
 # than nginx can delay requests, so visitors may get errors.
 allow_downtime = False
 
-# How app servers change to a new release, profile or settings. "side_by_side" (blue-green): each
-# server starts a second JVM, which gets the new visitors after passing all health checks. All
-# servers change at once. This needs memory for two JVMs and a second port (app_port + 10000, or
-# app_port - 10000 if app_port is above 22767). "in_place": the servers restart one after the other
-# and keep their sessions. "auto": blue-green where possible, otherwise in place; the deploy's plan
-# explains why.
+# How app servers restart for a new release, session profile or settings. With "side_by_side"
+# (blue-green), all servers start a second JVM at the same time. The second JVM gets the new
+# visitors after passing all health checks. Each server needs memory for two JVMs and a second port
+# (app_port + 10000, or app_port - 10000 if app_port is above 22767). With "in_place", the servers
+# restart one after the other and keep their sessions. "auto" uses blue-green where possible. If a
+# server has to restart in place, the deploy prints the reason.
 restarts = "auto"
 
-# Overrides how the kit classifies a release's database migrations. "compatible": the old release
-# keeps serving while the new one migrates. "breaking": the old release stops first, and nginx
-# delays requests during the migration.
+# How a release with new database migrations is deployed. With "compatible", the old release keeps
+# serving while the new release migrates. With "breaking", the old release stops first, and nginx
+# delays requests during the migration. With "auto", the kit chooses by analysing the migrations.
 migrations = "auto"
 
-# How long visitors with an in-memory session stay on the old release: a time with its unit.
-# Afterwards, the old JVM restarts with the new release, unless a session wouldn't survive the
-# restart. With None, sessions move to the new JVM at once; sessions that can't move remain for
-# session_timeout. The minimum is 15 s, plus drain_timeout if the deploy waits for open requests,
-# plus twice watch_seconds if the deploy monitors errors. A shorter time, such as "0s", is raised to
-# that minimum.
+# How long the old release keeps serving visitors who have an in-memory session, such as "30m".
+# After that time, the old JVM restarts with the new release, unless a session wouldn't survive the
+# restart. A time below the minimum, such as "0s", is raised to the minimum. The minimum starts at
+# 15 s. It grows by drain_timeout if the deploy waits for open requests, and by twice watch_seconds
+# if the deploy monitors errors. With None, sessions move to the new JVM at once. If some sessions
+# can't move, the old release serves them for the length of session_timeout.
 linger: str | None = None
 
 # Whether sessions may be moved between two running JVMs, or into and out of Redis. With False, the
-# old JVM keeps serving its visitors (see `linger`). The JVM then saves its sessions, and restarts
-# with the new release.
+# old JVM keeps serving its visitors for the time that `linger` sets. After that time, the old JVM
+# saves its sessions and restarts with the new release.
 handover = True
 
 # Whether an app server restarts a JVM that hangs. With False, the JVM is neither examined nor sent
 # any signal, and `status` only shows that the app doesn't respond. See docs/troubleshooting.md.
 restart_hung_jvm = True
 
-# With session_profile "clustered", a release is tested on copies of rehearsal_sessions live
-# sessions before it gets visitors; 0 skips this rehearsal. The deploy continues if at most
-# rehearsal_tolerance copies are unreadable: a number, or a share such as "1%". rehearsal_path is
-# requested with each copy, as if by the real visitor, so that page must have no side effects. With
-# "", the kit sends an OPTIONS request to the last page of the `journey` setting, so the app only
-# loads the session. See docs/sessions.md.
+# With session_profile "clustered", a release is tested on copies of live sessions before it gets
+# visitors. rehearsal_sessions is the number of sessions to copy; 0 skips this rehearsal.
+# rehearsal_tolerance is how many copies may be unreadable without stopping the deploy: a number, or
+# a share such as "1%". rehearsal_path is the page to request with each copy. The app handles that
+# request as if the real visitor had sent it, so the page must have no side effects. If
+# rehearsal_path is "", the kit sends an OPTIONS request instead, which only makes the app load the
+# session. That request goes to the last page in the `journey` setting. See docs/sessions.md.
 rehearsal_sessions = 200
 rehearsal_tolerance: int | str = 0
 rehearsal_path = ""
 
-# For restarts in place: how many app servers restart at once, and how many must stay available
-# meanwhile: a number, or a share of the servers such as "25%" (rolling_batch rounds down,
-# rolling_keep up). A deploy that would leave fewer is refused.
+# Limits for restarts in place. rolling_batch is how many app servers restart at once. rolling_keep
+# is how many must stay available meanwhile. Each is a number, or a share of the servers such as
+# "25%". A share is rounded down for rolling_batch, and up for rolling_keep. A deploy that would
+# leave fewer than rolling_keep servers available is refused.
 rolling_batch: int | str = 1
 rolling_keep: int | str = 1
 
@@ -142,12 +145,13 @@ readiness_path = ""
 # app_port.
 readiness_port: int | None = None
 
-# The app's Redis timeouts for a response and for connecting, in milliseconds. redis_timeout_ms =
-# None means 2500, which tolerates a two-second stall. An HTTP request needs two Redis responses, so
-# it waits five seconds at most. redis_connect_timeout_ms = None means 1300, or 2500 with redis_tls,
-# because a JVM's first TLS connection is slow. With several Redis hosts, the response timeout
-# defaults to twice redis_down_after_ms, to cover a failover, and the connect timeout to 600, so
-# that the app quickly tries the next host.
+# The app's Redis timeouts, in milliseconds. None selects a default that suits the setup.
+# redis_timeout_ms limits the wait for a response. Its default is 2500, which tolerates a two-second
+# stall. An HTTP request needs two Redis responses, so it then waits five seconds at most. With
+# several Redis hosts, the default is twice redis_down_after_ms, to cover a failover.
+# redis_connect_timeout_ms limits the wait for a connection. Its default is 1300. With several Redis
+# hosts, the default is 600, so that the app quickly tries the next host. With redis_tls, the
+# default is always 2500, because a JVM's first TLS connection is slow.
 redis_timeout_ms: int | None = None
 redis_connect_timeout_ms: int | None = None
 
@@ -160,11 +164,12 @@ watch_seconds = 60
 # app receives them; * matches any text.
 removed_pages: list[str] = []
 
-# Timeouts for updating one server, in seconds. drain_timeout: for open requests to finish.
-# start_timeout: for systemd to start the unit. readiness_timeout: for the readiness path to return
-# 200. smoke_timeout: for the test requests in the `journey` setting. session_gate_timeout: for
-# reading a session of the previous release. A new JVM is slow at first, so after a 5xx or no
-# response, the last two checks are retried until their timeout, and at least twice.
+# Timeouts for updating one server, in seconds. drain_timeout limits the wait for open requests to
+# finish. start_timeout limits the wait for systemd to start the unit. readiness_timeout limits the
+# wait for the readiness path to return 200. smoke_timeout applies to the smoke check, which sends
+# the test requests in the `journey` setting. session_gate_timeout applies to the check that the new
+# release can read a session of the previous release. A new JVM is slow at first, so both checks are
+# retried until their timeout after a 5xx or no response. Each check is retried at least twice.
 drain_timeout = 30
 start_timeout = 30
 readiness_timeout = 120

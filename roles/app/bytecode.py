@@ -39,7 +39,8 @@ def read_annotations(code: bytes) -> list[Annotation]:
 class _ClassFile:
     def __init__(self, code: bytes) -> None:
         self._stream = BytesIO(code[8:])
-        # Limit the total text, because a class could refer to one long string millions of times.
+        # Limit the total length of the strings that are looked up in the constant pool. A small
+        # class file could otherwise yield huge results, by referring to one long string many times.
         self._allowance = SizeBudget(CLASS_SIZE)
         self._constants: dict[int, str] = {}
         indexes = iter(range(1, self._number()))

@@ -26,8 +26,9 @@ OLD_SESSION = "/spring-session-data-redis-2."
 # Match the descriptors of methods that return a Redis connection factory or a cache manager.
 FACTORY = re.compile(rb"\)Lorg/springframework/data/redis/connection/[\w/]*ConnectionFactory;")
 CACHE_MANAGER = re.compile(rb"\)Lorg/springframework/[\w/]*CacheManager;")
-# Matches the class name of a connection factory that the code instantiates. If the class is only
-# the type of a field or parameter, its name is followed by a semicolon, which the pattern excludes.
+# Detects code that instantiates a Lettuce or Jedis connection factory. The pattern skips a class
+# name that is followed by a semicolon. In bytecode, that form only declares a type, for example of
+# a field or a parameter.
 CREATES_FACTORY = re.compile(rb"(lettuce/Lettuce|jedis/Jedis)ConnectionFactory(?![;$\w])")
 CACHE_ANNOTATION = re.compile(
     r"org\.springframework\.cache\.annotation\.Cache(able|Put|Evict|Config)"
@@ -51,10 +52,14 @@ CLASS_VERSION_OFFSET = 44
 class RedisCode:
     """How the app's own classes use Redis.
 
-    `factories` are the classes that create a connection factory. `caches` are the cache names in
-    annotations such as @Cacheable. That set is empty if the app stores its caches outside Redis or
-    chooses their key prefixes. `has_cache_manager` is true if the app defines a RedisCacheManager
-    bean, which stores the caches in Redis regardless of the properties.
+    `factories` are the classes that create a connection factory. `sets_user` is true if one of
+    these classes calls setUsername.
+
+    `caches` are the cache names in annotations such as @Cacheable. The set is left empty if the app
+    defines a non-Redis cache manager or custom key prefixes.
+
+    `has_cache_manager` is true if the app defines a RedisCacheManager bean. Such a bean stores the
+    caches in Redis, whatever the Spring properties specify.
     """
 
     factories: tuple[str, ...] = ()

@@ -41,7 +41,10 @@ def _links(paths: AppPaths) -> dict[str, str]:
 
 
 def _other_units(paths: AppPaths) -> list[str]:
-    """Return the paths of units that the kit's units would shadow, or alter through drop-ins."""
+    """Return the paths at which another service with the app's name could be defined.
+
+    The kit's unit files would override such a service, or the kit's drop-ins would apply to it.
+    """
     names = (paths.unit, paths.slot_unit(""))
     units = [f"{folder}/{name}" for folder in UNIT_FOLDERS for name in names]
     return [*(unit for unit in units if unit != paths.unit_file), f"/etc/init.d/{paths.app_name}"]
@@ -79,8 +82,9 @@ def foreign_files(paths: AppPaths, entries: Entries) -> Iterator[str]:
     if is_app_server(paths, entries):
         return
     yield from filter(entries.__contains__, [*_other_units(paths), paths.current])
-    # An interrupted first deploy can leave the kit's releases and uploads on a host that has no
-    # service yet. So the releases folder counts as foreign only if it contains something else.
+    # Report the releases folder only if it contains something other than the kit's releases and
+    # uploads ("incoming*"). The folder's existence isn't enough, because an interrupted first
+    # deploy can leave the folder behind before the service is set up.
     if any(
         f"{path}/{RELEASE_MARK}" not in entries and not basename(path).startswith("incoming")
         for path in entries
@@ -100,8 +104,8 @@ def foreign_to_app(paths: AppPaths, facts: AppFacts) -> Iterator[str]:
     yield from foreign_files(paths, entries)
     if is_app_server(paths, entries):
         return
-    # The kit itself may have left the user and its folders behind, after the `retire` command or an
-    # interrupted first deploy.
+    # Detect whether the kit itself created the app's user. If so, the user and its folders may be
+    # reused. They can be left over from the `retire` command or from an interrupted first deploy.
     is_own = has_run(paths, entries) and facts.app_user == f"{paths.home}:{SHELL}"
     for path in filter(entries.__contains__, named_folders(paths)):
         entry = entries[path]

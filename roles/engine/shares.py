@@ -15,7 +15,8 @@ SHARE = re.compile(rf"(-?{NUMBER}) ?(%?)")
 def _read(value: object) -> tuple[Fraction, str] | None:
     """Parse a number or a percentage, or return None if the value is neither.
 
-    For example, "25 %" gives (25, "25%"), and "25" gives (25, "").
+    The result is the number and the normalized text of the percentage. The text is "" for a plain
+    number. For example, "25 %" gives (25, "25%"), and "25" gives (25, "").
     """
     found = SHARE.fullmatch(normalized_text(value))
     return found and (Fraction(found[1]), found[2] and f"{Decimal(found[1]):f}%")
@@ -32,7 +33,10 @@ def part_of(amount: int | str, total: int) -> Fraction:
 
 
 def number_or_share(things: str, least: int, most: int) -> PlainValidator:
-    """Return a validator for a count of `things` or a percentage. 0% is valid if `least` is 0."""
+    """Return a validator that accepts a whole number from `least` to `most`, or a percentage.
+
+    0% is valid only if `least` is 0. `things` names what is counted, for the error message.
+    """
 
     def read(value: object) -> int | str:
         number, share = _read(value) or (Fraction(-1), "")

@@ -8,8 +8,9 @@ from roles.firewall.paths import FirewallPaths
 from roles.firewall.plan import Service
 from roles.firewall.settings import FirewallSettings
 
-# An app's rules file starts with this text if the app enables the firewall. The shell scripts
-# search for it. Once one app has enabled the firewall, the rules files of all apps are loaded.
+# An app's rules file starts with this marker if the app enables the firewall. The kit's shell
+# scripts search for the marker. An app that doesn't enable the firewall has a rules file without
+# the marker. If any app on the host enables the firewall, the rules files of all apps are loaded.
 ENABLED_BY_MARKER = "# Asked for by "
 # The script that loads the firewall raises nf_conntrack_max to at least this value. Tracking that
 # many connections takes up to 80 MB of memory.

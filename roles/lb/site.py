@@ -23,8 +23,8 @@ from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 RETRY_AFTER_SECONDS = 60
 ERROR_PAGES = (413, 429, 502, 503)
 # How long nginx's old workers get to finish open requests after a reload, as a multiple of the
-# setting drain_timeout. One drain_timeout is enough for the requests to a draining server, but the
-# workers may also carry long uploads to other servers.
+# setting drain_timeout. The limit applies to all requests, not only to those for the app server
+# that is being drained. A factor of 1 would therefore abort long uploads to the other app servers.
 OLD_WORKERS_DRAINS = 10
 # How long a WebSocket may be idle.
 STREAM_SECONDS = 3600
@@ -48,9 +48,9 @@ def listens(
 
 
 def render_default(settings: LbSettings, nginx: HostNginx, port: int) -> str:
-    """Return the default server of a port, for requests with unknown host names.
+    """Return the default server block of a port, for requests with unknown host names.
 
-    All apps that share the port render the same text.
+    All apps on the port share this block, so its text must be the same for each app.
     """
     tls = settings.listen_ports[port]
     return render(
@@ -75,8 +75,9 @@ def error_page(status: int, own: Mapping[PageStatus, str]) -> str:
     try:
         return content.decode("utf-8")
     except UnicodeDecodeError:
-        # Convert the page to ASCII with HTML character references. The kit installs files as UTF-8,
-        # but the page may declare another charset, and ASCII displays correctly in both.
+        # The page isn't UTF-8, so convert it to ASCII with HTML character references. The kit
+        # writes all files as UTF-8, but the page's <meta> tag may still declare the original
+        # charset. ASCII displays correctly whichever of the two charsets the browser uses.
         return decoded(content).encode("ascii", "xmlcharrefreplace").decode("ascii")
 
 
@@ -87,11 +88,12 @@ class SiteState:
     `actuators` are Actuator's paths, which nginx blocks. `static` is the version of the static
     files (the setting static_folder) to serve.
 
-    The checksums of the certificate and the TLS ticket key are written into the site's file. A new
-    certificate or key thus changes that file, which makes the deploy reload nginx.
+    `certificate_sum` and `ticket_sum` are the checksums of the certificate and the TLS ticket key.
+    Both are written into the site's file. A new certificate or key thus changes that file, which
+    makes the deploy reload nginx.
 
-    nginx delays requests while the app restarts. `holds_long` extends the limit for that delay, for
-    a database migration during which the previous release must not run.
+    `holds_long` raises the limit on how long nginx delays requests while the app restarts. The flag
+    is set when the app must stop on all servers for an incompatible database migration.
     """
 
     maintenance: bool
@@ -122,10 +124,11 @@ def _own_site(settings: LbSettings, nginx: HostNginx) -> OwnSite | None:
 
 
 def _inner_values(own: OwnSite) -> dict[str, object]:
-    """Return the template variables for the kit's server block if nginx_site is set.
+    """Return the extra template variables for a site with the operator's nginx file (nginx_site).
 
-    The operator's server blocks then proxy to the kit's block. So the kit's block needs limits at
-    least as high as the operator's, or it would reject requests that the operator allows.
+    On such a site, the operator's server blocks proxy requests to an inner server block that the
+    kit renders. The inner block needs limits at least as high as those in the operator's file.
+    Otherwise it would reject requests that the operator allows.
     """
     count, size_kb = own.header_buffers
     return {
@@ -205,11 +208,11 @@ def _host_pattern(names: Collection[str]) -> str:
 
 
 def _actuator_pattern(actuators: Collection[str], public: Collection[str]) -> str:
-    """Return a regular expression for Actuator's paths and everything below them.
+    """Return a regular expression for the paths to block: Actuator's paths and all below them.
 
-    It matches all spellings that the app server accepts, such as double slashes and path
-    parameters, but not longer names such as /actuators. A `public` endpoint is exempt only if the
-    request spells its path exactly.
+    The expression also matches variants that the app treats as the same path, such as //actuator
+    and /actuator;x. It doesn't match longer names, such as /actuators. An endpoint listed in
+    `public` is allowed under its exact path, but the variants of that path remain blocked.
     """
     parameters = "(;[^/]*)?"
     slash = f"{parameters}(/{parameters})+"

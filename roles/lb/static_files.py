@@ -81,9 +81,11 @@ def bridge_between(served: str, version: str) -> str:
     """Return the name of the bridge, an intermediate version between `served` and `version`.
 
     The bridge contains the currently served files plus the new version's assets, such as scripts
-    and images. Load balancers don't reload at the same moment, so a new page could request its
-    assets from a load balancer that still serves the old version. To avoid a 404 for these assets,
-    all load balancers serve the bridge first.
+    and images. All load balancers switch to the bridge before any of them serves the new version.
+
+    Load balancers don't reload at the same moment. A browser could get a new page from one load
+    balancer, and request the page's assets from another that hasn't reloaded yet. Without the
+    bridge, those requests would return 404.
     """
     return f"{served}+{version}"
 
@@ -97,9 +99,11 @@ def install(
     folder: StaticFolder | None,
     kept: Collection[str],
 ) -> Commands:
-    """Install `version` next to the version that nginx serves; delete others unless in `kept`.
+    """Install `version` next to the version that nginx serves.
 
-    Without a `folder`, as in a rollback, a missing version is copied from another load balancer.
+    Other versions are deleted unless they are listed in `kept`. `folder` has the local files to
+    upload. If `folder` is None, as in a rollback, a host that lacks `version` gets a copy from
+    another load balancer.
     """
     facts = run.facts(member)
     if version in ("", facts.static) and version in ("", *facts.static_versions):

@@ -9,9 +9,10 @@ from roles.engine.templates import render
 from roles.redis.group import RedisGroup
 from roles.redis.paths import RedisPaths
 
-# The ACL rules in Redis for the user that replicas and Sentinels log in as. They allow the commands
-# that Redis's documentation lists for replicas and Sentinels, and the commands with which
-# hand-over.sh pauses clients so that a failover loses no writes.
+# The ACL rules in Redis for the user that replicas and Sentinels log in as. The rules allow the
+# commands that Redis's documentation lists for replicas and Sentinels. They also allow the commands
+# of hand-over.sh, the script for planned failovers. That script pauses clients, so that no writes
+# are lost.
 REDIS_RIGHTS = (
     "resetkeys resetchannels &__sentinel__:hello nocommands +psync +replconf +ping +info +role "
     "+multi +exec +slaveof +config|rewrite +client|setname +client|kill +client|pause "
@@ -56,10 +57,11 @@ def render_sentinel(group: RedisGroup, member: Member, primary: str) -> str:
 
 
 def sentinel_texts(paths: RedisPaths) -> dict[str, str]:
-    """Return the texts of the failover scripts and of Sentinel's drop-in, by variable name.
+    """Render the failover scripts and the systemd drop-in for Sentinel.
 
-    The keys are shell variables of redis.sh, which installs the texts. For example, the text of
-    "alone_script" is installed at `RedisPaths.alone_script_file`.
+    Each key is the name of the shell variable that passes a file's content to redis.sh, which
+    installs the file. For example, redis.sh writes the value of "alone_script" to the path
+    `RedisPaths.alone_script_file`.
     """
     templates = {
         "sentinel_script": "redis/demoted.sh",

@@ -1,4 +1,7 @@
-"""Stops or drains a hand-made site's app (the old app) after the kit has adopted the site."""
+"""Stops or drains the old app after an adoption (the kit's takeover of a hand-made site).
+
+The old app is the app that served the site before the adoption.
+"""
 
 from collections.abc import Iterator
 

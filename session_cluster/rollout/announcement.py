@@ -43,9 +43,10 @@ def _watch(settings: Settings, changes: Changes, plan: Plan) -> Iterator[str]:
 
 
 def _overlap(settings: Settings, plan: Plan) -> str:
-    """Describe until when both releases run, such as "the last cutover"; "" if they never do.
+    """Describe when the old and the new release stop running side by side.
 
-    The text completes the sentence in `announced_jobs`, after the word "until".
+    Returns a phrase such as "the last cutover", which `announced_jobs` puts after the word "until".
+    Returns "" if the two releases never run at the same time.
     """
     previous = {slot.key for slot in plan.replaced if slot.runs}
     restarted = keys_of(plan.slots("start"))
@@ -151,7 +152,10 @@ class Announcer:
         yield from self._redis_obstacles(site, plan)
 
     def _unknown_cookies(self, plan: Plan) -> Iterator[str]:
-        """Warn if nginx may not recognise the session cookie of a draining JVM that uses Redis."""
+        """Warn about each draining JVM that uses Redis and whose session cookie name is unknown.
+
+        nginx must recognise the cookie to keep routing the JVM's visitors to that JVM.
+        """
         unknown = [
             slot
             for slot in plan.lingering
@@ -187,7 +191,7 @@ class Announcer:
 
 
 def announced_skipped_hosts(cluster: Cluster) -> list[str]:
-    """Return sentences about the hosts that the setting `without` skips, and the consequences."""
+    """Describe the consequences of skipping the hosts that are listed in the `without` setting."""
     servers, lbs = (
         _skipped_names(cluster, cluster.every_app),
         _skipped_names(cluster, cluster.every_lb),

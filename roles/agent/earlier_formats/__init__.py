@@ -1,12 +1,14 @@
 """Reads and converts the state that previous kit versions have written on a host.
 
+The layouts of that state are numbered, and called formats. This package has these modules:
+
 first_version.py   version 0.1.0, which had no revisions (releases stored with their settings)
 single_unit.py     formats 1 and 2: one unit, with a main JVM and possibly a draining JVM
-into_slots.py      moves those JVMs into the blue and green units, without a restart
+into_slots.py      moves the running JVMs from that single unit into the blue and green units
 perl_hold.py       format 3: the Perl service that delayed requests during a restart
 
 If an old format only lacks a field or a file, the regular code handles the difference. The
-following files outside this package also contain compatibility code:
+following files outside this package also contain compatibility code, each for the subject shown:
 
 roles/agent/slots/counts.py                        session reports of an older Java library
 roles/app/env_file.py                              the escapes in an adopted `.env`

@@ -1,6 +1,7 @@
-"""Translates Liquibase changes into SQL, so that the rules for SQL can rate their risk.
+"""Translates Liquibase changes into SQL, so that rules.py can rate them like SQL migrations.
 
-The SQL is never executed, and has only the details that affect the risk.
+rules.py rates the risk that a migration breaks the running release. The generated SQL is never
+executed, and has only the details that affect this risk.
 """
 
 import re
@@ -106,8 +107,9 @@ def as_sql(change: Node) -> str:
             delimiter = change["endDelimiter"].replace("\\n", "").replace("\\", "").strip()
             if delimiter in ("", "$$"):
                 return script
-            # Replace the change's endDelimiter with semicolons. Keep the existing semicolons as
-            # separators, because the text between two delimiters may hold several statements.
+            # Replace the change's custom endDelimiter with a semicolon. The script's existing
+            # semicolons will also count as statement separators. That is intended, because the text
+            # between two custom delimiters may hold several statements.
             return re.sub(rf"(?m)(?<!\*){re.escape(delimiter)}[ \t]*$", ";", script)
         case "addColumn":
             return _fill_template(ALTER, change) + ", ".join(map(_add_column_clause, columns))
@@ -171,9 +173,10 @@ def _add_column_clause(column: Node) -> str:
             r"(?i)serial|\b(DEFAULT(?!\s+NULL)|GENERATED|AUTO_INCREMENT)\b", column["type"]
         )
     )
-    # The real SQL type depends on the database, so use json for every column. With a guess such as
-    # varchar, the kit could wrongly rate a later type change as a harmless widening. No type counts
-    # as wider than json.
+    # Use json as a placeholder for the column's type, because the real type depends on the
+    # database. A later migration may change the type. With a placeholder such as varchar, the kit
+    # could mistake that change for a harmless widening. A change from json never counts as a
+    # widening.
     parts = [f"ADD COLUMN {_names(column['name'])} json"]
     if _is_required(column):
         parts.append("NOT NULL")

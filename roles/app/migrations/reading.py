@@ -27,10 +27,12 @@ Locations = tuple[str, ...]
 def read_migrations(
     artifact: Artifact, configuration: Configuration, reported: Locations = ()
 ) -> tuple[Migration, ...]:
-    """Return the JAR's migrations in execution order, with a stand-in for each unreadable one.
+    """Return the JAR's migrations in execution order.
 
-    `reported` are the locations that the running app uses. The locations in `configuration` are
-    searched too, because the new release may use different locations.
+    A file or location that can't be read is represented by a placeholder migration.
+
+    `reported` are the migration locations that the running app uses. The locations in
+    `configuration` are searched too, because the new release may use different locations.
     """
     places = {
         tool: [each.partition(" ")[2] for each in reported if each.startswith(f"{tool} ")]
@@ -56,7 +58,8 @@ def read_migrations(
             each = replace(each, shares_schema=True)
         if key in unique and unique[key].checksum != each.checksum:
             # Two different migrations have the same key. Flyway or Liquibase runs at most one of
-            # them, so keep both under separate keys, and mark both as possibly skipped.
+            # them, but the kit can't tell which. So keep both under separate keys, and mark both as
+            # possibly skipped.
             unique[key] = replace(unique[key], may_be_skipped=True)
             each = replace(each, may_be_skipped=True)
             key = f"{key}#{each.checksum}"
@@ -92,7 +95,8 @@ def schema_mode(configuration: Configuration) -> str:
         or configuration.value("spring.jpa.hibernate.ddl-auto")
     )
     mode = mode.strip().lower()
-    # For "none", Spring Boot leaves Hibernate's property unset, so generate-ddl still applies.
+    # generate-ddl=true means "update" unless a mode is set. ddl-auto=none counts as not set,
+    # because Spring Boot doesn't pass that value on to Hibernate.
     return "update" if generates and mode in ("", "none") else mode
 
 

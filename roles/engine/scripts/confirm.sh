@@ -1,10 +1,10 @@
 # shellcheck shell=sh
-# Makes a change permanent that a timer would otherwise revert (see begin_trial in parts/reverting.sh). Fails if the
-# timer has already reverted the change.
+# Confirms a trial, which makes its change permanent. A trial is a change that a timer on the host reverts unless this
+# script runs in time (see begin_trial in parts/reverting.sh). Fails if the timer has already reverted the change.
 . engine/scripts/parts/common.sh
 wait_for_other_runs "$state" "$busy_timeout"
-# The timer also renames the trial's folder before it reverts the change. Only one of the two renames can succeed, so a
-# change is never both confirmed and reverted.
+# Claim the trial by renaming its folder. The timer attempts the same rename before it reverts the change. Only the
+# first rename succeeds, so a change is never both confirmed and reverted.
 mv -T "$trial" "$trial.over" 2>/dev/null || {
     say "the host reverted the change: it was not confirmed in time"
     exit 1

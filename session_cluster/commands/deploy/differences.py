@@ -24,8 +24,8 @@ from session_cluster.shared.comparison.reading import plain_variables
 from session_cluster.shared.run.run import Run
 
 READING_TIMEOUT = 30
-# files.sh labels each file in its output with the file's path. This special label marks a preview
-# of nginx.conf with the planned worker limits.
+# The key in the result of `_read` for a preview of nginx.conf with the planned worker limits. The
+# script files.sh generates the preview on the host. All other keys are paths of existing files.
 SIZED = "sized"
 
 

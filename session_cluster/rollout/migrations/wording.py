@@ -34,7 +34,10 @@ def _new(judgements: Sequence[Judgement]) -> Iterator[str]:
 
 
 def planned(changes: Changes, introduction: str = "") -> Iterator[str]:
-    """Yield sentences about the changes, then the rollout method prefixed by `introduction`."""
+    """Yield sentences that describe the changes to the migrations and how they are rolled out.
+
+    `introduction` is put in front of the sentence about the rollout.
+    """
     yield from _new(changes.new)
     if changes.edited:
         yield (

@@ -43,11 +43,13 @@ def admit_own_roles() -> None:
 
 
 def admit_own_functions() -> None:
-    """Let the command line name a function in the operator's `roles` package.
+    """Let pyinfra's command line call a function in the operator's `roles` package.
 
-    pyinfra imports such a function before it reads config.py, and without an import statement, so
-    `admit_own_roles` can't redirect the import. Instead, ./roles is appended to the search path of
-    the kit's `roles` package. If the kit has a module of the same name, the kit's module wins.
+    This appends ./roles to the search path of the kit's `roles` package. If both packages have a
+    module of the same name, Python imports the kit's module.
+
+    The redirection in `admit_own_roles` doesn't cover this case. pyinfra loads the function without
+    an import statement, and before config.py has set up the redirection.
     """
     sys.modules["roles"].__path__.append("roles")
 
@@ -60,8 +62,8 @@ def _is_kits_file(names: Mapping[str, Any]) -> bool:
 def _has_module(folder: Path, path: Sequence[str]) -> bool:
     """Return whether the operator's `roles` folder contains the module.
 
-    The import of a module that the folder lacks isn't redirected. So the operator's copy of the
-    kit's group_data/all.py can still import from the kit's `roles`.
+    Any other module is imported from the kit's `roles` package. The operator's files may need that
+    fallback. For example, a copy of the kit's group_data/all.py may import the kit's modules.
     """
     return not path or bool(PathFinder.find_spec(path[-1], [str(folder.joinpath(*path[:-1]))]))
 

@@ -16,8 +16,9 @@ LOGIN_WORDS = re.compile(
     r"|войти|로그인|ログイン|登录",
     re.IGNORECASE,
 )
-# Matches the path of a logout. The word must end the path, and "sign-off" isn't accepted, because
-# paths such as /devices/logout-all or /orders/7/sign-off trigger other actions.
+# Matches a path that ends in "logout", "logoff" or "signout", in various spellings. Similar paths
+# such as /devices/logout-all and /orders/7/sign-off must not match, because requesting them would
+# trigger other actions.
 LOGOUT_PATH = re.compile(r"(log.?(out|off)|sign.?out)(\.\w+|/)?$", re.IGNORECASE)
 FAILURE_WORDS = re.compile(r"error|fail|invalid|denied", re.IGNORECASE)
 # A generator that yields each request, receives its response, and returns the page that it found.
@@ -61,9 +62,10 @@ class LoginSearch:
         return None
 
     def page_without_form(self) -> httpx.URL | None:
-        """Return a visited URL that ends in /login and returned a 2xx; None if there is none.
+        """Return the likely login page after `page_with_form` has found no form, or else None.
 
-        Such a page may render its login form with JavaScript, which the search can't detect.
+        The result is a URL that ends in /login and returned a 2xx during the search. Such a page
+        may render its login form with JavaScript, which the search doesn't execute.
         """
         found = [url for url in self._guessed_login_urls() if url in self.seen]
         return next((url for url in reversed(found) if self.seen[url].is_success), None)
@@ -117,9 +119,9 @@ def _within_site(page: httpx.Response, target: str) -> httpx.URL | None:
 def sign_of_refusal(responses: Sequence[httpx.Response]) -> str:
     """Describe the evidence that a login was refused; "" if there is none.
 
-    `responses` are the responses to the login request and to its redirects. A login form after
-    several redirects is no such evidence: it more likely means that the login succeeded and the
-    session was then lost.
+    `responses` are the responses to the login request and to its redirects. If the login form
+    appears again after at most one redirect, the login counts as refused. After more redirects, the
+    form more likely means that the login succeeded and the session was then lost.
     """
     first, last = responses[0], responses[-1]
     if first.status_code == httpx.codes.UNAUTHORIZED:

@@ -29,8 +29,8 @@ reload_sshd() {
     done
 }
 
-# Prints the shell commands that remove the baseline. A timer on the host also runs these commands if the kit doesn't
-# confirm, after installing the baseline, that SSH still works.
+# Prints the shell commands that remove the baseline. The commands also serve as a rollback in case the baseline breaks
+# SSH. After the installation, a timer on the host runs them unless the kit confirms in time that SSH works.
 removal_commands() {
     echo "rm -f $sshd_baseline $kernel_baseline
         [ ! -e $kernel_before ] || $set_kernel $kernel_before

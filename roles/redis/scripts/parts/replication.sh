@@ -11,8 +11,9 @@ has_replicas() { replicates && is_primary && [ "$(replication_info connected_sla
 
 link_is_up() { [ "$(replication_info master_link_status)" = up ]; }
 
-# Succeeds if DIRECTIVE is min-replicas-to-write and the primary has too few replicas for the new value so far. Setting
-# the value now would make the primary reject all writes.
+# Succeeds if a change to the Redis directive DIRECTIVE must be postponed until more replicas have connected. This only
+# applies to min-replicas-to-write. A value above the number of connected replicas would make the primary reject all
+# writes.
 must_wait_for_replicas() { # must_wait_for_replicas DIRECTIVE
     [ "$1" = min-replicas-to-write ] && replicates && is_primary &&
         [ "$(replication_info connected_slaves)" -lt "$(desired_value "$1")" ]
@@ -54,9 +55,9 @@ configure_replication() {
             return 1
         }
     elif ! is_primary; then
-        # This replica is the only Redis host left in the inventory, so it must become the primary. Give it the lowest
-        # replica-priority, so that Sentinel chooses it in the failover. hand_over waits until Sentinel has read the new
-        # priority, which can take ten seconds.
+        # This replica is the only Redis host left in the inventory, so it must become the primary. Sentinel promotes
+        # the replica with the smallest positive replica-priority, so set that value to 1. hand_over waits until
+        # Sentinel has read the new value, which can take ten seconds.
         ask_redis config set replica-priority 1 >/dev/null
         hand_over "$address"
         printf 'CONFIG SET replica-priority 100\nCONFIG REWRITE\n' | ask_redis >/dev/null

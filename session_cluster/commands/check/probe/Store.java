@@ -27,8 +27,9 @@ class Store {
     }
 
     /**
-     * Returns whether RepositoryProxy, in the kit's Java library, saves attributes that were changed in place. Also
-     * true for an app without Spring Session, because the proxy will do so once Spring Session is added.
+     * Returns whether an attribute is saved when the app modifies it without calling setAttribute. The kit adds this
+     * behaviour by wrapping Spring Session's repository in a RepositoryProxy. Also returns true for an app without
+     * Spring Session, because the app will get the proxy once Spring Session is added.
      */
     boolean savesChanges() {
         return filter == null || Libraries.field(filter, "sessionRepository") instanceof Proxy proxy

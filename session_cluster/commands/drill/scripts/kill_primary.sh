@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# Kills this host's Redis, and keeps it stopped until Sentinel has chosen another primary. Sentinel may need a second
-# election. If systemd restarted Redis before that election, the drill couldn't tell whether a failover works.
+# Tests a failover by killing the Redis primary on this host. Redis is kept stopped until Sentinel has promoted a
+# replica, or until a timeout. Sentinel's first leader election can fail, which delays the failover. If systemd
+# restarted Redis during that delay, no failover would take place, and the test would be inconclusive.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/sentinel_host.sh
 wait_for_other_runs "$state" "$busy_timeout"

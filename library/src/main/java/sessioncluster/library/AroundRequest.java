@@ -31,9 +31,11 @@ final class AroundRequest extends ValveBase {
     }
 
     /**
-     * Inserts this valve first in the pipeline, by reflection because Tomcat can only append. While sessions move
-     * between the server's two JVMs, this valve forwards some requests to the other JVM. Those requests must arrive as
-     * nginx sent them, so this valve has to run before RemoteIpValve rewrites them.
+     * Inserts this valve at the start of the pipeline. Uses reflection, because Tomcat's API can only append a valve.
+     *
+     * <p>While sessions move between the server's two JVMs, this valve forwards some requests to the other JVM. The
+     * other JVM must receive each request as nginx sent it. So this valve must run before RemoteIpValve rewrites the
+     * request.
      */
     void putFirstIn(Container engine) {
         Pipeline pipeline = engine.getPipeline();
@@ -104,8 +106,9 @@ final class AroundRequest extends ValveBase {
         SharedSessions sessions = shared.get();
         if (sessions == null) {
             OpenRequests.Open open = slot.swap == null ? slot.requests.begin(request) : slot.swap.admit(request);
-            // Check again, because a handover (a move of the sessions to another JVM) may have just begun. A handover
-            // that begins after this check will find the request among the open requests.
+            // Check again whether a handover (a move of the sessions to another JVM) has begun. A handover that began
+            // just before the request was registered may have missed the request. In that case, unregister the request
+            // and admit it through SharedSessions. A handover that begins later will see the registered request.
             sessions = shared.get();
             if (sessions == null || open == null) {
                 return open;
@@ -123,7 +126,10 @@ final class AroundRequest extends ValveBase {
         open.leave();
     }
 
-    /** Throws a checked exception without declaring it. ServletException's package differs between Boot 2 and 3. */
+    /**
+     * Throws a checked exception without declaring it. `invoke` can't declare ServletException, because this class must
+     * work with both javax.servlet (Spring Boot 2) and jakarta.servlet (Spring Boot 3 and later).
+     */
     @SuppressWarnings("unchecked")
     private static <T extends Exception> void rethrow(Exception failure) throws T {
         throw (T) failure;

@@ -19,12 +19,14 @@ import org.apache.catalina.session.StandardSession;
 
 /**
  * Lets the old and the new JVM serve the same sessions during a handover (the move of in-memory sessions to the new
- * JVM). The JVMs exchange each session through a file. Only the JVM with a session's turn (a lock, see Turns) uses the
- * session, so changes never need merging.
+ * JVM). The JVMs exchange the sessions through a shared folder, which has one file per session.
  *
- * <p>A JVM holds the turn while it has an open request for the session, and while the session's file is incomplete or
- * outdated. A JVM that gets the turn loads the file. A JVM that can't get the turn or load the file forwards the
- * request to the other JVM.
+ * <p>Each session has a lock across both JVMs, called its turn (see Turns). Only the JVM that holds the turn uses the
+ * session, so changes never need merging. A JVM holds the turn while it has an open request for the session. The JVM
+ * keeps the turn afterwards if it couldn't write all of the session's data to the file.
+ *
+ * <p>When a request arrives, the JVM acquires the turn and loads the session's file. If either step fails, the JVM
+ * forwards the request to the other JVM.
  */
 final class SharedSessions {
 
@@ -59,13 +61,14 @@ final class SharedSessions {
     final Turns turns;
     final OtherJvm other;
     final Map<String, Replica> replicas = new ConcurrentHashMap<>();
-    // The sessions whose turn this JVM keeps between requests. The value is the reason why the session can't move, or
-    // "" if only a write is pending.
+    // The sessions whose turn this JVM keeps between requests, because their files lack some of their data. Maps each
+    // session ID to the reason why the session can't move. The reason is "" if the session only has yet to be written.
     final Map<String, String> pinned = new ConcurrentHashMap<>();
     final Map<String, Refusal> refused = new ConcurrentHashMap<>();
-    // The sessions that have lost data that only the other JVM had.
+    // The IDs of the sessions that lost some or all of their data on the way from the other JVM.
     final Set<String> damaged = ConcurrentHashMap.newKeySet();
-    // The objects that the app holds outside its sessions, as of the last `Sharing.writeAll`.
+    // The objects that the app holds outside its sessions, for example in beans. Used to detect sessions that refer to
+    // such an object. `Sharing.writeAll` updates this field.
     volatile AppState appState = AppState.UNKNOWN;
     // Whether this JVM also serves the other JVM's sessions. False in the handover's first two phases, `copy` and
     // `rehearse`, which only test whether the sessions can move.
@@ -85,7 +88,7 @@ final class SharedSessions {
 
     /**
      * Waits for the session's turn, loads the session's changes, and registers the request as open. Returns null if the
-     * request has been forwarded to the other JVM instead.
+     * request has been forwarded to the other JVM instead. `hops` is how often the request was forwarded before.
      */
     OpenRequests.Open admit(Request request, int hops) throws IOException {
         String id = request.getRequestedSessionId();
@@ -119,9 +122,11 @@ final class SharedSessions {
     }
 
     /**
-     * Loads a session even if some of its attributes fail to load. This is the fallback when the other JVM can no
-     * longer serve the session. The exception is a session that one of the kit's test visitors has requested to keep
-     * (see Visitors): such a session is dropped unless it loads completely.
+     * Loads as much of a session as possible, skipping the attributes that fail to load. This is the fallback when the
+     * other JVM can no longer serve the session.
+     *
+     * <p>A kept test session is dropped unless it loads completely. Such a session belongs to one of the kit's scripted
+     * test clients, and is marked to move between JVMs like a real session (see Visitors).
      */
     void salvage(String id) throws IOException {
         exclusively(id, () -> {
@@ -137,8 +142,8 @@ final class SharedSessions {
     }
 
     /**
-     * Writes a session's changes to its file, or records in the folder that the session has ended. `own` is the calling
-     * request, and must hold the session's turn.
+     * Writes a session's changes to its file. If the session has ended, records the end in the shared folder instead.
+     * `own` is the request that calls this method. That request must hold the session's turn.
      */
     void push(String id, OpenRequests.Open own, Moment moment) throws IOException {
         exclusively(id, () -> {
@@ -208,9 +213,10 @@ final class SharedSessions {
             refresh(id, false);
             noteIfOutdated(id);
         }));
-        // Serve the request in this JVM unless the session's file has failed to load. While `takesOthers` is false,
-        // ignore that failure for a session of the kit's test visitors. Requests aren't forwarded in those phases, so
-        // the test visitor's request would otherwise keep waiting.
+        // Serve the request in this JVM if the session's file was usable.
+        //
+        // While `takesOthers` is false, also serve a kept test session (see `salvage`) whose file was unusable. No
+        // request is forwarded during that time, so the test client's request would otherwise keep waiting.
         if (!refused.containsKey(id) || (!takesOthers && folder.isKeptTest(id))) {
             return true;
         } else if (!isLastResort && other.isRunning()) {
@@ -282,7 +288,8 @@ final class SharedSessions {
                 folder.touch(id, accessed);
             }
         } catch (IOException failure) {
-            // Delete the outdated file, which could undo a logout. The session's next request retries the write.
+            // The write failed, so delete the outdated file. If the visitor has just logged out, the other JVM could
+            // otherwise restore the login from that file. The session's next request retries the write.
             pin(id, Obstacle.fullDisk().getMessage());
             replica.forgetFile();
             folder.delete(id);
@@ -399,8 +406,10 @@ final class SharedSessions {
     }
 
     /**
-     * Runs the work under the session's lock within this JVM. An unlimited wait could deadlock, because this thread may
-     * hold one of the app's monitors that the serializing thread needs.
+     * Runs the work under a lock that keeps this JVM's other threads from loading or writing the same session.
+     *
+     * <p>The wait for the lock times out, to break a possible deadlock. The calling thread may be inside one of the
+     * app's synchronized blocks. The thread that holds the lock may need the same monitor to serialize the session.
      */
     private void exclusively(String id, OpenRequests.Work<IOException> work) throws IOException {
         Lock lock = locks[Math.floorMod(id.hashCode(), LOCK_COUNT)];
