@@ -19,7 +19,7 @@ MULTI_RELEASE = "META-INF.versions."
 # server at start-up.
 INDEXED = (b"EnableRedisIndexedHttpSession", b"EnableRedisIndexedWebSession")
 # An app that defines a bean of this type decides itself whether the Redis server is reconfigured.
-OWN_SETUP = b"ConfigureRedisAction"
+CONFIGURE_ACTION = b"ConfigureRedisAction"
 # Before Spring Session 3, this annotation enables the indexed repository.
 OLD_INDEXED = b"EnableRedisHttpSession"
 OLD_SESSION = "/spring-session-data-redis-2."
@@ -42,7 +42,7 @@ MIGRATION_TOOLS = {
     b"liquibase/command/CommandScope": "liquibase",
     b"SpringLiquibase": "liquibase",
 }
-WORDS = (*INDEXED, OWN_SETUP, OLD_INDEXED, CACHING, *MIGRATION_TOOLS)
+WORDS = (*INDEXED, CONFIGURE_ACTION, OLD_INDEXED, CACHING, *MIGRATION_TOOLS)
 MAGIC = b"\xca\xfe\xba\xbe"
 # Subtract this from a class file's major version to get the Java version: 61 means Java 17.
 CLASS_VERSION_OFFSET = 44
@@ -109,7 +109,7 @@ def read_code(archive: ZipFile, main_class: str) -> ClassScan:
     annotations = (OLD_INDEXED,) if any(OLD_SESSION in name for name in names) else INDEXED
     return ClassScan(
         max((each for each in versions if each is not None), default=None),
-        not words.isdisjoint(annotations) and OWN_SETUP not in words,
+        not words.isdisjoint(annotations) and CONFIGURE_ACTION not in words,
         beans.code(is_caching=CACHING in words),
         frozenset(tool for word, tool in MIGRATION_TOOLS.items() if word in words),
     )
@@ -137,8 +137,8 @@ class _RedisBeans:
             self._in_redis |= b"RedisCacheManager" in code
 
     def code(self, is_caching: bool) -> RedisCode:
-        is_own = self._has_own_keys or (self._has_manager and not self._in_redis)
-        caches = frozenset(self._caches if is_caching and not is_own else ())
+        has_custom_caching = self._has_own_keys or (self._has_manager and not self._in_redis)
+        caches = frozenset(self._caches if is_caching and not has_custom_caching else ())
         return RedisCode(
             tuple(self._factories), self._sets_user, caches, self._in_redis, self._needs.result()
         )

@@ -42,7 +42,7 @@ def _watch(settings: Settings, changes: Changes, plan: Plan) -> Iterator[str]:
         yield "The last deploy of this release was interrupted."
 
 
-def _overlap(settings: Settings, plan: Plan) -> str:
+def _end_of_overlap(settings: Settings, plan: Plan) -> str:
     """Describe when the old and the new release stop running side by side.
 
     Returns a phrase such as "the last cutover", which `announced_jobs` puts after the word "until".
@@ -64,7 +64,7 @@ def _overlap(settings: Settings, plan: Plan) -> str:
 def announced_jobs(
     settings: Settings, artifact: Artifact, secrets: Mapping[str, str], plan: Plan
 ) -> list[str]:
-    if not (end := _overlap(settings, plan)):
+    if not (end := _end_of_overlap(settings, plan)):
         return []
     jobs = unlocked_jobs(artifact, Configuration(artifact, settings, secrets))
     if not jobs:
@@ -197,25 +197,25 @@ def announced_skipped_hosts(cluster: Cluster) -> list[str]:
         _skipped_names(cluster, cluster.every_lb),
     )
     redis = _skipped_names(cluster, cluster.every_redis) if cluster.redis_group.replicates else []
-    said = []
+    sentences = []
     if servers:
-        said.append(
+        sentences.append(
             f"Skips {_names(servers)}: no requests go there until a deploy without `without`. "
             f"App servers left: {len(cluster.app)} of {len(cluster.every_app)}."
         )
     if lbs:
-        said.append(
+        sentences.append(
             f"Skips {_names(lbs)}: if nginx still runs there, it also sends requests to servers "
             "that are restarting. Keep visitors away from it (DNS, or the load balancer in front)."
         )
     if redis:
         spare = len(cluster.redis) - cluster.redis_group.majority
         more = f"{spare} more may fail" if spare else "if one more fails, Redis rejects writes"
-        said.append(
+        sentences.append(
             f"Skips {_names(redis)}. Redis hosts left: {len(cluster.redis)} of "
             f"{len(cluster.every_redis)}, required: {cluster.redis_group.majority}; {more}."
         )
-    return said
+    return sentences
 
 
 def lost_on_skipped(cluster: Cluster) -> list[str]:

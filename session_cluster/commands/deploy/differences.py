@@ -26,7 +26,7 @@ from session_cluster.shared.run.run import Run
 READING_TIMEOUT = 30
 # The key in the result of `_read` for a preview of nginx.conf with the planned worker limits. The
 # script files.sh generates the preview on the host. All other keys are paths of existing files.
-SIZED = "sized"
+NGINX_CONF_PREVIEW = "sized"
 
 
 def show_differences(run: Run, routing: lb.Routing) -> None:
@@ -51,8 +51,8 @@ def _differences(run: Run, member: Member, routing: lb.Routing) -> list[tuple[st
     """Return a title and coloured lines for each file that changes."""
     files = _installed_files(run, member, routing)
     found = _read(run, member, [file.path for file in files])
-    if SIZED in found:
-        files.append(InstalledFile(LbPaths.nginx_conf, found[SIZED], plain))
+    if NGINX_CONF_PREVIEW in found:
+        files.append(InstalledFile(LbPaths.nginx_conf, found[NGINX_CONF_PREVIEW], plain))
     differences = []
     for file in files:
         before = found.get(file.path)

@@ -131,7 +131,7 @@ final class SharedSessions {
     void salvage(String id) throws IOException {
         exclusively(id, () -> {
             refresh(id, !folder.isKeptTest(id));
-            noteIfOutdated(id);
+            markDamagedIfOutdated(id);
             if (refused.containsKey(id)) {
                 // The file can't be loaded and this JVM's copy is outdated, so end the session.
                 drop(id);
@@ -147,7 +147,7 @@ final class SharedSessions {
      */
     void push(String id, OpenRequests.Open own, Moment moment) throws IOException {
         exclusively(id, () -> {
-            Replica replica = toWrite(id);
+            Replica replica = replicaToWrite(id);
             if (replica == null) {
                 return;
             }
@@ -179,7 +179,7 @@ final class SharedSessions {
         }
         try {
             exclusively(id, () -> {
-                Replica replica = toWrite(id);
+                Replica replica = replicaToWrite(id);
                 if (replica != null && (!replica.hasFile() || replica.hasVersion(folder.version(id).orElse(0)))) {
                     writeIfIdle(id, replica, observer);
                 }
@@ -211,7 +211,7 @@ final class SharedSessions {
         }
         Tasks.attempt("load a session", () -> exclusively(id, () -> {
             refresh(id, false);
-            noteIfOutdated(id);
+            markDamagedIfOutdated(id);
         }));
         // Serve the request in this JVM if the session's file was usable.
         //
@@ -227,7 +227,7 @@ final class SharedSessions {
         return true;
     }
 
-    private void noteIfOutdated(String id) {
+    private void markDamagedIfOutdated(String id) {
         if (!pinned.containsKey(id) && folder.unmarkOutdated(id)) {
             damaged.add(id);
         }
@@ -237,7 +237,7 @@ final class SharedSessions {
      * Returns the Replica (this JVM's instance of the session) to write, or null if the session must not be written. If
      * the session has ended in this JVM, this method also records the end in the folder.
      */
-    private Replica toWrite(String id) throws IOException {
+    private Replica replicaToWrite(String id) throws IOException {
         if (endIfEndedHere(id)) {
             return null;
         }
