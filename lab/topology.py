@@ -50,7 +50,7 @@ class Topology:
     """A lab: its name, Debian suite, number of hosts in each group, and address family.
 
     With `light`, app servers run a small process instead of a JVM (lab/light.py). With `python`,
-    Python is installed on the hosts, as in cloud images; the kit does not need it. `newer` has the
+    the hosts have Python before the first deploy, as cloud images do. `newer` has the
     names of hosts that already run the newest suite. lab/ubuntu.py explains `like_ubuntu`.
     Hosts already have the packages of their role (lab/packages.py), except the first `bare` ones
     of each group.

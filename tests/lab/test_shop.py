@@ -115,8 +115,12 @@ def test_shop_rolls_back_and_switches_to_sticky(shop: Stranger, password: str) -
     outputs = [shop.deploy_well("release_label=v2").output]
     with shop.unnoticed("a rollback"):
         outputs.append(shop.deploy_well(script="rollback.py").output)
+    # The cart is stored as JSON and isn't Serializable, so the sessions can't move into memory.
+    with shop.unnoticed("a switch to sticky that would end the sessions"):
+        failed = shop.deploy("session_profile=sticky")
+    assert failed.exit_code == 1 and "`--data handover=false`" in failed.output, failed.output
     with shop.interrupting("a switch to sticky"):
-        outputs.append(shop.deploy_well("session_profile=sticky").output)
+        outputs.append(shop.deploy_well("session_profile=sticky", "handover=false").output)
     shop.verify_well("session_profile=sticky")
     with shop.visitor_at("app1", PRODUCT) as visitor:
         visitor.arrive()
