@@ -22,9 +22,10 @@ IS_FOLDER = object()
 def local_path(value: object) -> str:
     """Validate a string or pathlib path, and return it as a string with ~ expanded.
 
-    As in a shell, ~name is left unchanged if there is no such user. An unknown user is not an
-    error, because the current command may not need the file. For an invalid value, raises
-    ValueError with a description of the valid values.
+    If the path starts with ~name and this machine has no user of that name, the path is returned
+    unchanged. That is not an error, because the current command may not need the file.
+
+    Raises ValueError for an invalid value. The message describes what was expected.
     """
     if not isinstance(value, str | PurePath):
         raise ValueError("a path on this machine, as a string")
@@ -48,7 +49,10 @@ def _is_too_long(path: str) -> bool:
 
 
 def path_of_known_user(value: object) -> str:
-    """Like `local_path`, but reject ~name for an unknown user, so no folder "~name" is created."""
+    """Like `local_path`, but reject a path that starts with ~name if there is no such user.
+
+    The kit would otherwise create a folder that is literally called "~name".
+    """
     path = local_path(value)
     user = path.partition("/")[0]
     if user.startswith("~") and not lexists(user):

@@ -49,8 +49,8 @@ class LbFacts(SystemFacts, CertificateFacts):
     worker_rlimit_nofile: int | None = number()
     nginx_sites: tuple[NginxSite, ...] = _in_nginx(NginxSite)
     nginx_upstreams: tuple[NginxUpstream, ...] = _in_nginx(NginxUpstream)
-    # The text of each file that nginx reads, or that the operator's nginx file (the setting
-    # nginx_site) includes.
+    # The text of nginx's configuration files, by path. This also covers the files that the user's
+    # own server blocks (the setting nginx_site) name in `include` directives.
     nginx_files: dict[str, str] = facts(
         lambda found: files_in(
             _from_base64(found.get("nginx_includes", ()))
@@ -63,11 +63,12 @@ class LbFacts(SystemFacts, CertificateFacts):
     # Whether the unmodified default site of Debian's package is enabled.
     debians_site: bool = flag()
 
-    # The checksum of the files on disk, and the checksum of the files that nginx last loaded.
+    # Two checksums of the kit's nginx files: as they are on disk, and as nginx last loaded them.
     lb_installed: str | None = text()
     lb_loaded: str | None = text()
     # The site's files that have changed since nginx loaded them.
     edited_by_hand: tuple[str, ...] = all_of()
+    # The checksum of the installed file that holds the server blocks from nginx_site.
     own_site_sum: str | None = text()
     # The version of the static files (the setting static_folder) that nginx serves, and all
     # versions that are on the host.
@@ -81,8 +82,9 @@ class LbFacts(SystemFacts, CertificateFacts):
     # Whether nginx still routes some visitors to an app that was started by hand, before the kit
     # adopted (took over) the site. `backends` omits such apps.
     has_adopted_backends: bool = flag()
-    # The state of the adoption: "trial" and the ID of the adopting deploy while the host may still
-    # roll back to the old site, and "done" afterwards.
+    # The state of the adoption. The value is "trial <deploy ID>" while the host may still roll back
+    # to the hand-made site by itself. The value is "done" once the deploy has confirmed the
+    # adoption.
     adoption: str | None = text()
     # Whether the hold service, which delays requests during a restart, is installed but not
     # running.
@@ -91,11 +93,11 @@ class LbFacts(SystemFacts, CertificateFacts):
     maintenance: bool = flag()
     # Whether the site redirects to HTTPS, which it always does if the kit has set up TLS.
     redirects_to_tls: bool = flag()
-    # The next three flags detect a site that a previous kit version wrote. The first version set no
-    # connection limits and trusted every X-Forwarded-For header. Versions up to 0.4.0 could buffer
-    # responses.
+    # Whether the site's nginx file has no connection limits, as in the kit's first version.
     lacks_limits: bool = flag()
+    # Whether the site's nginx file buffers responses and comes from kit version 0.4.0 or earlier.
     buffers_responses: bool = flag()
+    # Whether the site trusts every X-Forwarded-For header, as in the kit's first version.
     trusts_any_proxy: bool = flag()
 
     @property

@@ -25,15 +25,16 @@ from roles.system.facts import SystemFacts
 from roles.system.settings import SystemSettings
 
 HELD = "held "
-# The timeout for refreshing the package lists in seconds, excluding the wait for locks.
+# The timeout in seconds for refreshing apt's package lists, excluding the wait for locks.
 FETCH_TIMEOUT = 600
 SystemRun = RoleRun[SystemSettings, SystemFacts]
 
 
 def exclude_from_needrestart(run: SystemRun, member: Member, services: Sequence[str]) -> None:
-    """Keep needrestart from restarting the site's services, as it does on Ubuntu after each update.
+    """Keep needrestart from restarting the site's services.
 
-    The configuration file is written even on a host without needrestart, because needrestart may be
+    On Ubuntu, needrestart automatically restarts the affected services after a package update. The
+    configuration file is written even on a host without needrestart, because needrestart may be
     installed later.
     """
     text = render("needrestart/conf.d/session-cluster.conf.j2", services=services)
@@ -97,7 +98,7 @@ def install(run: SystemRun, packages: list[str], services: Collection[str]) -> C
             apt.packages,
             packages=packages,
             no_recommends=True,
-            # Another process may have locked dpkg since the package lists were refreshed.
+            # Wait for dpkg's lock, which another process may have taken since `refresh` ended.
             extra_install_args=f"-o DPkg::Lock::Timeout={run.settings.apt_lock_timeout}",
         ),
         around=partial(

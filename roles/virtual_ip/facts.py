@@ -22,21 +22,21 @@ def _virtual_address(value: str) -> VirtualAddress:
 
 @dataclass(frozen=True)
 class FoundKeepalived:
-    """The state of keepalived on a host.
+    """The state of keepalived on a host."""
 
-    `runs` means that the service is active and enabled. It is false while the host may still revert
-    a configuration change that a deploy hasn't confirmed. `files` are the checksums of keepalived's
-    files for the app's virtual address. `answers` is the MAC address of another host that has the
-    virtual address.
-
-    `conf` is the checksum of keepalived.conf if the kit wrote that file. If someone else wrote it,
-    `conf` is "joined" if the file has an `include` for the kit's files, and "others" if it doesn't.
-    """
-
+    # Whether the service is active and enabled, and a deploy has confirmed its configuration. The
+    # host reverts an unconfirmed configuration. Reporting False in that case makes the next deploy
+    # apply the configuration again.
     runs: bool = flag("keepalived", "runs")
+    # The state of keepalived.conf:
+    # - the file's checksum, if the kit wrote the file
+    # - "joined", if someone else wrote the file and it has an `include` for the kit's files
+    # - "others", if someone else wrote the file and it has no such `include`
     conf: str | None = text(name="keepalived_conf")
+    # The checksums of keepalived's files for the app's virtual IP.
     files: tuple[str, ...] = all_of("keepalived_file")
     addresses: tuple[VirtualAddress, ...] = all_of("virtual_address", _virtual_address)
+    # If another host currently has the app's virtual IP, the MAC address of that host.
     answers: str | None = text(name="virtual_ip_answers")
 
 

@@ -27,11 +27,12 @@ from session_cluster.shared.run.run import Run
 
 
 def revised_files(run: Run, lb: Member) -> dict[str, str]:
-    """Return the texts, by path, that a rollback must write instead of the original nginx files.
+    """Return the text to restore, by path, for each nginx file whose saved original is outdated.
 
     A rollback to the hand-made site normally restores each nginx file as it was before the
-    adoption. But a file may also contain other sites, which may have changed since. If the original
-    text would break such a site, the result has a corrected text for the file.
+    adoption. But the file may also have server blocks of other sites, and these sites may have
+    changed since the adoption. Restoring the original could break them. The returned text therefore
+    combines this site's original server blocks with the current blocks of the other sites.
     """
     facts = run.facts(lb)
     if facts.adoption != "done":

@@ -21,10 +21,10 @@ from session_cluster.shared.cluster.cluster import build_cluster
 
 
 def _path(inventory: str) -> str:
-    """Return an inventory's absolute path, resolving symlinks only in its folder.
+    """Return an inventory's absolute path, with symlinks resolved in the directory part only.
 
-    A symlinked inventory file isn't resolved, because the name of the link, not of its target,
-    selects the settings file in group_data/.
+    The file name is kept even if the file is a symlink. The inventory's file name selects the
+    settings file in group_data/, so the name of the link's target could select other settings.
     """
     path = expanduser(inventory)
     return os.path.join(realpath(dirname(path)), basename(path))

@@ -41,10 +41,11 @@ def problems_with(
 
 
 def record_start_pages(sites: Sequence[StartPages], progress: Progress) -> None:
-    """Request the start pages and record their statuses, without failing the command.
+    """Request the start pages, and store their HTTP statuses on the load balancers.
 
-    Call this after a rollout that has no `StartPageCheck`, such as a rollback. A 4xx is recorded as
-    the page's normal status, because an earlier release may lack a page.
+    Call this after a rollout that has no `StartPageCheck`, such as a rollback. A failing page only
+    causes a warning. A 4xx is stored as the page's normal status, because the restored release may
+    not have that page.
     """
 
     def record(site: StartPages) -> None:
@@ -82,14 +83,15 @@ class StartPageCheck:
     _is_settled: bool = False
 
     def look_before(self) -> None:
-        """Get the pages' statuses before the rollout, as the baseline.
+        """Get the pages' HTTP statuses before the rollout, as the baseline for `check`.
 
-        Call this before the first nginx reload, which already installs a changed `nginx_site`.
+        Call this before the rollout first reloads nginx. That reload activates any change to
+        `nginx_site`, which could alter the statuses.
         """
         self._sites, self._revisions = self.make_start_pages(), self._running_revisions()
-        # An interrupted deploy of this release may already have broken a page without checking it.
-        # So when resuming such a deploy, take the baseline from the statuses that the load
-        # balancers have recorded, rather than from new requests.
+        # When resuming an interrupted deploy, take the baseline from the statuses that are stored
+        # on the load balancers. The interrupted deploy may already have broken a page. New requests
+        # would put that failure into the baseline, and `check` would then ignore it.
         is_resumed = bool(self.observer.previous_revisions())
         before = StartPages.recall if is_resumed else StartPages.look_before
         _on_each(self._sites, before, self.progress)
@@ -152,7 +154,8 @@ class StartPageCheck:
         facts = self.observer.facts
         changed = [s for s in self._sites if facts(s.lb).own_site_sum != s.facts.own_site_sum]
         has_failed_here = error.step.action == "visit"
-        # `nginx_site` can also cause a lost session, by rewriting or dropping cookies.
+        # The step "return" checks that a test visitor still has its session. A new `nginx_site` can
+        # make that step fail by rewriting or dropping cookies.
         has_lost_session = error.step.action == "return"
         may_be_cause = changed and (has_lost_session or any(self._lasting_failures().values()))
         if not (has_failed_here or may_be_cause):

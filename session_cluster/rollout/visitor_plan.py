@@ -68,7 +68,11 @@ def sessions(
 
 
 def _counted(count: int | None, place: str = "") -> str:
-    """Return the start of a sentence about sessions, such as "12 on app1 (blue)" or "They"."""
+    """Return the subject of a sentence about `count` sessions; None means an unknown number.
+
+    Examples are "12 on app1 (blue)" and "They". The caller appends the rest of the sentence, such
+    as "will stay in Redis".
+    """
     if count == 0:
         return f"There are none{place} now. New ones"
     if count is None:

@@ -33,8 +33,9 @@ class LoggedRequest(NamedTuple):
     time: datetime
     client: str
     method: str
-    # The path without the query and ;parameters. `group` is the same path with a * for each ID.
+    # The path without the query string and without path parameters such as ;jsessionid.
     path: str
+    # `path` with each ID replaced by *, such as /orders/* for /orders/42.
     group: str
     status: int
     seconds: float
@@ -88,8 +89,9 @@ def _streaming_seconds(fields: Mapping[bytes, bytes]) -> float:
     except (KeyError, ValueError):
         # No upstream has responded, or the line has the log format of a previous kit version.
         return 0
-    # The whole duration of an event stream counts as streaming. An app may delay the response
-    # header until the first event, which must not look like a slow response.
+    # For server-sent events, count the wait for the response header as streaming too. An app may
+    # send the header only with the first event. That delay would otherwise count as a slow
+    # response.
     is_event_stream = fields.get(b"content_type", b"").startswith(b"text/event-stream")
     return whole if is_event_stream else whole - header
 

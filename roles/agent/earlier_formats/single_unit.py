@@ -69,7 +69,8 @@ def _as_slot(
     environment = files.text(f"{folder}/environment")
     first_port = value_in(files.text(f"{layout.healthy}/environment"), "SERVER_PORT")
     is_second = str(record.port) != first_port
-    # The slot's ID must equal the value that visitors already have in their affinity cookies.
+    # Compute the slot's ID as the previous kit version did. Visitors already have that ID in their
+    # affinity cookies, which nginx uses to route them to this JVM.
     address = value_in(environment, "SERVER_ADDRESS")
     identity = f"{address}:{record.port}" if is_second else address
     record = record._replace(profile=profile_in(environment), id=sum_of(identity)[:8])
@@ -94,4 +95,6 @@ def runs_healthy_revision(files: Files, layout: Layout) -> bool:
     """
     installed = installed_fingerprint(files, layout, layout.unit_file)
     is_unchanged = installed == files.line(f"{layout.healthy}/fingerprint")
+    # The file `starting` means that a deploy was interrupted while it started a second JVM. The
+    # installed files may then be new, but the main JVM still runs the healthy release.
     return is_unchanged or files.exists(f"{layout.state}/starting")

@@ -1,7 +1,7 @@
 """Computes a host's health and configuration drift, as a pure function of the host's facts.
 
 The commands `status` and `verify` use this module on the control machine. The systemd timer that
-writes Prometheus metrics uses it on the host. The facts are the `name value` lines that
+writes Prometheus metrics uses this module on the host. The facts are the `name value` lines that
 session_cluster/shared/run/scripts/facts.sh prints.
 """
 
@@ -76,8 +76,8 @@ def _outage(role: str, facts: ReportedFacts) -> str:
 def _serves_site(facts: ReportedFacts) -> bool:
     """Return whether nginx runs, has the site enabled, and has a usable upstream server.
 
-    A restarting server is marked `down` in the upstream block. It still counts as usable, because
-    nginx delays its requests until the restart has ended.
+    A server that the kit is restarting counts as usable, although it is marked `down` in the
+    upstream block. Requests for that server do not fail: nginx delays them until the restart ends.
     """
     backends = backends_in("".join(f"# Backend: {line}\n" for line in facts.all("backend")))
     has_server = any(each.endswith(" up") for each in facts.all("upstream"))

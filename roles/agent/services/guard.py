@@ -1,7 +1,7 @@
 """The guard service of an adoption, in which the kit takes over a site that was set up by hand.
 
 If the deploy dies before it confirms the adoption, the guard restores the old site. After a
-successful adoption, the guard stops the old app once that has drained.
+successful adoption, the guard stops the old app as soon as the old app has drained.
 """
 
 from typing import NamedTuple
@@ -64,8 +64,9 @@ def _restore_old_site(
         stop_slots(machine, layout, adoption)
     start_old_apps(machine, layout, adoption)
     restore_nginx(machine, layout, adoption, revised={})
-    # A load balancer on another host has its own guard, which may detect the dead deploy later.
-    # That load balancer sends requests to the new app until then, so wait before stopping the app.
+    # If a load balancer runs on another host, wait before stopping the new app. The guard on that
+    # host may detect the dead deploy later than this guard. Until then, that load balancer still
+    # sends requests to the new app.
     if site.lb_count != 1 or not machine.files.exists(site.site_file):
         machine.clock.sleep(SILENCE_SECONDS)
     stop_slots(machine, layout, adoption)
@@ -73,7 +74,8 @@ def _restore_old_site(
 
 
 def _stop_if_idle(machine: Machine, app: OldAppControl, traffic: Traffic, seconds: int) -> None:
-    # nginx closes idle connections after a few seconds, so an open connection indicates a request.
+    # Keep the app running while it has an open connection. nginx closes idle connections after a
+    # few seconds, so a connection that is still open means that a request is in progress.
     if traffic.idle_seconds(app.port) >= seconds and not machine.network.is_connected(app.port):
         machine.say(f"the old app at port {app.port} has had no request for {seconds} s, and stops")
         app.stop()

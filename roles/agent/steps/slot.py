@@ -40,7 +40,8 @@ from roles.agent.slots.slot import (
 )
 from roles.profile import Profile
 
-# Log messages which show that the two JVMs compete for a port, a file or memory.
+# Matches log messages which show that the new JVM could not start next to the old JVM, because both
+# need the same port or file, or because the host lacks the memory for both.
 CONFLICTS = (
     "(?i)(port [0-9]+ was|bind.*: address|database may be) already in use|the file is locked"
     "|OverlappingFileLock|LockObtainFailed|already booted the database|insufficient memory"
@@ -72,8 +73,8 @@ class SlotOrder(NamedTuple):
     port: int
     until: int
     process: int
-    # True if the old JVM could keep its sessions and drain. An action that would lose sessions then
-    # fails instead.
+    # True if the action must fail rather than lose sessions. The rollout sets this flag when it has
+    # a fallback: the old JVM can drain, that is, keep serving its existing sessions.
     can_drain: bool
     # True if the slot restarts to switch from in-memory sessions to Redis. The previous JVM saves
     # its sessions to disk, and the new JVM moves them into Redis.
@@ -81,13 +82,15 @@ class SlotOrder(NamedTuple):
     # True if the slot restarts to switch from Redis to in-memory sessions. The previous JVM exports
     # the sessions from Redis to disk, and the new JVM loads them.
     loads_exported: bool
-    # The sessions that this slot takes over from Redis. `prefixes` has the characters that their
-    # IDs begin with, and `id_lines` has the full IDs.
+    # When sessions move from Redis into memory, the app servers divide them by the first character
+    # of the session ID. `prefixes` has the characters that are assigned to this server.
     prefixes: str
+    # The IDs of the sessions that this server moves out of Redis, one per line.
     id_lines: str
     keep_releases: int
-    # How many seconds of the log to print, counted back from the start of the action.
+    # The action `log` prints the JVM's log, starting this many seconds before the action began.
     seconds: int
+    # A regular expression that matches the log lines about database migrations.
     migration_lines: str
     follower_unit: str
     follower_unit_file: str
@@ -127,8 +130,9 @@ class Actions:
             self._fail(failure)
 
     def suspend(self) -> None:
-        # The host's supervisor service must be running, so that it can roll back if this deploy
-        # dies. If the service already runs, it notices the suspended (stopped) slot by itself.
+        # Make sure that the kit's supervisor service runs before the slot's JVM stops. If this
+        # deploy dies, the supervisor rolls the slot back. A running supervisor needs no restart,
+        # because it detects the stopped slot by itself.
         if not self._machine.systemd.is_active(self._slot.layout.supervisor_unit):
             self._restart_supervisor()
         exported_ids = self._order.id_lines if self._order.loads_exported else None
@@ -139,16 +143,17 @@ class Actions:
         if order.desired_state == "draining" and order.profile.in_redis and order.can_drain:
             self._require_release_for_redis()
         folder = self._write_revision()
-        # Suspend the slot unless this deploy has already done so, as it does before a database
-        # migration that would break the old release.
+        # Stop the slot's JVM and save its sessions. This deploy may have done so already: it stops
+        # the old release early if a database migration would break that release.
         if machine.files.line(slot.path("suspended")) != order.lock_id:
             self.suspend()
         if order.loads_exported:
             self._require_export()
         if not machine.systemd.is_active(slot.layout.unit):
             machine.systemd.start(slot.layout.unit, slot.unit)
-        # `start_mb` is the memory that a newly started JVM uses, and 0 requests a new measurement.
-        # Keep the previous value if the JVM loads saved sessions, which would inflate the result.
+        # `start_mb` records how much memory the JVM uses just after its start. Resetting the value
+        # to 0 makes the kit measure it again. If the JVM is going to load saved sessions, keep the
+        # previous value, because the sessions would inflate the measurement.
         start_mb = slot.record.start_mb if machine.files.exists(slot.path("saved")) else 0
         record = SlotRecord(
             order.revision, order.profile, order.id, order.port, start_mb, prefixes=order.prefixes
@@ -257,9 +262,11 @@ class Actions:
             raise FailedError(f"failure {moved.reason or HAVE_OPEN_REQUESTS}")
 
     def _require_release_for_redis(self) -> None:
-        """Fail if the active release could not serve this draining slot's sessions from Redis.
+        """Fail if the active release could not serve this slot's sessions from Redis.
 
-        This check comes before the restart, so that the slot's JVM isn't stopped in vain.
+        This slot is draining: it only serves its existing sessions, which are in Redis. It is about
+        to restart with the release of the active slot. That release may be unsuitable, for example
+        if it lacks Spring Session. Checking first avoids stopping the JVM in vain.
         """
         if reason := out_of_redis.reason_to_keep_release(self._machine.files, self._slot):
             self._machine.say("unloadable yes")
@@ -275,9 +282,10 @@ class Actions:
         self._machine.say(f"cause not all sessions have left Redis, because {reason}")
 
     def _accept_with_saved_sessions(self) -> HostSlot:
-        """Move the saved sessions into Redis, and accept the new JVM.
+        """Move the sessions that the old JVM saved to disk into Redis, and accept the new JVM.
 
-        Both happen in one action, because a rollback in between would leave each session both in
+        Both steps are in one action, so that no rollback comes between them. A rollback loads the
+        saved sessions into memory again. After the move, each session would then exist both in
         memory and in Redis.
         """
         machine, slot = self._machine, self._slot

@@ -124,10 +124,13 @@ class Changelogs:
         self, written: Node, path: str, logical_path: str, applies: Applies
     ) -> Iterator[Migration]:
         unread = self._load_files(written, path)
-        # If the change set refers to an unreadable file, `unread` is a stand-in migration for that
-        # file, and normally replaces the change set. But a new change set would go unnoticed in two
-        # cases, so it is then yielded too. A stand-in for a file outside the JAR never counts as
-        # pending. A stand-in that an earlier change set shares may already count as applied.
+        # If the change set refers to a file that the kit can't read, `unread` is a stand-in
+        # migration for that file. Normally only the stand-in is yielded, and the deploy reports it
+        # as pending. In two cases the stand-in may not be reported, so the change set is yielded as
+        # well. Otherwise a new change set would go unnoticed.
+        # - The file is outside the JAR. A stand-in for such a file never counts as pending.
+        # - An earlier change set refers to the same file. Both change sets have the same stand-in,
+        #   which a previous deploy may already have recorded as applied.
         if not unread or unread.is_outside or unread.file in self._unread_files:
             yield self._migration(written, path, logical_path, applies)
         if unread:
@@ -156,9 +159,10 @@ class Changelogs:
     ) -> Migration:
         """Convert a change set to a Migration.
 
-        `written` is the change set before ${property} values are substituted. The key and the first
-        part of the checksum come from `written`. They must match the keys and checksums that
-        earlier deploys have computed in that way and stored on the hosts.
+        `written` is the change set before ${property} values are substituted. The key and the
+        checksum are computed from `written`, so that they match the keys and checksums that earlier
+        deploys have stored on the hosts. If a new property value could make the change set run
+        again, a second checksum that covers the substituted values is appended.
         """
         node = self._conditions.with_values(written)
         identity = f"{written['id']}::{written['author']}"
@@ -175,9 +179,10 @@ class Changelogs:
         unclear = next(unclear_parts(changes), "")
         if node.is_malformed or node["sql"] or node["sqlFile"] or node["body"]:
             unclear = "has a part that the kit can't read (changeSet)"
-        # `_load_files` skips the file of a change whose `dbms` excludes the app's database. If
-        # `dbms` is a ${property}, a new value can therefore change the checksum. That must not be
-        # reported as an edit of the change set.
+        # Allow the checksum to change if a change has both a file and a ${property} in `dbms`. The
+        # checksum covers the file's content only if `dbms` matches the app's database. A new value
+        # of the property can therefore alter the checksum, although nobody has edited the change
+        # set.
         has_optional_file = any(each["path"] and "${" in each["dbms"] for each in written.children)
         is_optional = _is_optional(node)
         return Migration(
@@ -200,8 +205,8 @@ class Changelogs:
     def _stand_in_for(self, file: str) -> Migration:
         """Return a stand-in migration for a file that is missing or too large.
 
-        For a large file, the stand-in gets the file's checksum. Once deployed, it is therefore not
-        pending again until the file changes.
+        A stand-in counts as a pending migration whenever its checksum changes. The stand-in for a
+        large file gets that file's checksum, so that changes to other files don't make it pending.
         """
         try:
             return opaque(file, self._files.checksum(file))

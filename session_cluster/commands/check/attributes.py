@@ -11,9 +11,13 @@ class Use(NamedTuple):
     """One request's use of a session attribute, as probe/WatchedRequest.java reports it.
 
     `before` and `after` are checksums of the attribute's content. `before` is "" if the request set
-    the attribute without reading it. `saved_by` is "set" for a call of setAttribute, "change" if
-    the kit's Java library saves an in-place change, "read" if the session repository saves every
-    attribute that was read, or "" if the attribute isn't saved.
+    the attribute without reading it.
+
+    `saved_by` is the reason why the attribute is written to Redis:
+    - "set": the app called setAttribute.
+    - "change": the kit's Java library saves attributes that the app modifies in place.
+    - "read": the session repository saves every attribute that the app has read.
+    - "": the attribute is not written.
     """
 
     tag: str
@@ -41,8 +45,8 @@ def read_uses(instances: Sequence[LocalApp]) -> list[Use]:
 
 
 def attribute_findings(uses: Sequence[Use]) -> Iterator[Finding]:
-    # Skip Spring's destruction callbacks. Each of these attributes contains a session-scoped bean a
-    # second time, and would duplicate the bean's findings.
+    # Skip the attributes in which Spring stores the destruction callbacks of session-scoped beans.
+    # A callback refers to its bean, so each problem of the bean would be reported twice.
     own = [use for use in uses if ".DESTRUCTION_CALLBACK." not in use.attribute]
     for use in sorted(own, key=lambda use: not use.saved_by):
         if use.error:

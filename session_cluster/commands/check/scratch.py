@@ -25,8 +25,9 @@ LOGINS = (
     ("spring.flyway.url", "spring.flyway.user", "spring.flyway.password"),
     ("spring.liquibase.url", "spring.liquibase.user", "spring.liquibase.password"),
 )
-# An unresolvable value for the variables from which the site's database URL is built, such as
-# DB_HOST. App code that reads such a variable directly then can't reach the real database.
+# A host name that never resolves. It replaces the value of variables such as DB_HOST, from which
+# the site's database URL is built. App code that reads such a variable directly then can't reach
+# the site's database.
 NOWHERE = "replaced-by-the-check.invalid"
 # Matches properties that name a schema, such as spring.flyway.schemas. In MySQL and MariaDB, a
 # schema is a database, so such a property could select the site's database despite the scratch URL.
@@ -110,17 +111,19 @@ def _with_scratch(settings: Settings) -> tuple[Settings, set[str]]:
                 f"{entry.name} in {entry.source} would override the scratch database: move it to "
                 "spring_properties or app_environment."
             )
-    # Also count the properties that get the scratch URL through a placeholder.
+    # A property may refer to an overridden property, as in app.url=${spring.datasource.url}. Such a
+    # property now has the scratch URL too, so include it in the returned names.
     return safe, replaced | {name for name, url in databases(after).items() if url == login[0]}
 
 
 def _with_referenced_variables(
     values: Mapping[str, str], configuration: Configuration, settings: Settings
 ) -> dict[str, str]:
-    """Return the property overrides in `values`, plus overrides for the variables behind them.
+    """Return the property overrides in `values`, plus overrides for the variables that they used.
 
-    For example, if the original database URL contains ${DB_HOST}, DB_HOST is overridden too. A
-    variable keeps its value if a property that isn't overridden also refers to that variable.
+    For example, if the site's database URL contains ${DB_HOST}, DB_HOST is overridden too. The
+    exception is a variable that an unrelated property also uses. Such a variable keeps its value,
+    so that the unrelated property doesn't change.
     """
     entries, found = configuration.entries, dict(values)
     parts = {name: _references(entry.text) for name, entry in entries.items()}

@@ -11,7 +11,8 @@ ATTRIBUTE = "sessionAttr:"
 # Warn above this many bytes. Redis sends the whole session for each request, so at this size 500
 # requests a second saturate a 1 Gbit/s link.
 LARGE = 250_000
-# Ignore growth below this many bytes, which may be only a number or a date that became longer.
+# A session counts as growing only if it gains at least this many bytes. A smaller gain may just be
+# a number or a date that became longer.
 LEAST_GROWTH = 100
 
 

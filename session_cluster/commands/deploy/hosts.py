@@ -43,7 +43,8 @@ from session_cluster.shared.run.run import Run
 def _forwarding_error(server: tuple[Run, Member]) -> str | None:
     """Return an error message if an app server's sshd refuses port forwarding.
 
-    The test runs only once per server, because paramiko mixes up the errors of concurrent channels.
+    Several greenlets may need the result at the same time. `@once` makes them share one test per
+    server, because paramiko mixes up the errors of SSH channels that are opened concurrently.
     """
     # Imported here because the HTTP client loads slowly, and most runs restart no server.
     from session_cluster.shared.visits.forwarding import forwarding_refusal
@@ -71,8 +72,9 @@ def _host_errors(run: Run, member: Member) -> list[str]:
         reasons.append(redis_move_error(cluster, member, run.facts))
         reasons.append(lockout_error(run.settings, services(cluster, member), facts))
         reasons.append(run.redis.replication_error(member))
-        # Check that no unrelated host has the virtual IP. Skip the check if the setting `without`
-        # excludes a load balancer, because that load balancer may hold the IP.
+        # Check that no host outside the cluster uses the virtual IP. The check needs the facts of
+        # every load balancer, so skip it if the setting `without` excludes a load balancer. If the
+        # excluded load balancer held the IP, it would be mistaken for an outside host.
         if member in cluster.lb and cluster.lb == cluster.every_lb:
             reasons.append(address_in_use(run.settings.virtual_ip, map(run.facts, cluster.lb)))
     else:
@@ -128,10 +130,12 @@ def check(run: Run, member: Member) -> None:
         error := address_error(member, facts)
     ):
         host.log_styled(error, fg="yellow", log_func=logger.warning)
-    # Refuse a host that is new to the kit right now, so that the host remains untouched. With the
-    # option -y, `check_host` runs only after the deploy lock has created files on the host.
-    # For all other hosts, let `check_host` report the errors, because a command writes a report and
-    # an audit entry only if it has taken the lock.
+    # If the kit has never run on this host, raise preflight errors now, so that the host remains
+    # untouched. The step `check_host` would be too late: with the option -y, it runs after the
+    # deploy lock has created files on the host.
+    #
+    # On any other host, leave the errors to `check_host`. A command that fails after taking the
+    # lock writes a report and an audit entry, whereas a failure at this point leaves no record.
     if not has_run(run.paths, facts.entries) and _host_errors(run, member):
         raise RefusedError(preflight_refusal(run))
     check_host(run, member)

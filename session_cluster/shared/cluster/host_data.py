@@ -56,8 +56,8 @@ def _expected(key: str, value: object) -> str | None:
         return "a port from 1 to 65535"
     if key in (*SSH_NAMES, "sudo_password_from") and not _is_name(value):
         return "a name on one line, as a string"
-    # pyinfra may have wrapped a password in an object that masks it. So reject only known
-    # non-string types, such as numbers, instead of requiring a str.
+    # Reject a password of a type that is clearly wrong, such as a number. Requiring a str would be
+    # too strict, because pyinfra may have wrapped a valid password in an object that masks it.
     if key in SSH_PASSWORDS and isinstance(value, PLAIN_DATA):
         return "a string, in quotes if it looks like a number"
     if key in NUMBERS and not (isinstance(value, int | float) and 0 <= value <= 3600):

@@ -56,15 +56,16 @@ def is_error_page(response: httpx.Response, missing: httpx.Response) -> bool:
     """Return whether `response` is the app's error page.
 
     `missing` is the app's response for a nonexistent path, and serves as a sample of the error
-    page. The two pages must have the same HTML tags and headings. Their other text may differ,
-    because it may name the exception. The pages must also share an error phrase such as "went
-    wrong". Otherwise, if an app returns its start page for every path, the start page would count
-    as an error page.
+    page. `response` matches the sample if both of these conditions hold:
+    - The pages have the same HTML tags and headings. The remaining text may differ, because an
+      error page may name the exception.
+    - The pages share an error phrase, such as "went wrong". Some apps return their start page for
+      every unknown path. Without this condition, that start page would count as an error page.
     """
     page, other = _read(response), _read(missing)
     # A static file, recognized by its Accept-Ranges header, never counts as an error page. A
-    # single-page app returns the same file for every path, and the file may contain a hidden error
-    # message.
+    # single-page app returns the same static file for every path. If that file contains a hidden
+    # error message, every page of the app would otherwise match the sample.
     if page is None or other is None or "accept-ranges" in response.headers:
         return False
     common = _texts(page) & _texts(other)

@@ -1,19 +1,23 @@
 # shellcheck shell=sh
-# Copies a sample of the live sessions inside Redis, to test a release on the copies. Each session is copied twice, to a
-# pair of IDs from `new_ids`. Prints the pairs that were used.
+# Copies a sample of the live sessions inside Redis, to test a new release on the copies. Each session gets one copy for
+# the new release and one for the running release, so that their responses can be compared. Each line of `new_ids` has
+# the two IDs for one such pair of copies. Prints the pairs that were used.
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 
-# Prints how many bytes the copies may use: half of the memory that is free below 80 % of maxmemory, and at most
-# `most_bytes`. At 80 %, the kit starts to delete cache entries, and a full Redis would evict real sessions.
+# Prints how many bytes the copies may use. This is half of the gap between Redis's current memory use and 80 % of
+# maxmemory, and at most `most_bytes`. The copies must keep Redis below 80 %, because the kit starts to delete cache
+# entries at that level. At 100 %, Redis would evict real sessions.
 room() {
     redis info memory | awk '$1 == "used_memory" { used = $2 } $1 == "maxmemory" { limit = $2 }
         END { free = (0.8 * limit - used) / 2; printf "%.0f", (limit && free < most ? free : most) }' \
         FS=: most="$most_bytes"
 }
 
-# Prints the sessions in order of priority, by interleaving three lists: the most recent sessions, the most recent
-# session for each set of attribute names, and sessions spread evenly over the range of sizes.
+# Prints the sessions in the order in which they should be copied. To get a varied sample, it interleaves three lists:
+# - all sessions, the most recent first
+# - the most recent session for each distinct set of attribute names
+# - sessions picked at even intervals from a list that is sorted by size
 candidates() {
     {
         sort -k2,2nr "$work/live" | awk '{ print NR, $0 } !seen[$4]++ { print ++sets, $0 }'
@@ -29,8 +33,8 @@ connect_if_primary
 scan list "$least_seconds $test_session_ids" >"$work/live"
 say "live $(wc -l <"$work/live")"
 printf '%s\n' "$new_ids" >"$work/ids"
-# Redis needs up to 1 KB extra for a session's key and fields. Skip a session if its two copies would take more than
-# half of the remaining room.
+# Copy the candidates until the IDs run out. The size of a copy is estimated as the session's size plus 1 KB for the key
+# and the fields. Skip a session if its two copies would take more than half of the bytes that are still available.
 candidates | awk '{ bytes = 2 * ($3 + 1024) } !seen[$1]++ && 2 * bytes <= room && (getline pair <ids) > 0 {
     room -= bytes
     print "copy", seconds, $1, pair

@@ -23,7 +23,7 @@
 print_free_space() {
     disks=
     for folder in $folders; do
-        # A missing folder will be created on the file system of /.
+        # If the folder doesn't exist yet, report the free space of the root file system.
         [ -e "$folder" ] || folder=/
         disks="$disks $folder"
     done
@@ -77,8 +77,8 @@ print_system() {
     [ ! -e "$baseline_mark" ] || print_sum baseline "$sshd_baseline" "$kernel_baseline"
 }
 
-# List the UDP sockets now, so that print_sockets can compare this list with a later list, and tell long-lived sockets
-# from short-lived sockets.
+# Take a first snapshot of the UDP sockets. Near the end of this script, print_sockets lists the sockets again. A socket
+# that is in both lists counts as long-lived.
 earlier=$(ss -Hlunp)
 export earlier
 print_system
@@ -107,6 +107,7 @@ print_line start_pages "$state/start-pages"
 print_line host_format "$state/format"
 print_sockets
 print_firewall
-# These health checks send requests. roles/agent/health/judging.py evaluates the results with the other facts.
+# Run the health checks of the requested roles, which send requests to the host's services.
+# roles/agent/health/judging.py computes the host's health from their output and from the facts above.
 for role in $health_of; do "print_${role}_health"; done
 true

@@ -12,11 +12,13 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Wraps a session from Redis for one request, so that it behaves like a Tomcat session. Attributes that change without
- * setAttribute are saved, and a timeout of zero or less means that the session never expires.
+ * Wraps a session from Redis for one request, so that the session behaves like a Tomcat session in two ways. If the app
+ * modifies an attribute object without calling setAttribute again, the change is still saved. A timeout of zero or less
+ * means that the session never expires.
  */
 final class SessionProxy implements InvocationHandler {
-    // The substitute for a timeout of zero or less, which means "never" to Tomcat but "now" to Redis.
+    // The timeout (68 years) that is stored when the app sets a timeout of zero or less. Tomcat never expires such a
+    // session, whereas Redis would expire it immediately.
     static final Duration NEVER = Duration.ofSeconds(Integer.MAX_VALUE);
     private static final Duration NEVER_FOR_APP = Duration.ofSeconds(-1);
     private static final String DEFAULT_TIMEOUT = "defaultMaxInactiveInterval";
@@ -28,7 +30,8 @@ final class SessionProxy implements InvocationHandler {
     private final IdPrefixes prefixes;
     // Detects attributes that change without setAttribute; null if the app has set Spring Session's `save-mode` itself.
     private final AttributeChanges changes;
-    // Keeps two threads of an asynchronous request from saving at once, since a save clears the pending changes.
+    // Keeps two threads of an asynchronous request from saving at the same time. Each save clears the session's list of
+    // unsaved changes, so one thread could clear changes that the other thread has not written yet.
     private final Lock saving = new ReentrantLock();
 
     private SessionProxy(Object session, AttributeSerializer serializer, IdPrefixes prefixes) {
@@ -111,8 +114,9 @@ final class SessionProxy implements InvocationHandler {
     }
 
     /**
-     * Takes the lock `saving`, and returns false on a timeout. An unlimited wait could deadlock, because the other
-     * thread may need an attribute's monitor that this thread holds.
+     * Takes the lock `saving`, or returns false after one second. The timeout prevents a deadlock. This thread may be
+     * synchronized on an attribute object. The thread that holds `saving` may be waiting to synchronize on the same
+     * object.
      */
     private boolean tryLockForSave() {
         try {
