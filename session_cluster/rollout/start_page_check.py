@@ -153,12 +153,12 @@ class StartPageCheck:
         self.observer.read_again()
         facts = self.observer.facts
         changed = [s for s in self._sites if facts(s.lb).own_site_sum != s.facts.own_site_sum]
-        has_failed_here = error.step.action == "visit"
-        # The step "return" checks that a test visitor still has its session. A new `nginx_site` can
-        # make that step fail by rewriting or dropping cookies.
+        start_page_failed = error.step.action == "visit"
+        # The action "return" means that a test visitor has lost its session. A new `nginx_site` can
+        # cause such a loss by rewriting or dropping cookies.
         has_lost_session = error.step.action == "return"
         may_be_cause = changed and (has_lost_session or any(self._lasting_failures().values()))
-        if not (has_failed_here or may_be_cause):
+        if not (start_page_failed or may_be_cause):
             return
         if changed and self._running_revisions() != self._revisions:
             yield "nginx keeps the new nginx_site, which may belong to the release that runs."

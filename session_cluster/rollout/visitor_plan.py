@@ -177,14 +177,14 @@ def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
 
 def _may_fail_to_load(site: Site, plan: Plan) -> list[Slot]:
     """Return the slots that must restart with a release that may fail to load their sessions."""
-    has_choice = {server.name for server in site.servers if server.drawback}
+    with_fallback = {server.name for server in site.servers if server.drawback}
     starts = (step for step in plan.steps if step.action == "start" and not step.is_optional)
     swapping = keys_of(slot for slot in plan.slots("start") if slot.takes_saved)
     revisions = {slot.key: slot.revision for step in starts for slot in step.slots}
     slots = {
         slot.key: slot
         for slot in plan.held
-        if slot.profile.saves_sessions and slot.sessions and slot.server not in has_choice
+        if slot.profile.saves_sessions and slot.sessions and slot.server not in with_fallback
         if slot.key not in swapping
         if revisions.get(slot.key, slot.revision) != slot.revision
     }

@@ -165,8 +165,8 @@ class Actions:
     def accept(self) -> None:
         machine, slot, order = self._machine, self._slot, self._order
         has_candidate = machine.files.exists(slot.path("candidate"))
-        is_same = has_candidate or machine.systemd.main_process(slot.unit) == order.process
-        if not (is_same and machine.systemd.is_active(slot.unit)):
+        is_checked_jvm = has_candidate or machine.systemd.main_process(slot.unit) == order.process
+        if not (is_checked_jvm and machine.systemd.is_active(slot.unit)):
             self._fail("start: the app has ended since it passed its health checks")
         if has_candidate and order.how == "deploy" and order.desired_state == "active":
             # Rewrite the stored list of database migrations, because the running app has now
@@ -220,7 +220,7 @@ class Actions:
     def move(self) -> None:
         moved = into_redis.move(self._machine, self._slot)
         self._machine.say(f"moved {moved.sessions}" if moved.is_counted else "uncounted yes")
-        self._require_all(moved)
+        self._require_all_moved(moved)
 
     def assign(self) -> None:
         prefixes, families = self._order.prefixes, self._order.families
@@ -234,7 +234,7 @@ class Actions:
         machine.say(f"imported {moved.sessions}")
         if machine.systemd.main_process(importer.unit) != process:
             machine.say("crashed yes")
-        self._require_all(moved)
+        self._require_all_moved(moved)
 
     def stop(self) -> None:
         machine, slot = self._machine, self._slot
@@ -256,7 +256,7 @@ class Actions:
         for line in self._machine.systemd.log(self._slot.unit, since)[-MOST_LOG_LINES:]:
             self._machine.say(f"log {line}")
 
-    def _require_all(self, moved: Moved) -> None:
+    def _require_all_moved(self, moved: Moved) -> None:
         if moved.staying or moved.reason:
             self._restart_supervisor()
             raise FailedError(f"failure {moved.reason or HAVE_OPEN_REQUESTS}")
@@ -349,7 +349,7 @@ class Actions:
             for line in self._logged(self._order.migration_lines):
                 machine.say(f"migration {line}")
         if failure:
-            self._say_obstacles()
+            self._say_start_failure_causes()
             self._fail(failure)
         machine.say(f"times {self._began} {started} {ready}")
         if app := read_description(machine.files, candidate):
@@ -362,7 +362,7 @@ class Actions:
         if not self._order.takes_saved:
             self._say_sessions()
 
-    def _say_obstacles(self) -> None:
+    def _say_start_failure_causes(self) -> None:
         """Print the causes of a failed start that a different kind of rollout might avoid.
 
         `conflict` means that the two JVMs can't run side by side. `unloadable` means that the new

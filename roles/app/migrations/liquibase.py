@@ -55,8 +55,10 @@ class Changelogs:
         )
         if not guessed:
             found = list(self._read(self._first)) or [opaque("liquibase:", "")]
-            is_blind = all(each.is_opaque for each in found) and ":" not in self._first
-            yield from (replace(each, doubt=NONE_FOUND if is_blind else "") for each in found)
+            found_no_change_set = all(each.is_opaque for each in found) and ":" not in self._first
+            yield from (
+                replace(each, doubt=NONE_FOUND if found_no_change_set else "") for each in found
+            )
         doubt = (
             f"The kit assumes that {', '.join(guessed[:3])} is Liquibase's changelog. If the app's "
             "code names a different changelog, set spring.liquibase.change-log in "

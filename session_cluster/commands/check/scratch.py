@@ -132,12 +132,12 @@ def _with_referenced_variables(
         key = canonical(name)
         for part in parts.get(key, []):
             if canonical(part) in entries and canonical(part) not in map(canonical, queue):
-                is_whole = PLACEHOLDER.fullmatch(entries[key].text)
-                found[part] = found[name] if is_whole else NOWHERE
+                is_only_placeholder = PLACEHOLDER.fullmatch(entries[key].text)
+                found[part] = found[name] if is_only_placeholder else NOWHERE
                 queue.append(part)
-    own = set(map(canonical, queue))
+    overridden_names = set(map(canonical, queue))
     secrets = set(map(canonical, [*settings.app_secrets, *settings.env_file_variables]))
-    shared = [canonical(part) for name in parts.keys() - own for part in parts[name]]
+    shared = [canonical(part) for name in parts.keys() - overridden_names for part in parts[name]]
     for name in shared:
         if name not in map(canonical, values):
             shared += [part for part in map(canonical, parts.get(name, [])) if part not in shared]
