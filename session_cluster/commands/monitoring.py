@@ -30,7 +30,8 @@ def show_status(arguments: Sequence[str]) -> None:
     others = [each for each in arguments if each != "--check"]
     from roles.engine.inventory_file import last_error, run_kit
 
-    # Use a subprocess, because pyinfra exits with 1 on any error, which Nagios reads as a warning.
+    # Run `status` in a subprocess, so that this function chooses the exit code. pyinfra exits with
+    # 1 on any error, which Nagios would read as "warning" instead of "unknown".
     ended = run_kit(["status", "--json", *others])
     try:
         state, text = summary(json.loads(ended.stdout))

@@ -54,8 +54,9 @@ def goal_of(run: Run) -> Goal:
 def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, Profile]]) -> Goal:
     """Return the goal for the recovery from a failed rollout.
 
-    `revisions` maps each server to roll back to its previous revision (a release plus its settings)
-    and session profile. All other servers keep what they run.
+    `revisions` has an entry for each server that must be rolled back. The entry gives the revision
+    (a release plus its settings) and the session profile to return to. All other servers keep their
+    current revision.
     """
     goal = replace(failed, keep=1, watches=False, migrates="", revisions=revisions)
     return replace(goal, draining="move" if revisions else "keep")
@@ -66,7 +67,10 @@ def rehearses(settings: Settings, command: Command) -> bool:
 
 
 def reason_to_stay(settings: Settings, changes: Changes) -> str | None:
-    """Return why a release that fails after its cutover won't be rolled back, if that is known."""
+    """Return why the new release must not be rolled back if it fails after the cutover.
+
+    Returns None if the settings and the migrations give no such reason.
+    """
     if changes.method == "breaking" and not proves_sessions(settings.journey):
         return WEAK_JOURNEY
     return None

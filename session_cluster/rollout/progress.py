@@ -69,8 +69,9 @@ def count_lost_sessions(
     if lost is None and not had_sessions:
         lost = 0
     if action == "start":
-        # Count the loss only once the new JVM has passed its checks (the action "accept"). If the
-        # JVM fails them, the previous release restarts and loads the saved sessions again.
+        # Keep the count aside until the new JVM has passed its health checks (the action "accept").
+        # Before that, the loss isn't final. If the checks fail, the previous release restarts and
+        # loads the saved sessions again.
         record.lost_by_candidate[slot.key] = lost
     elif action in ("revert", "stop"):
         record.lost_by_candidate.pop(slot.key, None)
@@ -83,9 +84,9 @@ def count_lost_sessions(
 def count_moved_sessions(record: RunRecord, action: str, slot: Slot, output: Found) -> None:
     """Record how many sessions a successful action has moved to another JVM."""
     kept = next((int(counts.split()[0]) for counts in output["sessions"]), 0)
-    # Record the count under the server's name, or under the slot's key if the slot (the blue or
-    # green JVM) is draining. A later count overwrites an earlier count, so sessions that move twice
-    # in a rollout count only once.
+    # Keep one count per server, and overwrite it at each move. Adding the counts up would count a
+    # session twice if it moves twice in one rollout. A draining slot (an old JVM that still serves
+    # its existing visitors) has sessions of its own, so it gets a separate count.
     place = slot.key if slot.state == "draining" else slot.server
     if action == "start":
         record.moved_by_candidate[slot.key] = kept
@@ -169,7 +170,8 @@ class Progress:
             text = f"{slot.name}: sessions kept: {kept}, lost: {lost}"
             if lost != "0":
                 self.warn(slot.server, [text])
-            # Don't print "kept: 0" for a stop: the JVM's sessions may all have moved into Redis.
+            # Skip the line if a stopped JVM neither kept nor lost sessions. "kept: 0" would look
+            # like a loss, although the sessions may all have moved into Redis before the stop.
             elif kept != "0" or action != "stop":
                 self.say(slot.server, [text])
         if action == "start":

@@ -22,7 +22,7 @@ class Status(NamedTuple):
 
 
 def as_text(content: bytes) -> str:
-    """Decode a file so that any bytes can be written back unchanged."""
+    """Decode a file's content losslessly: `as_bytes` restores even invalid UTF-8."""
     return content.decode(errors="surrogateescape")
 
 
@@ -157,9 +157,8 @@ class Files:
     def lock(self, path: str) -> Iterator[Callable[[], bool]]:
         """Yield a function that tries to lock a file. The lock is released when the block ends."""
         os.makedirs(os.path.dirname(path), exist_ok=True)
-        # The path may be a folder, because mark_format.sh replaces the lock file `step` with a
-        # folder to lock out previous kit versions. O_CREAT fails on a folder, so pass that flag
-        # only if the path is missing.
+        # Pass O_CREAT only if the path is missing, because that flag fails on a folder. The lock
+        # file `step` can be a folder (mark_format.sh explains why).
         descriptor = os.open(path, os.O_RDONLY | (0 if os.path.exists(path) else os.O_CREAT), 0o644)
         try:
             yield lambda: _try_to_lock(descriptor)
@@ -168,7 +167,7 @@ class Files:
 
 
 def _sync(path: str) -> None:
-    """Flush a file to disk, so that a power cut after its renaming can't leave it empty."""
+    """Flush a file to disk before it is renamed. Otherwise a power cut could leave it empty."""
     with open(path, "rb") as file:
         os.fsync(file.fileno())
 

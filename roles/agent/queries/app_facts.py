@@ -51,7 +51,11 @@ Facts = Iterator[tuple[str, object]]
 
 
 class AppFactsQuery(NamedTuple):
-    """The configured Actuator URLs, the files that both slots use, and the release to deploy."""
+    """The arguments of this query.
+
+    The first four fields make up the configured Actuator URLs. `shared_paths` lists the files that
+    both slots use, separated by spaces. `desired_release` is the release to deploy.
+    """
 
     url_address: str
     readiness: str
@@ -111,9 +115,10 @@ def _running(
 ) -> Facts:
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
-    # The fingerprint is a checksum that shows whether the JVM needs a restart. A unit with
-    # ExecReload was written by a previous kit version (state format 2). Include only the ExecStart
-    # line of such a unit, because differences in its other lines need no restart.
+    # The systemd unit is part of the fact `fingerprint`, a checksum that shows whether the JVM
+    # needs a restart. Previous kit versions (state format 2) wrote a different unit, which is
+    # recognisable by its ExecReload line. Use only the ExecStart line of such a unit, so that its
+    # other lines don't cause a needless restart.
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)
@@ -184,9 +189,9 @@ def _active(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int
     yield "running_user", user
     opened = machine.processes.open_files(process)
     if user in ("", layout.app_name):
-        # The fact `log_file` prevents a deploy from running two JVMs side by side, because both
-        # would write to that file. Any open file in the app's state folder would cause the same
-        # conflict, so report such a file as `log_file` too.
+        # `log_file` names an open file that a second JVM would write to as well. A deploy uses this
+        # fact to avoid running two JVMs side by side. Despite its name, the fact also covers open
+        # files in the app's state folder, which would cause the same conflict.
         own = (f"{layout.app_logs}/", f"{layout.app_state}/")
         logs = [path for path in opened if path.startswith(own)]
     else:
@@ -204,7 +209,8 @@ def _settings(environment: str) -> Facts:
 def _revision_facts(files: Files, layout: Layout) -> Facts:
     yield "healthy", files.line(f"{layout.healthy}/fingerprint")
     yield "revision", healthy_revision(files, layout)
-    # In kit version 0.1.0, `previous` is a folder.
+    # The file `previous` names the previous revision. Kit version 0.1.0 created a folder at that
+    # path instead, in which case the fact is omitted.
     previous = f"{layout.state}/previous"
     yield "previous", None if files.names(previous) else files.line(previous)
     if moved := files.status(f"{layout.state}/moved"):

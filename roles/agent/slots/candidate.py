@@ -16,7 +16,7 @@ from roles.agent.slots.outdated import with_current_network, with_installed_java
 class NewRevision(NamedTuple):
     """The content of a new revision.
 
-    `file_lines` has the app's additional files, encoded by the function of the same name.
+    `file_lines` has the app's additional files, encoded as one string by `file_lines()` below.
     """
 
     release: str

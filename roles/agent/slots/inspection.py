@@ -44,8 +44,8 @@ def inspect_for_redis(machine: Machine, slot: HostSlot) -> tuple[Counts, RedisFi
 def inspect_sessions(machine: Machine, slot: HostSlot) -> Counts:
     """Inspect a JVM's sessions, and return the session counts including the result.
 
-    A JVM started by a previous kit version needs no request, because the session counts that it
-    reports regularly already include the result.
+    A JVM that a previous kit version started inspects its sessions without being asked. Its regular
+    session counts already include the result, so they are returned unchanged.
     """
     counts = count_sessions(machine, slot)
     if not counts.needs_inspection:
@@ -70,8 +70,9 @@ def _ask(machine: Machine, slot: HostSlot, topic: str = "") -> str:
 
     def answer() -> str:
         text = read_report(files, slot.runtime("/inspection"))
-        # Also accept the response to a later request. Commands inspect sessions before they take
-        # the deploy lock, so a concurrent command may have overwritten the request file.
+        # A response begins with the timestamp of its request. Accept a later timestamp too. An
+        # inspection doesn't need the deploy lock, so a concurrent command may overwrite the request
+        # file. The JVM then responds only to that later request.
         answered = re.match("[0-9]+", text)
         return text if answered and int(answered[0]) >= asked_at else ""
 

@@ -1,7 +1,8 @@
 """Tracks the database objects that pending migrations create, and collects the risks found.
 
 A risk is a way in which a migration may break the running release, which keeps using the database
-while the new release migrates it.
+while the new release migrates it. A risk has the level "breaking", or "unknown" if the analysis
+can't tell whether the change is harmful.
 """
 
 from collections import defaultdict
@@ -25,10 +26,10 @@ class NewColumn:
     changed_by: int
     # Whether the column may have existed already, for example if it was added with IF NOT EXISTS.
     may_be_old: bool = False
-    # Whether existing rows may hold values other than the default, for example after an UPDATE. The
-    # database validates a new constraint only against existing rows, so it may then accept a
-    # constraint that the default violates. The running release's INSERTs use the default, and would
-    # fail.
+    # Whether existing rows may hold values other than the default, for example after an UPDATE.
+    # This makes a new constraint on the column risky. The database validates the constraint only
+    # against existing rows, so the migration can succeed even if the default violates the
+    # constraint. The running release's INSERTs then get the default, and fail.
     is_filled: bool = False
 
     @property
@@ -49,12 +50,13 @@ class Batch:
         # The table and columns of each dropped unique constraint. The running release still
         # satisfies these constraints, so adding one back is harmless.
         self.dropped_uniques: list[tuple[str, set[str]]] = []
-        # The previous statement if it was a query, kept to avoid parsing the same query again.
+        # The text of the previous statement if that was a query, otherwise "". A query that repeats
+        # this text isn't parsed again.
         self.last_query = ""
         self.new: set[str] = set()
-        # Objects that were dropped with IF EXISTS, and that no applied migration mentions. If the
-        # same migration then creates such an object, the DROP was only a precaution and counts as
-        # no risk.
+        # The targets of DROP ... IF EXISTS that probably never existed, because no applied
+        # migration mentions them. Migrations often have such a DROP as a precaution before a
+        # CREATE. If the CREATE follows in the same migration, the risk of the DROP is withdrawn.
         self.cleared: set[str] = set()
         self.possibly_new: set[str] = set()
         # Temporary tables. Each may shadow an existing table of the same name until it is dropped.
@@ -91,9 +93,10 @@ class Batch:
     def conditionally(self) -> Iterator[None]:
         """Wrap the analysis of statements that the migration tool may skip.
 
-        The risks of these statements are recorded. But afterwards, the analysis doesn't assume that
-        the statements have created their objects, or have removed a risk, for example by adding a
-        default.
+        The analysis assumes the worst in both directions. The statements may be executed, so their
+        risks are recorded. The statements may also be skipped, so their helpful effects are
+        discarded after the block. For example, an object that they create is removed from `new`,
+        and a default that they add to a column is ignored.
         """
         new = set(self.new)
         columns = {key: replace(column) for key, column in self.columns.items()}

@@ -105,11 +105,12 @@ class HeldLocks:
             return
         self._released = True
         entry = self._entry(failure) if failure or _changed(state) else ""
-        # A rollout (the update of the app servers) creates the marker file `moved` on each server
-        # that it updates. If the rollout is interrupted, the markers tell the next run which
-        # servers were updated. So delete the markers once this run's rollout has succeeded or has
-        # recorded a failure in `run.failure`. If this run failed before its rollout, any markers
-        # belong to an earlier, interrupted run, and must remain.
+        # Delete the marker file `moved` if this run's rollout (the update of the app servers) has
+        # ended. A rollout creates that file on each server that it updates. After an interruption,
+        # the files tell the next run which servers were already updated.
+        #
+        # The rollout has ended if it succeeded, or if it recorded a failure in `run.failure`. After
+        # any other failure, keep the files, because the next run may still need them.
         rollout_ended = failure is None or self.run.failure is not None
         ended = self.run.paths.moved if rollout_ended and self.run.command.changes_revision else ""
         self._release_all(entry, ended)
@@ -120,9 +121,10 @@ class HeldLocks:
     def give_up(self) -> None:
         """Release the locks after an interruption such as Ctrl-C.
 
-        A host recovers from an interrupted JVM restart by itself, but only once the lock is
-        released or has expired. The `moved` markers (see `release`) are kept, so that the next run
-        knows which servers were updated.
+        A host recovers from an interrupted JVM restart by itself, but not while it is locked. If
+        the lock weren't released, that recovery would have to wait for the lock to expire.
+
+        The marker files named `moved` are kept. They tell the next run which servers were updated.
         """
         if self._taken and not self._released:
             self._released = True
@@ -179,8 +181,9 @@ def under_own_lock(
     This is for commands without a `LockedRun`, such as `retire`. If another run holds the lock,
     `work` is not called.
 
-    The lock isn't renewed, so it may expire during `work`. That is safe, because another run's
-    scripts still wait until the script that is running on the host has ended.
+    The deploy lock isn't renewed, so it may expire during `work`, and another run may take it. The
+    two runs still can't change the host at the same time. A script that changes a host also holds a
+    separate flock, for which the other run's scripts wait.
     """
     lock = new_lock(f"{what} of {paths.app_name}")
     taken = lock_script(

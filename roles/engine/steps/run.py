@@ -22,8 +22,9 @@ from roles.engine.steps.lock import FoundLock, Lease, Lock
 # Names of log record attributes, which are set with `extra=`. `PLAN` marks a line of the plan (the
 # list of intended changes). `MEASURED` marks the summary of measurements at the end of a run.
 PLAN, MEASURED = "plan", "measured"
-# The attribute `PHASE` marks a log record as progress within a long step. Its value is the title of
-# a new phase, "" if the current phase continues, or `FAILED`.
+# `PHASE` is the log record attribute that marks a progress line. The output divides a long step
+# into titled phases. The attribute's value is a title if a new phase begins, "" if the current
+# phase continues, or `FAILED` if the current phase has failed.
 PHASE, FAILED = "phase", "failed"
 
 
@@ -93,7 +94,10 @@ class LockedRun(Hosts, ABC):
 
     @abstractmethod
     def found_lock(self, member: Member) -> FoundLock:
-        """Return the lock from a host's cached facts; raises RefusedError for an unusable host."""
+        """Return the state of a host's deploy lock at the time when its facts were read.
+
+        Raises RefusedError if the kit can't use the host.
+        """
 
     @abstractmethod
     def was_interrupted(self, member: Member) -> bool:

@@ -59,7 +59,8 @@ def _headers(location: Directive, host: str) -> list[str]:
     ]
     if location.named("proxy_set_header"):
         return missing
-    # A block with any proxy_set_header inherits no others, so repeat the inherited headers.
+    # Copy the inherited proxy_set_header lines into the location. nginx stops inheriting them as
+    # soon as the location has a proxy_set_header of its own.
     inherited = [each.written for each in location.inherited("proxy_set_header")]
     if not missing and not any("$proxy_host" in each for each in inherited):
         return []
@@ -69,9 +70,13 @@ def _headers(location: Directive, host: str) -> list[str]:
 def _redirect(proxy_pass: Directive, location: Directive) -> list[str]:
     """Return an explicit proxy_redirect line if the location relied on nginx's default.
 
-    nginx derives the default from the proxy_pass URL, which the kit is about to change. No line is
-    needed if that URL contains a variable, because nginx then applies no default. Nor does a
-    location inside another proxying location need a line, because it inherits the outer rule.
+    nginx derives the default rule from the proxy_pass URL. The kit is about to change that URL,
+    which would change the rule too.
+
+    No line is needed in these cases:
+    - The URL contains a variable, so nginx applies no default.
+    - The location already sets or inherits a proxy_redirect.
+    - An enclosing location has a proxy_pass too, so the location inherits the outer rule.
     """
     passes_around = (block.named("proxy_pass") for block in [*location.outward()][1:])
     if "$" in proxy_pass.value or location.inherited("proxy_redirect") or any(passes_around):

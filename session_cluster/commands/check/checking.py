@@ -91,9 +91,9 @@ def _findings_before_start(
         problem = "The app has no Spring Session, so it can't run in clustered."
         yield Finding("redis", problem, f"Add {' and '.join(starters)} to its build.")
     if not keeps_own_sessions(artifact):
-        # Problems with a Redis connection factory that the app defines are only warnings, because
-        # the factory may belong to an inactive Spring profile. If the factory is active, the check
-        # still fails later, when it sends test requests.
+        # If the app defines its own Redis connection factory, report that factory's problems only
+        # as warnings. The factory may belong to an inactive Spring profile, and then does no harm.
+        # A faulty factory that is active makes the test requests fail later in the check.
         for change in factory_changes(artifact, settings):
             yield Finding("redis", change.problem, change.fix, severity="warning")
         for change in cache_changes(artifact, settings):

@@ -18,8 +18,9 @@ LOOPBACK = "127.0.0.1"
 # The ports to choose from. They are below the ephemeral range, so that the kernel doesn't assign a
 # chosen port to another program's connection.
 PORTS = range(20_000, 32_000)
-# The maximum number of reserved ports. Each reservation keeps a socket open, so the oldest is
-# released beyond this number. One check needs fewer ports than this.
+# The maximum number of ports that `reserve` keeps reserved, each with an open socket. When the
+# limit is exceeded, the oldest reservation is released. A single `session-cluster check` stays
+# below the limit.
 MAX_RESERVED_PORTS = 64
 START_SECONDS = 20
 PROGRAMS = ("java", "javac", "nginx", "redis-server", "redis-cli")
@@ -45,9 +46,10 @@ def program(name: str) -> str:
 
 
 def reserve(port: int) -> bool:
-    """Try to reserve a free TCP port against other checks, and return whether that succeeded."""
-    # The TCP port is bound much later, so a concurrent check could choose it too. The UDP port with
-    # the same number serves as a lock.
+    """Try to reserve a free TCP port, and return whether that succeeded."""
+    # Bind the UDP port with the same number as a lock. The TCP port remains free until its server
+    # starts, which is much later. Without the lock, a concurrent `session-cluster check` could
+    # choose the same port in the meantime.
     with suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as mark:
         mark.bind((LOOPBACK, port))
         socket.create_server((LOOPBACK, port)).close()

@@ -57,9 +57,10 @@ def check_hosts(
     except RefusedError as error:
         errors = [str(error)]
     try:
-        # Choose a name, ports and session namespace that no other site on the hosts uses. Skip this
-        # for a running site that `init --adopt` takes over: its name and port are already chosen,
-        # and its session namespace must not change. Only `init --adopt` fills in `site.more`.
+        # Choose a name, ports and session namespace that no other site on the hosts uses.
+        #
+        # A non-empty `site.more` (additional settings) means that `init --adopt` is taking over a
+        # running site. Its name, port and session namespace are already fixed.
         if not site.more:
             write_files(
                 avoid_site_conflicts(site, inventory, settings, asks_hosts=not errors), inventory
@@ -92,7 +93,8 @@ def _with_addresses(site: NewSite, inventory: Path, adds_keys: bool) -> NewSite:
 class LoginFacts(SystemFacts):
     """A host's addresses and SSH port.
 
-    The SSH port is used to test whether hosts reach each other, because it is probably open.
+    To test whether the hosts reach each other, each host connects to the SSH ports of the others.
+    That port is the least likely to be blocked by a firewall.
     """
 
     ssh_port: int = number(22)

@@ -1,9 +1,10 @@
 """Fails a run (one execution of a command) if it loses sessions that its plan promised to keep.
 
-Returning visitors are test visitors who get a session before the rollout, and reuse it through
-nginx between the steps. There is one such visitor for each slot (JVM instance) with sessions in
-memory, and one for Redis. followed_session.py sends the requests, and promises.py decides which
-sessions must survive.
+A returning visitor is a test visitor who gets a session before the rollout, and reuses that session
+through nginx between the rollout's steps. Each place that stores sessions has one such visitor. A
+place is either Redis or the memory of one slot (JVM instance).
+
+followed_session.py sends the requests, and promises.py decides which sessions must survive.
 """
 
 from collections.abc import Iterable, Iterator
@@ -63,8 +64,8 @@ ACCEPT_LOSS = "If these sessions may end, add `--data allow_session_loss=true`."
 class ReturningVisitors:
     """The returning visitors of one run. Their results go into the run's record.
 
-    During the recovery from a failure, steps are tracked but not checked, so that the visitors
-    don't delay the recovery.
+    After a failure, the run executes further steps to recover. The test sessions aren't checked
+    between those steps, because the checks would delay the recovery.
     """
 
     def __init__(self, run: Run) -> None:
@@ -84,9 +85,9 @@ class ReturningVisitors:
     # The public methods, in the order in which a run calls them.
 
     def arrive(self, site: Site, plan: Plan) -> None:
-        """Create a test session in each place (a slot's memory, or Redis) that keeps its sessions.
+        """Create a test session in each place whose sessions the plan promises to keep.
 
-        Until `finish` is called, further calls create no sessions, and only switch to `plan`.
+        A second call before `finish` only switches to `plan`, and creates no sessions.
         """
         self.follow(site, plan)
         if self._has_arrived or self._run.failure:
@@ -94,8 +95,8 @@ class ReturningVisitors:
         self._has_arrived, self._done = True, []
         self._routes.choose_load_balancers()
         routed = [slot for slot in site.slots if slot.answers and self._routes.is_routed(slot)]
-        # All slots that use Redis share one entry in the dict `slots` below, and the last slot
-        # wins. Sort active slots last, so that the test session in Redis begins on an active slot.
+        # Prefer an active slot for creating the test session in Redis. `slots` keeps only the last
+        # slot of each place, so sort the active slots last.
         routed.sort(key=lambda slot: slot.state == "active")
         slots = {place_of(slot): slot for slot in routed if keeps_sessions_of(slot, site, plan)}
         if reason := self._obstacle() if slots else NOTHING_TO_KEEP:
@@ -104,7 +105,7 @@ class ReturningVisitors:
             self._get_sessions(slots.values())
 
     def follow(self, site: Site, plan: Plan) -> None:
-        """Switch to a new plan, and accept the loss of the test sessions that it doesn't keep."""
+        """Switch to a new plan. Test sessions that the new plan doesn't keep may now be lost."""
         if site is not self._site:
             self._routes.read(site)
         self._site, self._plan = site, plan
@@ -129,7 +130,8 @@ class ReturningVisitors:
         if step.action in CHECKED_ACTIONS and not self._run.failure:
             self._check(each for each in self._sessions if not each.is_confirmed)
             self._renew_sessions()
-        # Record these steps in advance, because the old JVM stops even if the step fails.
+        # Steps are normally recorded after they succeed. Record "suspend" and "start" in advance,
+        # because they may stop the old JVM and then fail.
         if step.action in ("suspend", "start"):
             self.note(step)
 
@@ -146,8 +148,8 @@ class ReturningVisitors:
             each.excuse = reason_to_tolerate_loss(
                 each.slot, self._site, self._plan, self._done, each.is_carried
             )
-            # The app server has already reported that the restart lost sessions, so the loss of the
-            # test session is expected.
+            # If the app server has reported that restarting this slot lost sessions, the user
+            # already knows of the loss. Accept that the test session may be among the lost ones.
             if self._record.lost_by_candidate.get(each.slot.key):
                 each.excuse = ANNOUNCED
 
@@ -170,7 +172,10 @@ class ReturningVisitors:
         return losses
 
     def log_out(self) -> None:
-        """Log the test user out when a run ends early. This doesn't need the deploy lock."""
+        """Log the returning visitors out when a run ends early.
+
+        This works even after the run has released its deploy lock.
+        """
         sessions, self._sessions = self._sessions, []
         self._results.gaps |= {each.place: ENDED_EARLY for each in sessions}
         Group().map(FollowedSession.log_out, sessions)
@@ -178,8 +183,9 @@ class ReturningVisitors:
     def free_test_user(self) -> bool:
         """Log the returning visitors out; return whether any of them had a session.
 
-        This is called when another test visitor fails to log in. All test visitors log in as the
-        same user, and the app may allow only one session per user.
+        All test visitors log in as the same user. If the app allows only one session per user, a
+        returning visitor's session blocks the logins of other test visitors, such as those of the
+        health checks. So this method is called when such a login fails.
         """
         if self._is_visiting or not self._sessions:
             return False
@@ -226,15 +232,19 @@ class ReturningVisitors:
 
     def _renew_sessions(self) -> None:
         slots, self._to_renew = list(filter(self._routes.is_routed, self._to_renew)), []
-        # `gaps` lists the places that are reported as unchecked. Remove a place only before the
-        # cutover, because a session that is created later can't show that sessions survived it.
+        # When the old test session was abandoned, its place was added to `gaps`, which lists the
+        # places to report as unchecked. Remove that entry if the cutover is still to come, because
+        # the new test session will show whether sessions survive the cutover.
         if not self._routes.has_cut_over:
             for slot in slots:
                 del self._results.gaps[place_of(slot)]
         self._get_sessions(slots)
 
     def _renew_later(self, session: FollowedSession, reason: str) -> None:
-        """Abandon a session, and replace it before the next change unless its JVM restarted."""
+        """Abandon a test session, and schedule a replacement for `_renew_sessions` to create.
+
+        There is no replacement if the session's slot has already restarted.
+        """
         if not session.has_restarted:
             self._to_renew.append(session.slot)
         self._give_up(session, reason)
@@ -251,10 +261,11 @@ class ReturningVisitors:
     # Deciding whether a failed session counts as lost.
 
     def _loss_reason_after_export(self, start: Step) -> str:
-        """Return why the test session may be lost when slots restart as `sticky`, or else "".
+        """Return why the step `start` is allowed to lose the test session; "" if it is not.
 
-        Such a restart moves the sessions from Redis into memory. It continues without the test
-        session if that session can't move.
+        The step restarts slots and moves the sessions from Redis into their memory. The loss is
+        acceptable if the step has reported lost sessions or couldn't count them. The loss is also
+        acceptable if no real visitor had a session in Redis.
         """
         if any(self._record.lost_by_candidate.get(slot.key, 0) != 0 for slot in start.slots):
             return ANNOUNCED
@@ -300,12 +311,14 @@ class ReturningVisitors:
     def _session_specific_error(
         self, session: FollowedSession, is_last: bool
     ) -> StepFailedError | None:
-        """Use a session and return its error, unless the error affects the whole site.
+        """Use a test session; return the error if it may mean that the session is lost.
 
-        Site-wide errors are left to the watch (the monitoring of errors after the cutover). The
-        session is tried again at the next check, because the outage may have ended by then.
-        Site-wide server errors count against the session only if they last until the end of the
-        run.
+        If a new visitor fails too, the whole site is failing, and the session may be intact. Such
+        an error is ignored, and the next check tries the session again. Detecting outages is the
+        job of the watch (the monitoring of errors after the cutover).
+
+        The run's last check (`is_last`) can't postpone the decision. If the whole site returns 5xx
+        responses at that point, the check retries, and returns the error if it persists.
         """
         error = session.failed_use()
         if error and not session.excuse and session.has_outdated_journey():
@@ -313,8 +326,9 @@ class ReturningVisitors:
         if error is None or session.excuse:
             return error
         if session.is_untouched and not is_last:
-            # No step has affected the session yet, so the error comes from the old release. Ignore
-            # a server error or timeout if the session is in Redis, where it outlives the JVM.
+            # No step has affected the session yet, so the old release caused the error. A server
+            # error or timeout may mean that the JVM has crashed. A session in Redis survives a
+            # crash, so ignore such an error for that session.
             return None if error.is_retryable and session.slot.profile.in_redis else error
         is_general = session.new_visitor_fails_too()
         if is_general and not is_last:
@@ -330,15 +344,15 @@ class ReturningVisitors:
             "readiness_timeout" if is_general else "session_gate_timeout"
         )
         if error and error.is_retryable and not error.status:
-            # A missing response doesn't show that the session is lost, because the SSH connection
-            # or a load balancer may be down.
+            # The request got no response at all, so don't count the session as lost. The cause may
+            # be a failure of a load balancer, or of the SSH connection that carries the request.
             session.excuse = f"the test visitor got no response from nginx, at {error}"
         return error
 
     def _abandon_if_explained(
         self, session: FollowedSession, error: StepFailedError, logins: int
     ) -> bool:
-        """Abandon a failed session if the rollout isn't to blame; return whether that is so."""
+        """Abandon a failed session if the failure is acceptable; return whether it was."""
         if session.excuse:
             self._give_up(session, session.excuse)
         elif session.has_timed_out:

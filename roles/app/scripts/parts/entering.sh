@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Lets root change into a folder without following symlinks, which the app could create in its folders at any moment.
-# Root enters the path one component at a time, verifies the physical path, and then operates only on ".".
+# Lets root change into a folder without following symlinks. The app can replace one of its folders with a symlink at
+# any moment, which could make root modify files elsewhere. So root enters the path one component at a time, and
+# verifies the physical path each time. Root then operates only on ".", which a later symlink cannot redirect.
 
 enter() { # enter FOLDER: fails if the path contains a symlink
     cd -P "$1" 2>/dev/null && [ "$(pwd -P)" = "$1" ]

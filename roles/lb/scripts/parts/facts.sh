@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2154
 # Prints the facts about a load balancer's nginx, which roles/lb/facts.py parses.
 
-# Tests whether the takeover of a hand-made site was undone. The kit's files then still exist, but no visitor
-# reaches the backends that they list.
+# Tests whether the kit took over a hand-made site (an adoption), and the user then undid the takeover. The kit's nginx
+# files still exist in that case, but nginx sends no visitors to the backends in those files.
 is_adoption_undone() {
     [ -e "$adopted" ] && [ ! -e "$adopted/state" ] && [ -e "$own_site_file" ] && [ ! -e "$own_site_link" ]
 }
@@ -45,7 +45,8 @@ print_nginx() {
             "$upstream_file"
         ! grep -q '^# Maintenance: on' "$site_file" 2>/dev/null || echo "maintenance yes"
         ! grep -qs 'return 308 https://' "$site_file" || echo "redirects_to_tls yes"
-        # This directive identifies a site that buffers responses and was written by kit version 0.4.0 or earlier.
+        # The next three facts detect a site file from a previous kit version, so that the deploy can warn the user that
+        # nginx will behave differently. Versions up to 0.4.0 could buffer responses.
         ! grep -qs 'proxy_buffers 16 ' "$site_file" || echo "buffers_responses yes"
         # The kit's first version set no connection limits, and trusted every X-Forwarded-For header.
         grep -qs limit_conn "$site_file" || echo "lacks_limits yes"

@@ -7,7 +7,9 @@ routing_id() { # routing_id UPSTREAM_FILE: prints nothing if a previous kit vers
     sed -n 's/^# Routing: //p' "$1" 2>/dev/null || true
 }
 
-replace_routing() { # replace_routing OLD_ID NEW_ID: put_back undoes it
+# Marks the old routing as outdated. `keep` records the previous state of each marker file, so that the caller can undo
+# the change with `put_back`. Both functions are in reverting.sh.
+replace_routing() { # replace_routing OLD_ID NEW_ID
     if [ -n "$1" ] && [ "$1" != "$2" ]; then
         install -d -m 0755 "$outdated_routings"
         find "$outdated_routings" -type f -mtime +7 -delete

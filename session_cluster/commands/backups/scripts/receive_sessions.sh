@@ -6,8 +6,8 @@ set -eu
 
 # Delete the folders that interrupted restores have left behind.
 rm -rf "${folder%-*}"-*
-# The folder belongs to root for as long as root writes to it, so that Redis's user can't plant symlinks in it.
-# parts/second_redis.sh changes the owner afterwards.
+# Create the folder with root as its owner. If the Redis user owned the folder, that user could plant a symlink and make
+# root overwrite another file. parts/second_redis.sh changes the owner after root has finished writing.
 install -d -m 0700 "$folder"
 trap '[ -e "$folder/whole" ] || rm -rf "$folder"' EXIT
 printf '%s' "$format" >"$folder/head"

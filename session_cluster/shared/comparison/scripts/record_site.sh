@@ -1,6 +1,8 @@
 # shellcheck shell=sh
-# Records which inventory deployed the site, and which overridden Spring properties the deploy's plan has already shown
-# to the user. The file has `key value` lines, because facts.sh prints it verbatim as part of the host's facts.
+# Writes the state file `site`, which names the inventory that deployed the site. The file also records which overrides
+# of Spring properties a deploy has already shown to the user, so that later deploys don't repeat them.
+#
+# The file has `key value` lines, because facts.sh prints it verbatim as part of the host's facts.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

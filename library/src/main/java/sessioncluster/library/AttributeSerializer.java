@@ -12,7 +12,7 @@ import org.springframework.core.serializer.Serializer;
 import org.springframework.core.serializer.support.SerializingConverter;
 import org.springframework.util.ReflectionUtils;
 
-/** The serializer with which the app's repository writes attributes to Redis. */
+/** Wraps the serializer with which the app's Spring Session repository writes session attributes to Redis. */
 final class AttributeSerializer {
     private static final String TYPE = "org.springframework.data.redis.serializer.RedisSerializer";
     private static final String JDK_SERIALIZER = "org.springframework.data.redis.serializer.JdkSerializationRedisSerializer";
@@ -39,14 +39,15 @@ final class AttributeSerializer {
         return high.getValue() << Integer.SIZE | low.getValue();
     }
 
-    /** Returns the value as the next request would read it. */
+    /** Serializes and deserializes a value. The result is what the next request would read from Redis. */
     Object copyOf(Object value) {
         return ReflectionUtils.invokeMethod(read, serializer, (Object) serialize(value));
     }
 
     /**
-     * Returns a serializer that writes to a stream. The default serializer can do so directly, which avoids copying a
-     * large attribute into growing buffers.
+     * Returns a version of the app's serializer that writes to a stream. Spring's default JDK serializer contains such
+     * a stream serializer, which is used directly so that a large attribute needn't be buffered in memory. Any other
+     * serializer first produces a byte array.
      */
     @SuppressWarnings("unchecked")
     private Serializer<Object> streamingSerializer() {

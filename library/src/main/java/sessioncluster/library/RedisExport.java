@@ -16,9 +16,11 @@ import org.apache.catalina.session.StandardSession;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * Runs in a JVM with Spring Session, and reads sessions from Redis for a JVM that keeps sessions in memory and may lack
- * a Redis client. That JVM either runs at the same time on this server, or replaces this JVM and gets the sessions in a
- * file.
+ * Exports sessions from Redis to a JVM that keeps its sessions in memory. The receiving JVM may lack a Redis client, so
+ * this class runs in the old JVM, which uses Spring Session.
+ *
+ * <p>If both JVMs run side by side on this server, `pack` supplies one session at a time. If the receiving JVM starts
+ * only after this JVM has stopped, `save` writes the sessions to a file during the shutdown.
  */
 final class RedisExport {
     private static final String RESTORE = "put the exported sessions back into Redis";
@@ -30,8 +32,9 @@ final class RedisExport {
     private final Slot slot;
     private final RedisSessions sessions;
     private final Manager manager;
-    // A backup of the exported sessions. If the JVM that replaces this JVM fails, the kit rolls back, and `restore`
-    // writes the backup to Redis. If the replacement succeeds, the kit deletes the file.
+    // A backup of the sessions that `save` has removed from Redis. The kit deletes the backup once the receiving JVM
+    // has started successfully. If that JVM fails, the kit starts the old release again, and `restore` writes the
+    // sessions back to Redis.
     private final Path undoFile;
     private volatile boolean isRestoring;
 
@@ -48,7 +51,8 @@ final class RedisExport {
         if (!Tasks.attempt(RESTORE, this::restore)) {
             Tasks.everySecond(RESTORE, this::restore);
         }
-        // At this event, the last request has ended, and Spring has not yet closed its connection to Redis.
+        // Export right after Tomcat's connector has stopped. By then the last request has ended, but Spring's
+        // connection to Redis is still open.
         Container.getService(manager.getContext()).findConnectors()[0].addLifecycleListener(event -> {
             if (Lifecycle.AFTER_STOP_EVENT.equals(event.getType())) {
                 Tasks.attempt("export the sessions from Redis", this::saveIfOrdered);
@@ -130,8 +134,9 @@ final class RedisExport {
         }
         Path unfinished = slot.savedForRedis().resolveSibling("SESSIONS.ser.new");
         Files.copy(undoFile, unfinished, StandardCopyOption.REPLACE_EXISTING);
-        // Delete the sessions from Redis before the file gets the name under which the next JVM loads it. If a session
-        // existed both in memory and in Redis, the copy in Redis could undo a logout.
+        // Delete the sessions from Redis first, and only then rename the file to SESSIONS.ser, which the next JVM
+        // loads. In the opposite order, a crash could leave a session both in memory and in Redis. A logout would then
+        // end only the copy in memory, and the copy in Redis could later log the visitor back in.
         Stream.concat(real.stream(), tests.stream()).forEach(session -> sessions.remove(session.getIdInternal()));
         Files.move(unfinished, unfinished.resolveSibling("SESSIONS.ser"), StandardCopyOption.ATOMIC_MOVE);
         return "saved " + (real.size() + obstacles.size()) + "\n" + (obstacles.isEmpty() ? "" : "stays " + obstacles.get(0) + "\n");
@@ -145,7 +150,8 @@ final class RedisExport {
         try {
             exported.addAll(SavedSessions.read(undoFile, manager, slot, (test, skipped, travel) -> exported.add(test)));
         } catch (IOException unreadable) {
-            // Give up on the file. A retry would fail too, and all requests get status 503 until the restore ends.
+            // Skip an unreadable backup instead of retrying. All requests get status 503 until the restore ends, so
+            // endless retries would keep the app unavailable.
             Tasks.say("cannot " + RESTORE + ": " + unreadable.getMessage());
         }
         try {
