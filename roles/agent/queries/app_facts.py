@@ -66,11 +66,11 @@ class AppFactsQuery(NamedTuple):
 
 
 def main(machine: Machine, layout: Layout, asked: AppFactsQuery) -> None:
-    kept = (
+    stored_facts = (
         *_revision_facts(machine.files, layout),
         *_release_facts(machine, layout, asked.desired_release),
     )
-    for name, value in (*_slots(machine, layout, asked), *kept):
+    for name, value in (*_slots(machine, layout, asked), *stored_facts):
         if value is not None and value is not False:
             machine.say(f"{name} {'yes' if value is True else value}")
 
@@ -122,11 +122,11 @@ def _running(
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)
-    left = staying(files, slot)
+    remaining = staying(files, slot)
     # Read the session store from the slot's last revision that passed the health checks. The
     # installed environment file may belong to a newer revision, which may still be rolled back.
     store = session_store_in(files.text(f"{slot.files}/environment"))
-    own = {
+    slot_facts = {
         **slot.record._asdict(),
         "state": slot.state,
         "release": release,
@@ -146,13 +146,13 @@ def _running(
         "can_export": has_flag(files, slot, "exports"),
         "can_import": has_flag(files, slot, "imports"),
         "unchecked": counts.unchecked,
-        "reason_to_stay": left.reason or counts.reason_to_stay,
-        "staying": left.sessions,
-        "unmovable": left.sessions if left.reason else 0,
+        "reason_to_stay": remaining.reason or counts.reason_to_stay,
+        "staying": remaining.sessions,
+        "unmovable": remaining.sessions if remaining.reason else 0,
         "is_shared": is_shared(files, slot),
         "listens": machine.network.listens(slot.record.port),
     }
-    yield from ((f"{slot.name}_{name}", value) for name, value in own.items())
+    yield from ((f"{slot.name}_{name}", value) for name, value in slot_facts.items())
     if slot.state == "active":
         yield from (("fresh", is_fresh), ("sessions_in_memory", counts.real))
         yield from _active(machine, slot, asked, process)
@@ -192,8 +192,8 @@ def _active(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int
         # `log_file` names an open file that a second JVM would write to as well. A deploy uses this
         # fact to avoid running two JVMs side by side. Despite its name, the fact also covers open
         # files in the app's state folder, which would cause the same conflict.
-        own = (f"{layout.app_logs}/", f"{layout.app_state}/")
-        logs = [path for path in opened if path.startswith(own)]
+        app_folders = (f"{layout.app_logs}/", f"{layout.app_state}/")
+        logs = [path for path in opened if path.startswith(app_folders)]
     else:
         logs = [path for path in opened if path.endswith(".log") and not path.startswith("/tmp/")]
     yield "log_file", re.sub("[^ -~]", "?", logs[0]) if logs else None

@@ -50,10 +50,10 @@ def reserve(port: int) -> bool:
     # Bind the UDP port with the same number as a lock. The TCP port remains free until its server
     # starts, which is much later. Without the lock, a concurrent `session-cluster check` could
     # choose the same port in the meantime.
-    with suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as mark:
-        mark.bind((LOOPBACK, port))
+    with suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as udp_lock:
+        udp_lock.bind((LOOPBACK, port))
         socket.create_server((LOOPBACK, port)).close()
-        _port_locks.append(mark.detach())
+        _port_locks.append(udp_lock.detach())
         if len(_port_locks) > MAX_RESERVED_PORTS:
             os.close(_port_locks.pop(0))
         return True

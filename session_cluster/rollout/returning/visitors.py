@@ -47,7 +47,7 @@ from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 # Reasons that complete the message "Sessions were not checked: …".
 NOTHING_TO_KEEP = "no slot was serving sessions that the plan keeps"
 IN_MAINTENANCE = "maintenance mode turns the test visitor away"
-OTHER_FRONT = "nginx was not serving the site with the configured names and ports"
+NO_USABLE_LB = "nginx was not serving the site with the configured names and ports"
 ONE_LOGIN = (
     "the test visitor was logged out for another test login, as the app may allow only one session "
     "per user"
@@ -99,7 +99,7 @@ class ReturningVisitors:
         # slot of each place, so sort the active slots last.
         routed.sort(key=lambda slot: slot.state == "active")
         slots = {place_of(slot): slot for slot in routed if keeps_sessions_of(slot, site, plan)}
-        if reason := self._obstacle() if slots else NOTHING_TO_KEEP:
+        if reason := self._reason_to_skip() if slots else NOTHING_TO_KEEP:
             self._results.gaps[""] = reason
         else:
             self._get_sessions(slots.values())
@@ -110,10 +110,10 @@ class ReturningVisitors:
             self._routes.read(site)
         self._site, self._plan = site, plan
         for session in self._sessions:
-            has_stayed = not any(
+            is_unmoved = not any(
                 step.action in ("share", "move") or step.owners for step in session.steps
             )
-            if has_stayed and not keeps_sessions_of(session.slot, site, plan):
+            if is_unmoved and not keeps_sessions_of(session.slot, site, plan):
                 session.excuse = ANNOUNCED
 
     def tolerate_loss_in_redis(self) -> None:
@@ -194,11 +194,11 @@ class ReturningVisitors:
 
     # Getting and ending sessions.
 
-    def _obstacle(self) -> str:
+    def _reason_to_skip(self) -> str:
         lbs = self._routes.lbs
         if self._run.settings.maintenance or any(self._run.facts(lb).maintenance for lb in lbs):
             return IN_MAINTENANCE
-        return "" if lbs else OTHER_FRONT
+        return "" if lbs else NO_USABLE_LB
 
     @contextmanager
     def _visiting(self) -> Iterator[None]:
@@ -330,10 +330,10 @@ class ReturningVisitors:
             # error or timeout may mean that the JVM has crashed. A session in Redis survives a
             # crash, so ignore such an error for that session.
             return None if error.is_retryable and session.slot.profile.in_redis else error
-        is_general = session.new_visitor_fails_too()
-        if is_general and not is_last:
+        is_site_wide = session.new_visitor_fails_too()
+        if is_site_wide and not is_last:
             return None
-        if is_general and (self._run.failure or error.status < SERVER_FAULT):
+        if is_site_wide and (self._run.failure or error.status < SERVER_FAULT):
             self._give_up(session, f"a new test visitor fails like the returning one, at {error}")
             return None
         if not error.is_retryable:
@@ -341,7 +341,7 @@ class ReturningVisitors:
         # If new visitors fail too, retry for as long as `readiness_timeout`: after a restart of
         # Redis, the app may take half a minute to reconnect.
         error = session.failed_retries(
-            "readiness_timeout" if is_general else "session_gate_timeout"
+            "readiness_timeout" if is_site_wide else "session_gate_timeout"
         )
         if error and error.is_retryable and not error.status:
             # The request got no response at all, so don't count the session as lost. The cause may
