@@ -13,7 +13,8 @@ from roles.app.spring import application_json, canonical, flattened
 PLACEHOLDER = re.compile(r"\$\{([^${}:]+)(?::((?:[^{}]|(?<!\$)\{\w*\})*))?\}")
 SYSTEM_PROPERTY = re.compile(r"""-D([\w.-]+)=["']?([^\s"']*)""")
 JVM_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS")
-# The maximum number of replacements in one text, because placeholders may form a cycle.
+# The maximum number of placeholders to replace in one text. Without a limit, properties that refer
+# to each other would cause an endless loop.
 MOST_REPLACEMENTS = 50
 
 
@@ -84,8 +85,8 @@ class Configuration:
         # Use only the source with the highest precedence, because Spring doesn't merge lists.
         names = dict.fromkeys(each.name for each in found if each.source == found[-1].source)
         parts = (part for each in names for part in self.value(each).split(","))
-        # A list from YAML or from the settings was stored with str(), so strip its brackets and
-        # quotes.
+        # The constructor converts a list from YAML or from the settings to a string such as "['a',
+        # 'b']". Strip the brackets and quotes that this conversion adds.
         return [element for part in parts if (element := part.strip("[]'\" \t\r\n"))]
 
     def _text(self, name: str) -> str:

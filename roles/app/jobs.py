@@ -1,4 +1,4 @@
-"""Finds the scheduled methods that every running instance of an app executes."""
+"""Finds the @Scheduled methods that have no ShedLock lock, and so run in every JVM of the app."""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -24,9 +24,9 @@ UNITS = {
     "MICROSECONDS": ("µs", 10**3),
     "NANOSECONDS": ("ns", 1),
 }
-# The description for each timing attribute of @Scheduled. `_schedule` uses the first attribute that
-# is set. initialDelay must come last, because its description "once" is wrong for a method that
-# also has fixedRate or fixedDelay.
+# Maps each timing attribute of @Scheduled to the text that describes the schedule. The order
+# matters, because `_schedule` uses the first attribute that is set. If initialDelay came first, a
+# repeating job with an initial delay would be described as running "once".
 PERIODS = {
     "fixedRate": "every {}",
     "fixedDelay": "{} after each run",

@@ -4,9 +4,10 @@ import re
 from collections.abc import Iterable
 from ipaddress import IPv6Address, ip_address, ip_network
 
-# The proxies that Tomcat trusts by default (RemoteIpValve's internalProxies). Tomcat 11 lists them
-# as networks, Tomcat 10.1 as a regular expression. The kit passes a regular expression, which both
-# versions accept if it has no slashes.
+# The proxies that Tomcat trusts by default (RemoteIpValve's internalProxies), first as networks and
+# then as equivalent regular expressions. The kit configures Tomcat with a regular expression,
+# because both Tomcat 10.1 and 11 accept that form. The expression must contain no slash, or Tomcat
+# 11 would parse it as a list of networks.
 INTERNAL_NETWORKS = [
     ip_network(network)
     for network in (

@@ -103,7 +103,8 @@ def _values(node: yaml.Node | None) -> Iterator[yaml.ScalarNode]:
 def compared(before: Sequence[Line], after: Sequence[Line]) -> tuple[list[str], list[str]]:
     """Return the masked lines of both versions of a file.
 
-    Masking would hide that a secret has changed, so the new line gets the suffix " (changed)".
+    If only a secret has changed, the masked old and new lines are equal, and a diff would show
+    nothing. So such a line gets the suffix " (changed)" in the new version.
     """
     texts = {line.text for line in before}
     shown = {line.shown for line in before}
@@ -123,5 +124,5 @@ def in_base64(text: str) -> str:
 
 
 def encoded(texts: Mapping[str, str]) -> str:
-    """Serialize files for a script, with one line per file: the path and the content in base64."""
+    """Serialize files for a script, with one line `PATH BASE64_CONTENT` per file."""
     return "\n".join(f"{path} {in_base64(text)}" for path, text in texts.items())

@@ -1,9 +1,11 @@
 """Completes the operator's nginx file (`nginx_site`) with the directives that the kit needs.
 
-The kit has a separate server block, which listens on a Unix socket and forwards requests to the
-app. That block trusts certain request headers, such as the visitor's address. Each of the
-operator's locations for the app is changed to set these headers and to proxy to the socket. No
-other location proxies to the socket, so a visitor can't forge the headers.
+A request passes through two server blocks. The operator's block receives the request and proxies it
+to a Unix socket. The kit's block listens on that socket and proxies the request to the app.
+
+The kit's block trusts certain request headers, such as the header with the visitor's address. So
+every location that this module points at the socket also gets directives that set these headers.
+The directives overwrite any forged headers that a visitor sends.
 """
 
 import re
@@ -27,8 +29,9 @@ from roles.lb.upstream import INNER, variable_name
 KITS_HEADERS = re.compile(
     r"(?i)host|connection|forwarded|x-real-ip|x-forwarded-(for|host|port|proto|prefix|ssl)"
 )
-# The directives that the kit overrides in each location for the app. The values are nginx's
-# defaults, which `_as_inherited` needs to undo the overrides in nested locations.
+# The directives that the kit overrides in each location for the app, mapped to nginx's default
+# values. A nested location that proxies to another backend must not inherit the overrides. The kit
+# resets each directive in such a location to the operator's value, or else to this default.
 REPLACED = {
     **dict.fromkeys(TIMEOUTS, "60s"),
     "proxy_next_upstream": "error timeout",
@@ -54,7 +57,11 @@ class CompletedSite:
     origins: list[int]
 
     def located(self, message: str, installed: str, path: str) -> str:
-        """Rewrite nginx's message to refer to the operator's file `path` instead of `installed`."""
+        """Translate the file name and line numbers in an error message from nginx.
+
+        nginx refers to the completed file, whose path on the host is `installed`. The result refers
+        to the matching lines of the operator's original file, `path`.
+        """
 
         def place(found: re.Match[str]) -> str:
             return f"{path}:{self.origins[min(int(found[1]), len(self.origins)) - 1]}"
@@ -65,17 +72,20 @@ class CompletedSite:
 class OperatorErrorPages:
     """Makes nginx serve the operator's `error_page` if the app doesn't respond.
 
-    The error occurs in the kit's server block. To the operator's block, the kit's error page is
-    just a proxied response, which doesn't trigger `error_page`. So the kit's block responds with an
-    X-Accel-Redirect to a named location, which the kit adds to the operator's block. That location
-    repeats the operator's `error_page` directives and returns the same error status.
+    nginx generates the 502 or 504 in the kit's server block. The operator's block would receive
+    that error as an ordinary proxied response, which doesn't trigger `error_page`.
+
+    So the kit adds a named location to the operator's block. The location has a copy of the
+    operator's `error_page` directives, and returns the error status itself. When the error occurs,
+    the kit's block sends the request to that location with an X-Accel-Redirect header.
     """
 
     def __init__(self, own: OwnSite, settings: LbSettings) -> None:
         self.variable = variable_name(settings)
         self.statuses = () if "502" in settings.error_pages else GATEWAY_ERROR_STATUSES
-        # Locations can have different sets of `error_page` directives. The sets are numbered within
-        # each server block, and the number goes into the location's name, as in @shop_502_0.
+        # For each server block, assigns a number to each distinct set of `error_page` directives
+        # that applies to the app. Each set needs its own named locations, so their names end with
+        # the number. For example, @shop_502_0 handles status 502 with set 0.
         self.numbers: dict[Directive, dict[tuple[Directive, ...], int]] = {}
         for each in own.passes:
             of_server = self.numbers.setdefault(each.server, {})
@@ -159,11 +169,15 @@ def _without_duplicate_tls_options(text: str, server: Directive) -> str:
 def _to_socket(own: OwnSite, each: AppProxyPass, settings: LbSettings) -> Edit:
     """Return the edit that points a `proxy_pass` at the kit's server block.
 
-    Two upstreams lead to that block, one with keepalive connections and one without. Normally an
-    nginx variable selects the keepalive upstream for requests that are safe to retry. But if
-    `proxy_pass` contains a variable, nginx treats a literal path in the URL differently, and
-    rejects `proxy_redirect default`. So a location that uses either feature always gets the
-    upstream without keepalive.
+    Two upstreams lead to that block, one with keepalive connections and one without. A reload can
+    close a keepalive connection while a request is on its way, so only requests that are safe to
+    retry may use keepalive. The new `proxy_pass` normally contains a variable that selects the
+    upstream for each request.
+
+    A variable can't be used in two cases. If the URL in `proxy_pass` has a literal path, nginx
+    would replace the whole request URI with that path. If the location has `proxy_redirect
+    default`, nginx would reject the file. In both cases, the new `proxy_pass` names the upstream
+    without keepalive.
     """
     url = f"http://{own.app_name}"
     start = own.text.index(url, each.directive.start)

@@ -64,9 +64,10 @@ def lb_files(
     own = render_own_site(settings, peers, nginx, site)
     texts = [
         upstream,
-        # None for `announced_file`, a temporary copy of the next upstream file that a deploy writes
-        # before it reloads nginx. If an interrupted deploy leaves the copy behind, the checksum of
-        # these files differs, so the next deploy removes the copy and reloads nginx.
+        # `announced_file` must not exist after a deploy. It is a temporary copy of the next
+        # upstream file, written before nginx is reloaded. An interrupted deploy may leave the copy
+        # behind. The next deploy then sees an unexpected checksum, deletes the copy and reloads
+        # nginx.
         None,
         render_site(settings, peers, nginx, site),
         *pages,

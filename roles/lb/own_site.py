@@ -33,8 +33,8 @@ class AppProxyPass:
 class OwnSite:
     """The operator's nginx file, which reaches the app with `proxy_pass http://<app_name>`.
 
-    If `files` has a load balancer's other nginx files, the parsed blocks also contain the
-    directives that they include or inherit from those files.
+    `files` optionally holds the other nginx files of a load balancer. The parser uses these files
+    to resolve `include` directives and to find inherited directives.
     """
 
     path: str
@@ -92,9 +92,12 @@ class OwnSite:
     def header_buffers(self) -> tuple[int, int]:
         """The highest number of header buffers in the file, and the largest buffer size in KB.
 
-        The size covers both request headers and response headers (`proxy_buffer_size`).
+        The number comes from `large_client_header_buffers`. The size is the maximum over that
+        directive (request headers) and `proxy_buffer_size` (response headers).
         """
-        # Search all blocks, because nginx may use the buffers of the port's default server.
+        # Also search the server blocks that don't proxy to the app. nginx may read a request's
+        # headers with the buffers of the port's default server, whichever block then handles the
+        # request.
         limits = [each.values for each in self.tree.below("large_client_header_buffers")]
         counts = [int(each[0]) for each in limits if each and each[0].isdecimal()]
         sizes = [each[-1] for each in limits if each]

@@ -85,8 +85,8 @@ class Target:
     def certificate(self, lb: Member) -> bytes | None:
         """Return the site's certificate on a load balancer, with its chain; None without TLS.
 
-        The private key in the same file never leaves the host. Raises RefusedError if there is no
-        certificate yet.
+        The certificate file may also contain the private key. Only the certificates are extracted,
+        so the key never leaves the host. Raises RefusedError if there is no certificate yet.
         """
         settings = self.cluster.settings
         if not settings.uses_tls:
@@ -109,8 +109,9 @@ class Target:
     def _certificate_from_handshake(self, lb: Member) -> str:
         """Return the certificate that nginx presents in a TLS handshake.
 
-        This is the fallback for when the kit doesn't know the certificate's path. The user's server
-        block (the setting `nginx_site`) may inherit `ssl_certificate`, or get it from an `include`.
+        This is the fallback for when the kit doesn't know the certificate's path. That can happen
+        if the user supplies the server block (the setting `nginx_site`), and `ssl_certificate` is
+        set in another nginx file.
         """
         settings = self.cluster.settings
         handshake = shown_certificate.Handshake(

@@ -39,10 +39,13 @@ def with_profile_of(text: str, other: str) -> str:
     """
     if profile_in(text) == profile_in(other):
         return text
-    # The result normally has the Redis variables of both environments. The variables of `text` have
-    # the current password and hosts, so they come last and take precedence. But if `text` names a
-    # different Redis or namespace than `other`, the app would not find its existing sessions. Only
-    # the Redis variables of `other` are then kept.
+    # Take the profile and the Redis variables from `other`, and append the remaining lines of
+    # `text`. If both set a Redis variable, the later line wins. That is intended, because `text`
+    # has the current Redis password and hosts.
+    #
+    # There is one exception. If `text` names a different Redis or namespace, the app would no
+    # longer find the sessions that it stored while it ran with `other`. In that case, drop the
+    # Redis variables of `text`.
     dropped = f"{STORE}|{ANY_REDIS}" if _leaves_sessions_behind(other, text) else STORE
     return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(dropped, text)])
 

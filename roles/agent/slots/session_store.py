@@ -27,8 +27,9 @@ class SessionStore(NamedTuple):
         """
         if self.namespace != other.namespace or self.hosts.isdisjoint(other.hosts):
             return False
-        # One Redis host has different ports for plain connections, TLS and Sentinel. So compare the
-        # ports only if both stores connect directly and with the same protocol.
+        # Different ports on one host normally mean different Redis servers. But a single Redis is
+        # reached through separate ports for plain connections, TLS and Sentinel. So ignore the
+        # ports if either store uses Sentinel, or if only one store uses TLS.
         if self.uses_sentinel or other.uses_sentinel or self.uses_tls != other.uses_tls:
             return True
         return self.addresses == other.addresses

@@ -5,8 +5,8 @@
 . redis/scripts/parts/redis_cli.sh
 wait_for_other_runs "$redis_state" "$busy_timeout"
 systemctl disable --quiet --now "$sentinel_service"
-# Delete Sentinel's Redis user. The Sentinels on removed hosts may still be running, and could otherwise turn this host
-# into a replica.
+# Delete the Redis user that the Sentinels log in as. Sentinels may still be running on hosts that were removed from the
+# cluster. If those Sentinels could log in, they could turn this Redis into a replica.
 REDISCLI_AUTH=$(cat "$redis_admin_password_file")
 export REDISCLI_AUTH
 # shellcheck disable=SC2046

@@ -117,8 +117,9 @@ def write_archive(
             try:
                 add(SESSIONS, manifest.sessions.bytes, summed)
             except OSError as error:
-                # An error with an errno, such as a full disk, comes from writing the backup. An
-                # error without an errno is how tarfile reports that the download ended early.
+                # If the download of the snapshot ends early, tarfile raises an OSError without an
+                # errno. Report only that case as a lost connection. An error with an errno comes
+                # from writing the backup, for example to a full disk.
                 if error.errno:
                     raise
                 raise RefusedError(

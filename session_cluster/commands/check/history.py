@@ -51,7 +51,8 @@ def _read_history(settings: Settings, arguments: Sequence[str]) -> set[str]:
     password = scratch_password(settings)
     try:
         ended = subprocess.run(
-            # HISTORY replaces the last argument, which is the app's main class.
+            # Run the class HISTORY with the app's class path. The last element of `arguments` is
+            # the app's main class, so omit that element.
             [program("java"), "-XX:TieredStopAtLevel=1", *arguments[:-1], HISTORY, *tables],
             env={"url": url, "user": settings.scratch_database_user, "password": password},
             capture_output=True,

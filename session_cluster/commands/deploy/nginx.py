@@ -26,7 +26,11 @@ def _try(state: State, host: Host, role: lb.LbRun, member: Member, routing: lb.R
 
 @step("Have nginx test nginx_site")
 def try_own_site(run: Run, member: Member) -> Commands:
-    """Test a changed nginx_site file before a hook migrates the database or an app restarts."""
+    """Have nginx validate the nginx_site file, if the file has changed.
+
+    This step runs early, so that an invalid file stops the deploy before the database is migrated
+    or an app is restarted.
+    """
     if not run.settings.nginx_site:
         return
     # A placeholder backend is enough, as the operator's file doesn't depend on the real backends.

@@ -10,8 +10,9 @@ def deploy_command(profile: Profile) -> str:
 def stop_draining_command(active: Profile) -> str:
     """Return the command that stops the draining JVMs, even if that ends their sessions.
 
-    `drain` must be given the session profile that is running. The command sets it explicitly,
-    because the user's settings name the other profile if a change of the profile was just refused.
+    `active` is the session profile that the site runs with (sessions in memory or in Redis).
+    `drain` requires the setting session_profile to match `active`. The user may have just edited
+    that setting for a deploy that was then refused. So the command overrides the setting.
     """
     return (
         f"`session-cluster drain INVENTORY --data session_profile={active} "

@@ -8,12 +8,14 @@ from roles.agent.access_log.requests import ABANDONED
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
 from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
-# When a hang is first suspected, the requests of the next GRACE_SECONDS are ignored, so that a cold
-# JVM can warm up. Monitoring continues for DECISION_SECONDS after the suspicion, to see whether the
-# hang occurs again.
+# A new JVM may be slow only because it is still warming up. So a hang that test requests don't
+# confirm is at first only a suspicion. The requests of the next GRACE_SECONDS are ignored. If
+# requests hang again after that, the hang is reported. Monitoring waits for this second hang until
+# DECISION_SECONDS after the first.
 GRACE_SECONDS, DECISION_SECONDS = 10, 45
-# `Hangs.missed` treats a page as busy if the page usually gets MISSED_REQUESTS requests in the
-# monitored time, or gets MISSED_SHARE of all requests.
+# The thresholds for a busy page in `Hangs.missed`. A page is busy if, at its usual rate, it would
+# get at least MISSED_REQUESTS requests in the monitored time. A page is also busy if it got at
+# least MISSED_SHARE of the previous release's requests, and no fewer than MISSED_REQUESTS.
 MISSED_REQUESTS, MISSED_SHARE = 5, 0.2
 
 
@@ -74,7 +76,11 @@ class Hangs:
         return self._suspected_at is not None and now < self._suspected_at + DECISION_SECONDS
 
     def missed(self, seconds: float) -> list[str]:
-        """Return the busy pages with no logged response yet, whose requests may be hanging."""
+        """Return the normally busy pages that haven't been served in `seconds` of monitoring.
+
+        nginx logs a request only when the request ends. So if a busy page is missing from the log,
+        its requests may be hanging.
+        """
         old = self.old
         return sorted(
             page

@@ -20,8 +20,9 @@ class Witness(Protocol):
     def refuses(self, path: str) -> tuple[bool, bool]:
         """Return for each release whether `path` gets a 4xx status or a redirect to a login.
 
-        Both results are False if the test is inconclusive. For example, test requests have no
-        session, so they can't test a path that needs a login on the previous release too.
+        Both results are False if the test is inconclusive. For example, the previous release may
+        already require a login for `path`. The test request has no session, so its response then
+        doesn't show what logged-in visitors get.
         """
 
 
@@ -29,8 +30,9 @@ class Witness(Protocol):
 class WatchVerdict:
     """A fault that was found after the cutover.
 
-    If a rollback would not help, as in a database outage, `stays` is the reason to keep the new
-    release.
+    `stays` is normally None. If a rollback would not help, as in a database outage, `stays` is a
+    message that explains why the new release is kept. `refusing` lists the pages that have begun to
+    reject requests.
     """
 
     fault: str

@@ -1,7 +1,7 @@
 """Serializes a journey (a test visitor's requests) without its passwords and tokens.
 
-The hosts store this form with each revision (a release plus its settings). When a stored journey is
-loaded, the missing secrets are filled in from the currently configured journey.
+The hosts store the serialized journey with each revision (a release plus its settings). When a
+stored journey is loaded, the missing secrets are filled in from the currently configured journey.
 """
 
 import json
@@ -20,8 +20,8 @@ LOGIN_NAME = re.compile(r"(?i)auth(?!or$)|session|signature|jwt|captcha|(\b|_)(p
 PLAIN_HEADER = re.compile(
     r"(?i)accept(-\w+)?|content-type|origin|user-agent|x-requested-with|hx-request|faces-request"
 )
-# Matches an optional authorization scheme. A value that has only such a scheme and placeholders,
-# such as "Bearer {token}", contains no secret.
+# Matches an authorization scheme or an empty string. `_is_secret` removes the placeholders from a
+# value such as "Bearer {token}". If the remainder matches this pattern, the value has no secret.
 SCHEME = re.compile(r"(?i)(bearer |basic |token )?")
 
 # A step in the notation of the settings, such as {"get": "/"}.
@@ -89,9 +89,10 @@ def restored(text: str, today: Sequence[JourneyStep]) -> list[JourneyStep]:
 def _value_from_configured_journey(field: Field, turn: int, known: Sequence[Field]) -> Any:
     """Return the value that the configured journey has for a withheld field.
 
-    Prefers the value from the same request, because a journey may log in as several users. A
-    journey may also repeat a request. `turn` selects the occurrence: 0 for the first POST /login, 1
-    for the second, and so on.
+    `known` lists the fields of the configured journey. A journey may log in as several users, so
+    several fields may have the same name. This function prefers the field of a request with the
+    same method and path. If that request is repeated, `turn` selects the occurrence: 0 for the
+    first POST /login, 1 for the second, and so on.
     """
     named = [each for each in known if each.name.lower() == field.name.lower()]
     in_same_request = [each for each in named if each.request == field.request]

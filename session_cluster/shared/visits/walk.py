@@ -49,8 +49,9 @@ SERVER_FAULT = 500
 # The cookie and header that carry the CSRF token for JavaScript clients (Spring's
 # CookieCsrfTokenRepository).
 CSRF_COOKIE, CSRF_HEADER = "XSRF-TOKEN", "X-XSRF-TOKEN"
-# The form field with the CSRF token. A request with this field must omit CSRF_HEADER: the form's
-# token is encoded differently, and Spring ignores the field if the header is set.
+# The form field with the CSRF token. A request with this field must omit CSRF_HEADER. If both are
+# sent, Spring reads only the header. The header has the token from the cookie, which isn't encoded
+# in the way that Spring expects from a form.
 CSRF_FIELD = "_csrf"
 NO_FORM = "no page has a login form"
 NAME_THE_LOGIN = "Give this step the login page's path, or see docs/journey.md for other logins"
@@ -71,7 +72,7 @@ def new_picture(size: int = 0) -> bytes:
 class Unique:
     """A visitor's random text and picture, the values of a journey's {unique} placeholder.
 
-    The journey stores one of them in the session, to recognize the session later.
+    The journey stores the text or the picture in the session, to recognize the session later.
     """
 
     text: str = field(default_factory=lambda: f"smoke{token_hex(8)}")
@@ -136,7 +137,8 @@ class Walk:
     journey: Sequence[JourneyStep]
     secrets: Mapping[str, str]
     unique: Unique = field(default_factory=Unique)
-    # A warning that `rule_out_error_page` sets if a nonexistent page would also pass the last step.
+    # A warning that the journey may miss errors. `rule_out_error_page` sets the warning if the text
+    # that the last step expects also appears in a successful response for a nonexistent page.
     doubt: str | None = None
     # The URL that the login was sent to, and the last HTML page since then. The logout needs both.
     login_url: httpx.URL | None = None
@@ -148,8 +150,9 @@ class Walk:
     _taken: dict[str, str] = field(default_factory=dict)
     _page: httpx.Response | None = None
     _redirected: bool = False
-    # The error for a login that appears to have been refused. The refusal is only a guess, so this
-    # error is raised only if a step then fails.
+    # The error to report if the app seems to have rejected the login. A successful login can look
+    # like a rejection, so the journey continues. If a step then gets an unexpected response with a
+    # status below 500, this error is raised as the likely cause.
     _refusal: StepFailedError | None = None
     # If the login was posted although no login form was found, this text says so. The text is
     # appended to the error message of any step that then fails.
@@ -166,14 +169,18 @@ class Walk:
         yield from self.take(len(self.journey))
 
     def can_take(self, step: JourneyStep) -> bool:
-        """Return whether all placeholders of a step, perhaps of another journey, have a value."""
+        """Return whether this visitor has a value for every placeholder in `step`.
+
+        The step may belong to a journey other than `self.journey`.
+        """
         return all(map(self._can_fill, step.texts()))
 
     def rule_out_error_page(self) -> Steps:
-        """After the journey, request a nonexistent page, and fail if a step got the same page.
+        """Fail if a step of the finished journey has mistaken the app's error page for success.
 
-        An app's error page could otherwise pass a step, because it may have status 200 and contain
-        the expected text in its layout.
+        An error page may have status 200, and its layout may contain the text that the step
+        expects. To see what the error page looks like, this method requests a nonexistent page. It
+        then compares that response with the responses that the steps received.
         """
         last = self.journey[-1]
         if not self._shown or UNIQUE in f"{last.shows}{last.gives}":
@@ -201,9 +208,10 @@ class Walk:
     def last_path(self) -> str:
         """The path and query of the journey's last page. The result may contain a secret.
 
-        Callers need a request that makes the app load the session even if no controller runs, as
-        with OPTIONS. So downloads (steps whose `gives` field specifies the exact response body) are
-        skipped: for a download, an app may load the session only in the controller.
+        Callers send an OPTIONS request to this path, to make the app load the session without
+        running a controller. That may not work with the path of a download, where the app may load
+        the session only in the controller. So downloads don't count as pages. A download is a step
+        that specifies the exact response body in its `gives` field.
         """
         steps = list(filter(self.can_take, self.journey))
         pages = [step for step in steps if step.method == "GET" and step.gives is None]

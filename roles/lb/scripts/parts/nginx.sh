@@ -1,8 +1,9 @@
 # shellcheck shell=sh disable=SC2154
 # Functions that install the app's site and maintain the nginx files that all apps on a host share.
 
-# One nginx serves all apps on a host, and tests and loads all their files together. So only one deploy at a time
-# may change the files. Otherwise one app's mistake would make another app's deploy fail.
+# Takes the lock that lets only one deploy at a time change nginx's files on this host. All apps on the host share one
+# nginx, which tests and loads their files together. Without the lock, an invalid file that one deploy has just written
+# would make another app's deploy fail.
 
 lock_nginx() { # lock_nginx SECONDS
     mkdir -p "$nginx_state"
@@ -21,8 +22,9 @@ edited_by_hand() {
     find "$site_file" "$own_site_file" "$upstream_file" -newer "$state/lb" 2>/dev/null || true
 }
 
-# Tests whether a link leads to the unused default site of Debian's package. The site's file must be unmodified. If
-# nginx is running, the document root must also contain nothing but the package's welcome page.
+# Tests whether LINK points to the default site of Debian's nginx package, and nobody uses that site. The site counts as
+# used if its configuration file was modified. It also counts as used if nginx is running and the document root contains
+# anything besides the package's welcome page.
 is_debians_site() { # is_debians_site LINK
     [ -f "$1" ] || return 1
     file=$(readlink -f "$1")
@@ -59,7 +61,8 @@ install_site() {
 # The next functions read and set the worker limits, which nginx only accepts outside the http block. So these functions
 # work on nginx.conf itself.
 
-# Matches what may precede a directive on its line: anything but the start of a comment.
+# Matches the text before a directive on the same line. The text must contain no #, so that a directive that is
+# commented out doesn't match.
 before_directive='([^#]*[[:space:];{}])?'
 
 number_of() { # number_of DIRECTIVE FILE: prints its value, or nothing if it is not set
@@ -74,7 +77,7 @@ set_number() { # set_number DIRECTIVE NUMBER FILE ADDITION: ADDITION is a sed co
     fi
 }
 
-size_workers() { # size_workers FILE CONNECTIONS OPEN_FILES: everything else in the file stays the same
+size_workers() { # size_workers FILE CONNECTIONS OPEN_FILES: sets worker_connections and worker_rlimit_nofile
     sized=$(readlink -f "$1")
     cp -p "$sized" "$sized.new"
     set_number worker_connections "$2" "$sized.new" \
@@ -90,9 +93,9 @@ size_workers() { # size_workers FILE CONNECTIONS OPEN_FILES: everything else in 
     mv "$sized.new" "$sized"
 }
 
-# Raises the hash bucket size if a site has a long host name. nginx's default is 64 bytes, of which 18 are overhead,
-# so a name of more than 46 characters would fail to load. The directive applies to all sites, and is not written if
-# another file already sets it.
+# Writes FILE to raise server_names_hash_bucket_size if a site has a host name of more than 46 characters. nginx would
+# otherwise reject the configuration, because a default bucket has 64 bytes, of which 18 are overhead. Deletes FILE if
+# no name is that long, or if another file already sets the directive.
 
 size_server_name_buckets() { # size_server_name_buckets FILE NGINX_CONF SITES
     longest=$(cat "$3"/* 2>/dev/null | sed -n 's/^[[:space:]]*server_name[[:space:]]\([^;]*\).*/\1/p' | tr -s ' \t' '\n' |

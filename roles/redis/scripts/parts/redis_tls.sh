@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Prints the TLS facts of a host's Redis (port, certificate chain, protocols that the app needs), and removes TLS.
+# Functions that report and remove the TLS configuration of a host's Redis. The report includes the TLS port, the
+# certificate chain, and whether the app needs only TLS or also plain connections.
 
 print_redis_tls() {
     [ -e "$redis_tls" ] || return 0

@@ -16,7 +16,8 @@ class WatchedRequest extends HttpServletRequestWrapper {
 
     private static class Use {
         Object value;
-        // The content at the first read; null if the request has set the attribute without reading it.
+        // Checksums of the attribute's value when the request first read it, used to detect later changes. Null if the
+        // request set the attribute before any read.
         Content read;
         boolean isSet;
         boolean isReplaced;
@@ -97,7 +98,7 @@ class WatchedRequest extends HttpServletRequestWrapper {
         return use;
     }
 
-    /** Returns one row per used attribute, with the fields of `Use` in attributes.py. */
+    /** Returns one row per used attribute, whose columns are the fields of the Python class attributes.Use. */
     synchronized List<String> uses(String tag, Store store) {
         return uses.entrySet().stream().filter(entry -> entry.getValue().value != null).map(entry -> {
             Use use = entry.getValue();

@@ -6,8 +6,11 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Lets an app start without Redis although it declares beans such as a RedisTemplate, by making those beans lazy. If
- * another bean injects one of them, the app really uses Redis, and still fails at start-up, before it gets visitors.
+ * Lets an app start without Redis if it declares Redis beans, such as a RedisTemplate, but doesn't use them. This class
+ * makes those beans lazy, so that Spring doesn't create them.
+ *
+ * <p>Spring still creates a lazy bean if another bean injects it. So an app that really needs Redis fails at start-up,
+ * before it gets visitors. That failure is intended.
  */
 final class UnusedRedisBeans {
 
@@ -58,9 +61,9 @@ final class UnusedRedisBeans {
     }
 
     /**
-     * Returns whether the configuration class has a field of the type. Always returns false for Spring Session's own
-     * configuration classes, so that they never become lazy. An app that enables Spring Session without Redis must fail
-     * at start-up.
+     * Returns whether the class `configuration` declares a field of the given type. The result is always false for
+     * Spring Session's own configuration classes, so that makeLazy skips them. An app that enables Spring Session but
+     * has no Redis must fail at start-up, and making those classes lazy could hide the failure.
      */
     private static boolean hasField(Class<?> configuration, Class<?> type) {
         return !configuration.getName().startsWith("org.springframework.session.")
