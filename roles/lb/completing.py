@@ -133,7 +133,7 @@ def complete(own: OwnSite, settings: LbSettings, values: Mapping[str, object]) -
         text = rendered("location", **location_values, own_pages=pages.of_location(each))
         edits += [added(location, text), *_removal_edits(location)]
         for nested in other_backends_in(location, passes):
-            edits.append(added(nested, "\n".join(_as_inherited(nested))))
+            edits.append(added(nested, "\n".join(_undo_overrides(nested))))
     edits += [_to_socket(own, each, settings) for each in own.passes]
     return CompletedSite(*edited(own.text, edits))
 
@@ -162,8 +162,10 @@ def _operator_sets(server: Directive, *names: str) -> bool:
 
 def _without_duplicate_tls_options(text: str, server: Directive) -> str:
     """Remove from `text` the TLS options that the operator has set; nginx rejects duplicates."""
-    kits = [each for each in parse(text).children if each.name.startswith("ssl_")]
-    return edited(text, [replacing(each) for each in kits if _operator_sets(server, each.name)])[0]
+    tls_options = [each for each in parse(text).children if each.name.startswith("ssl_")]
+    return edited(
+        text, [replacing(each) for each in tls_options if _operator_sets(server, each.name)]
+    )[0]
 
 
 def _to_socket(own: OwnSite, each: AppProxyPass, settings: LbSettings) -> Edit:
@@ -207,7 +209,7 @@ def _removal_edits(location: Directive) -> Iterator[Edit]:
             yield replacing(each, " ".join(other.written for other in rest))
 
 
-def _as_inherited(nested: Directive) -> Iterator[str]:
+def _undo_overrides(nested: Directive) -> Iterator[str]:
     """Yield directives that undo the kit's overrides in a nested location for another backend."""
     for name, default in {"proxy_set_header": "Host $proxy_host", **REPLACED}.items():
         if not nested.named(name):

@@ -46,7 +46,7 @@ def with_profile_of(text: str, other: str) -> str:
     # There is one exception. If `text` names a different Redis or namespace, the app would no
     # longer find the sessions that it stored while it ran with `other`. In that case, drop the
     # Redis variables of `text`.
-    dropped = f"{STORE}|{ANY_REDIS}" if _leaves_sessions_behind(other, text) else STORE
+    dropped = f"{STORE}|{ANY_REDIS}" if _changes_session_store(other, text) else STORE
     return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(dropped, text)])
 
 
@@ -80,16 +80,20 @@ def redis_place_in(text: str) -> str:
 
 def with_redis_place(text: str, user: str, place: str) -> str:
     """Put the current Redis hosts into an old environment, whose hosts may be outdated."""
-    today = sorted(_lines(place))
-    if not today or not uses_own_redis(text, user) or sorted(_with(REDIS_PLACE, text)) == today:
+    new_lines = sorted(_lines(place))
+    if (
+        not new_lines
+        or not uses_own_redis(text, user)
+        or sorted(_with(REDIS_PLACE, text)) == new_lines
+    ):
         return text
-    text = "".join([*_without(REDIS_PLACE, text), *today])
+    text = "".join([*_without(REDIS_PLACE, text), *new_lines])
     if not value_in(text, "SPRING_REDIS_USERNAME").startswith("${"):
         return text
     # Spring Boot 2 reads SPRING_REDIS_* instead of SPRING_DATA_REDIS_*. roles/app/spring.py defines
     # those variables as references, such as SPRING_REDIS_HOST="${SPRING_DATA_REDIS_HOST}".
     # Regenerate the references to match the new variables.
-    names = re.findall(f"^SPRING_DATA_({REDIS_HOSTS})=", "".join(today), re.MULTILINE)
+    names = re.findall(f"^SPRING_DATA_({REDIS_HOSTS})=", "".join(new_lines), re.MULTILINE)
     references = (f'SPRING_{name}="${{SPRING_DATA_{name}}}"\n' for name in names)
     return "".join([*_without(f"^SPRING_{REDIS_HOSTS}=", text), *references])
 
@@ -127,7 +131,7 @@ def _redis_in(text: str) -> SessionStore | None:
     return SessionStore(namespace, tuple(addresses), uses_tls)
 
 
-def _leaves_sessions_behind(old: str, new: str) -> bool:
+def _changes_session_store(old: str, new: str) -> bool:
     old_store, new_store = session_store_in(old), _redis_in(new)
     return bool(old_store and new_store and not old_store.has_same_sessions_as(new_store))
 

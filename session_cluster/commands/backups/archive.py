@@ -58,17 +58,17 @@ class Manifest(BaseModel):
 
 def read_snapshot(host: str, lines: list[str]) -> Snapshot:
     """Parse the metadata that give_sessions.sh prints, in lines such as `bytes 1024`."""
-    said = dict(line.split(" ", 1) for line in lines)
+    fields = dict(line.split(" ", 1) for line in lines)
     return Snapshot.model_validate(
         {
             "host": host,
-            "taken": int(said["ctime"]),
-            "bytes": int(said["bytes"]),
-            "sha256": said["sha256"],
-            "format": said["format"],
-            "redis": said["redis-ver"],
-            "memory": int(said["used-mem"]),
-            "restored": said.get("sessions"),
+            "taken": int(fields["ctime"]),
+            "bytes": int(fields["bytes"]),
+            "sha256": fields["sha256"],
+            "format": fields["format"],
+            "redis": fields["redis-ver"],
+            "memory": int(fields["used-mem"]),
+            "restored": fields.get("sessions"),
         }
     )
 
@@ -113,9 +113,9 @@ def write_archive(
         for host, copy in certificates.items():
             add(f"{CERTIFICATES}{host}.tar", len(copy), io.BytesIO(copy))
         if manifest.sessions and sessions:
-            summed = HashingReader(sessions)
+            reader = HashingReader(sessions)
             try:
-                add(SESSIONS, manifest.sessions.bytes, summed)
+                add(SESSIONS, manifest.sessions.bytes, reader)
             except OSError as error:
                 # If the download of the snapshot ends early, tarfile raises an OSError without an
                 # errno. Report only that case as a lost connection. An error with an errno comes
@@ -125,7 +125,7 @@ def write_archive(
                 raise RefusedError(
                     f"The connection to {manifest.sessions.host} was lost: {error}"
                 ) from None
-            if summed.sum.hexdigest() != manifest.sessions.sha256:
+            if reader.sum.hexdigest() != manifest.sessions.sha256:
                 raise RefusedError(
                     f"{manifest.sessions.host}: the snapshot doesn't match its checksum."
                 )

@@ -50,7 +50,7 @@ def _read_history(settings: Settings, arguments: Sequence[str]) -> set[str]:
     tables = [configuration.value(name) or default for name, default in TABLES.items()]
     password = scratch_password(settings)
     try:
-        ended = subprocess.run(
+        result = subprocess.run(
             # Run the class HISTORY with the app's class path. The last element of `arguments` is
             # the app's main class, so omit that element.
             [program("java"), "-XX:TieredStopAtLevel=1", *arguments[:-1], HISTORY, *tables],
@@ -69,5 +69,5 @@ def _read_history(settings: Settings, arguments: Sequence[str]) -> set[str]:
             f"{masked(cause, [password, password_in(url)])}. Start or create it, or correct "
             "scratch_database_url, its user or its password."
         ) from None
-    rows = (line.split("\t") for line in ended.stdout.splitlines())
+    rows = (line.split("\t") for line in result.stdout.splitlines())
     return {"::".join(fields) for kind, *fields in rows if kind == "applied"}

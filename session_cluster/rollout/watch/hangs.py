@@ -34,9 +34,9 @@ class Hangs:
         pages = PageHistories()
         pages.add(earlier)
         self.old.add(earlier)
-        self._quick = {page for page, each in pages.items() if each.is_quick}
+        self._quick_pages = {page for page, each in pages.items() if each.is_quick}
         # The pages to ignore, because they were already slow or have never been served.
-        self._ignored_pages = self.old.requests.keys() - self._quick
+        self._ignored_pages = self.old.requests.keys() - self._quick_pages
         self._examples, self._answered = dict[str, str](), set[str]()
         self._suspected_at: float | None = None
 
@@ -52,7 +52,7 @@ class Hangs:
 
     def verdict(self) -> WatchVerdict | None:
         fresh = self._fresh
-        if not (pages := failing_pages(fresh, self.old, self._examples.keys() - self._quick)):
+        if not (pages := failing_pages(fresh, self.old, self._examples.keys() - self._quick_pages)):
             return None
         page, self._fresh = pages[0], _tally()
         if self.witness.outage():
@@ -66,7 +66,7 @@ class Hangs:
         hangs, also_before = self.witness.fails(example) if example else (False, False)
         if hangs and not also_before:
             return found
-        if also_before or page not in self._quick:
+        if also_before or page not in self._quick_pages:
             self._ignored_pages.add(page)
             return None
         was_suspected, self._suspected_at = self._suspected_at is not None, fresh.last
@@ -84,7 +84,7 @@ class Hangs:
         old = self.old
         return sorted(
             page
-            for page in self._quick - self._answered - self._ignored_pages
+            for page in self._quick_pages - self._answered - self._ignored_pages
             if old.usual(page, seconds) >= MISSED_REQUESTS
             or old.requests[page] >= max(MISSED_REQUESTS, MISSED_SHARE * old.requests.total())
         )
