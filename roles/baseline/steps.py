@@ -1,4 +1,8 @@
-"""Hardens sshd and the kernel if configured; the host reverts a change that locks the kit out."""
+"""Hardens sshd and the kernel if the setting `baseline` is on.
+
+The hardening is first applied on trial. If the kit can then no longer log in to confirm the change,
+the host reverts the change automatically.
+"""
 
 from pyinfra.api import FunctionCommand
 

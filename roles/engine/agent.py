@@ -1,9 +1,11 @@
 """Bundles the agent (roles/agent/, the kit's Python code on the hosts) into a single program.
 
 An entry point is a module of the agent with a `main` function, such as "steps.slot". The program
-contains the requested entry points, the modules that they import, and their input variables. The
-kit sends the program with each script that calls the agent, so the agent always has the kit's
-version. Only the agent's long-running services are installed on the hosts.
+contains the requested entry points, the modules that they import, and their input variables.
+
+The kit sends the program along with each shell script that calls the agent. A script therefore
+never calls agent code from another kit version. Only the agent's long-running services are
+installed permanently on the hosts.
 """
 
 import re
@@ -94,10 +96,11 @@ def sources(entries: Iterable[str]) -> dict[str, str]:
 
 
 def program(entries: Iterable[str], variables: Mapping[str, str]) -> str:
-    """Return the source of a program that is started as `PYTHON FILE ENTRY`.
+    """Return the source of a program that contains the entry points `entries` and their inputs.
 
-    Entry points receive their inputs as named tuples, which are filled from `variables`. So the
-    program includes only the variables for which a bundled class has a field of the same name.
+    The host starts the program as `python3 FILE ENTRY`. An entry point receives its inputs as named
+    tuples, and each field is filled from the variable of the same name. Variables that match no
+    field in the bundled modules are left out of the program.
     """
     modules = sources(entries)
     fields = {field for module in modules for field in _fields(module)}

@@ -35,7 +35,10 @@ def _cut(text: str, most: int) -> str:
 
 @contextmanager
 def short_refusals() -> Iterator[None]:
-    """Shorten the message of a RefusedError, which may quote any part of a huge value."""
+    """Shorten the message of any RefusedError that is raised inside the `with` block.
+
+    Such a message may quote the user's input, which can be of any length.
+    """
     try:
         yield
     except RefusedError as error:

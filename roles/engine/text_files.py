@@ -25,9 +25,9 @@ def read_text(path: Path) -> str:
 def decoded(content: bytes) -> str:
     """Decode the content of a text file, and normalize its line ends.
 
-    Text that isn't valid UTF-8 is decoded as ANSI. This fallback applies to each line and each
-    # comment separately, so that one comment in ANSI doesn't garble the UTF-8 in the rest of the
-    file.
+    The text is split at each line break and at each "#", which may start a comment. Only the pieces
+    that aren't valid UTF-8 are decoded as ANSI. A single comment in ANSI therefore doesn't garble
+    the UTF-8 in the rest of the file.
     """
     parts = re.split("([\n#])", with_undecoded_bytes(content))
     return "".join(as_ansi(part) if UNDECODED.search(part) else part for part in parts)
@@ -53,10 +53,11 @@ def is_one_line(text: str) -> bool:
 
 
 def garbled_line(content: bytes) -> int | None:
-    """Return the number of the first line that is neither Unicode nor Western ANSI, or None.
+    """Return the number of the first line that seems to be in an unsupported encoding, or None.
 
-    Comments are ignored. The heuristic is that Western words have isolated non-ASCII bytes, whereas
-    Korean, Chinese or Cyrillic words have several in a row.
+    The supported encodings are UTF-8, UTF-16 and ANSI (cp1252). Other encodings are detected by a
+    heuristic. Western words have isolated non-ASCII bytes, whereas Korean, Chinese or Cyrillic
+    words have several in a row. Comments in the file are ignored.
     """
     if content.startswith(tuple(ENCODINGS)) or content.decode(errors="ignore").encode() == content:
         return None

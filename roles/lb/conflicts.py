@@ -49,7 +49,8 @@ def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
 def added_tls_error(settings: LbSettings, facts: LbFacts) -> str | None:
     """Return an error if a deploy would remove HTTPS that someone has configured on the host.
 
-    For example, `certbot --nginx` adds HTTPS to the site's file, which a deploy overwrites.
+    For example, `certbot --nginx` adds HTTPS directives to the site file that the kit has
+    installed. The next deploy would overwrite that file, and the directives would be lost.
     """
     own = own_files(settings.paths, facts.entries)
     if settings.paths.own_site_file not in facts.edited_by_hand:
@@ -106,7 +107,10 @@ def unused_defaults(settings: LbSettings, facts: LbFacts) -> list[str]:
 
 
 def _other_sites_on_port(settings: LbSettings, facts: LbFacts, port: int) -> list[NginxSite]:
-    """Return the sites on a port that are neither the app's nor the kit's default server."""
+    """Return the sites on a port, excluding this app's site and the kit's default server.
+
+    Debian's stock default site is excluded too.
+    """
     own = {*own_files(settings.paths, facts.entries), nginx_default_file(port)}
     own.update(adopted_files(settings, facts))
     if facts.debians_site:

@@ -1,4 +1,7 @@
-"""Masks the operator's nginx file for `--diff`. Any value or comment in it may be a secret."""
+"""Hides possible secrets when `--diff` prints the operator's nginx file (nginx_site).
+
+Any value or comment in that file could contain a secret.
+"""
 
 import re
 

@@ -1,4 +1,7 @@
-"""Recovers a load balancer's previous site files from its facts, so a deploy can roll back."""
+"""Reconstructs a load balancer's previous nginx site files, so that a deploy can roll back.
+
+The texts come from the facts that the kit gathered from the host before making changes.
+"""
 
 from roles.engine.installed_files import checksum
 from roles.engine.templates import render
@@ -8,8 +11,9 @@ from roles.lb.includes import matches
 from roles.lb.paths import nginx_default_file
 from roles.lb.settings import LbSettings
 
-# A file's text is taken from the output of `nginx -T`, where the number of trailing line breaks is
-# unreliable. So `_with_checksum` tries each number below this limit until the checksum matches.
+# `_with_checksum` tries fewer than this many line breaks at the end of a file. The file's text
+# comes from `nginx -T`, whose output doesn't reliably show how many line breaks the file ends with.
+# The right number is the one that reproduces the file's checksum.
 MOST_LINE_BREAKS = 10
 
 

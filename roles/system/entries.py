@@ -1,8 +1,10 @@
-"""Tells whether the kit made the files and folders on a host that are named after the app.
+"""Determines whether the kit or someone else created the files and folders at an app's paths.
 
-All released kit versions mark the text files that they create with the words "Made by the deploy".
-The mark is part of the file, so it is correct even after an interrupted deploy. A separate list of
-the kit's files could become outdated.
+Every released kit version writes the words "Made by the deploy" into the text files that it
+creates. A file with these words is called marked.
+
+The kit uses marks instead of keeping a list of its files. An interrupted deploy could create a file
+without updating such a list, whereas a mark is written together with its file.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -21,8 +23,9 @@ class PathEntry:
     mode: str
     target: str = ""
     is_marked: bool = False
-    # Whether this is an empty folder, or a file without text. A power cut can leave one of the
-    # kit's files without text, and so without the mark.
+    # Whether this is an empty folder, or a file without text. A power cut can erase the content of
+    # a file that the kit has just written, including the mark. The kit may therefore overwrite an
+    # empty file even though it is unmarked.
     is_empty: bool = False
 
     @property

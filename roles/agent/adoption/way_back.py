@@ -1,6 +1,7 @@
 """Rolls back an adoption (the takeover of a hand-made site) by restoring the old site.
 
-Called by a deploy whose adoption has failed, and by services/guard.py if the deploy has died.
+If an adoption fails, the deploy calls this module. If the deploy process itself dies, a service on
+the host (services/guard.py) calls this module instead.
 """
 
 from collections.abc import Mapping
@@ -59,8 +60,10 @@ def restore_nginx(
 ) -> None:
     """Restore the old site's nginx files, and reload nginx.
 
-    If the restored configuration includes the kit's server block, that block is left in place to
-    serve in-flight requests.
+    `revised` maps paths to the content to write instead of the original content.
+
+    The kit's internal server block, which proxies to the app, normally remains enabled. Requests
+    that nginx accepted before the reload may still need that block.
     """
     files, kept, link = machine.files, f"{adoption.adopted}/nginx", adoption.own_site_link
     if not files.exists(kept) and not files.exists(link):

@@ -1,10 +1,12 @@
 """Converts the state of kit version 0.1.0 into revisions (releases stored with their settings).
 
-Version 0.1.0 stored the current and the previous deploy in the folders `healthy` and `previous`.
-The files `history` and `rolled-back` listed the names of releases, and now list revisions.
+Version 0.1.0 stored the current deploy in the folder `healthy`, and the deploy before it in the
+folder `previous`. Both folders become revisions. Version 0.1.0 also listed release names in the
+files `history` and `rolled-back`. These names are replaced with revision names.
 
-A host has a mix of both formats if version 0.1.0 was used again after a newer kit version.
-`previous` is then a link to a revision, and the lists name both releases and revisions.
+The conversion also accepts a mix of both formats. The mix arises if someone deploys with version
+0.1.0 to a host that has already been converted. `previous` is then a link to a revision, and the
+two files contain both release names and revision names.
 """
 
 from os.path import basename

@@ -1,4 +1,8 @@
-"""Keeps a check away from the site's database, where the app would run migrations and jobs."""
+"""Prevents the `check` command from using the deployed site's database.
+
+The command starts the app as a test, and the app would run its migrations and jobs on that
+database.
+"""
 
 import os
 import re
@@ -38,9 +42,9 @@ def refuse_site_database(
     overrides applied. `replaced` holds the canonical names of the Spring properties that already
     point to the scratch (disposable) database.
 
-    A database at localhost is accepted as a development database only if there is no inventory.
-    With an inventory, the local port could be a tunnel to the site's database, or this machine
-    could be one of the site's servers.
+    Without an inventory, a database at localhost is assumed to be a development database, and is
+    allowed. With an inventory, localhost gets no such exemption. The local port could be a tunnel
+    to the site's database, or this machine could be one of the site's servers.
     """
     artifact, configuration = read_artifact(checked.jar), configuration_of(checked)
     used = {name: url.partition("?")[0] for name, url in databases(configuration).items()}

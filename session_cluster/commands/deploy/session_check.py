@@ -1,8 +1,8 @@
 """The steps that create test sessions before a change, and check afterwards that they survived.
 
 Each session belongs to a "returning visitor", a test client that repeats its requests through
-nginx. Between these steps, the rollout checks the sessions too
-(session_cluster/rollout/returning/).
+nginx. This module makes only the final check. The checks during the rollout of a release are in
+session_cluster/rollout/returning/.
 """
 
 from typing import TYPE_CHECKING
@@ -33,7 +33,7 @@ def _visitors_of(run: Run) -> "ReturningVisitors":
 
 
 def create_test_sessions(run: Run) -> None:
-    """Create the test sessions before a change that happens outside a rollout."""
+    """Create the test sessions before a change other than a rollout, such as a Redis restart."""
     _visitors_of(run).arrive(Observer(run).site(), Plan())
 
 

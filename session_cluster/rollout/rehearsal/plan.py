@@ -1,4 +1,7 @@
-"""Evaluates a rehearsal (a test of a release on copies of live sessions), and words the result."""
+"""Evaluates a rehearsal, and builds the messages that report the result.
+
+A rehearsal tests a new release by requesting a page with copies of live sessions.
+"""
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
@@ -9,7 +12,7 @@ NO_RESPONSE = 0
 
 @dataclass(frozen=True)
 class RehearsalResponse:
-    """The status of a page, and whether the app has replaced or ended the session."""
+    """A response's HTTP status, and whether the app has replaced or ended the session."""
 
     status: int
     ends_session: bool = False
@@ -32,11 +35,13 @@ class RehearsalResponse:
 
 
 def is_worse(response: RehearsalResponse, usual: RehearsalResponse) -> bool:
-    """Return whether `response` is worse than `usual`, the running release's response.
+    """Return whether the new release handles a session worse than the running release does.
 
-    A redirect or a 404 can be normal for a session, for example if the visitor isn't logged in.
-    Such a status counts as worse only if the running release has served the page, or if only the
-    new release ends the session.
+    `response` comes from the new release, and `usual` from the running release.
+
+    A redirect or a 404 can be normal, for example if the visitor isn't logged in. Such a status
+    counts as worse in only two cases. Either the running release responds with 2xx and keeps the
+    session, or the new release ends a session that the running release keeps.
     """
     if usual.is_error or response.is_fine or response.status == 429:
         return False
@@ -45,18 +50,17 @@ def is_worse(response: RehearsalResponse, usual: RehearsalResponse) -> bool:
 
 @dataclass(frozen=True)
 class ReadabilityResult:
-    """A release's results for the `tested` sessions.
+    """How many of the copied sessions a new release can read, and why it can't read the rest."""
 
-    `symptoms` counts the unreadable sessions by what their visitors would get. `classes` counts
-    them by the class that fails to deserialize, if known. `untested` is the number of sessions with
-    an inconclusive result. `stored_versions` pairs classes with their serialVersionUID in the
-    sessions.
-    """
-
+    # The number of sessions with a conclusive result, whether readable or unreadable.
     tested: int = 0
+    # The number of unreadable sessions for each effect on the visitor, such as "status 500".
     symptoms: Counter[str] = field(default_factory=Counter)
+    # The number of unreadable sessions for each class that is known to fail deserialization.
     classes: Mapping[str, int] = field(default_factory=dict)
+    # The number of sessions with an inconclusive result.
     untested: int = 0
+    # Pairs of a class name and the serialVersionUID that the stored sessions have for that class.
     stored_versions: Sequence[tuple[str, str]] = ()
 
     @property

@@ -1,4 +1,7 @@
-"""The settings that belong to a workflow, such as the rollout or backups, instead of a role."""
+"""The settings of the kit's workflows, such as the rollout, backups and patching.
+
+The settings of the components on the hosts, such as nginx and Redis, are defined under roles/.
+"""
 
 from contextlib import suppress
 from datetime import UTC, datetime

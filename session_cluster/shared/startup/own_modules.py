@@ -1,9 +1,13 @@
-"""Lets only the operator's own files import from the current folder.
+"""Removes the current folder, which may contain the operator's modules, from sys.path.
 
-pyinfra adds the current folder to sys.path. A file in that folder could then be executed in place
-of a library's optional dependency, such as brotli or gssapi. This module is loaded while the folder
-is still in sys.path, so its own imports could be shadowed too. It therefore imports only modules
-that Python has already loaded at start-up.
+pyinfra adds the current folder to sys.path. When a library tries to import an optional dependency
+such as brotli, Python could then execute a brotli.py from that folder. `hide_own_modules` prevents
+this. `show_own_modules` adds the folder again, so that inventories and group_data can import the
+operator's modules.
+
+This module must import only modules that Python has already loaded at start-up. Its imports run
+while the current folder is still in sys.path, so any other import could load a file from that
+folder.
 """
 
 import os

@@ -9,12 +9,15 @@ import httpcore
 from httpcore._backends.sync import TLSinTLSStream
 from paramiko import Channel, ChannelException, SSHException, Transport
 
-# SSH requires a source address for forwarded connections, but it has no effect here.
+# A dummy source address. SSH requires one for each forwarded connection, but any value works.
 NOWHERE = ("127.0.0.1", 0)
 # sshd's error code if its configuration forbids forwarding (RFC 4254, 5.1).
 PROHIBITED = 1
-# A dummy SSLContext that makes `start_tls` skip TLS. Passing a context also keeps httpx from
-# loading the system's CA certificates, which takes longer than all of a test visitor's requests.
+# A dummy SSLContext that makes `start_tls` skip TLS. Clients pass it when they connect directly to
+# an app server, which expects plain HTTP even if the site's URL starts with https://.
+#
+# Passing a context also saves time. Without a context, httpx would load the CA certificates, which
+# takes longer than all of a test visitor's requests.
 NO_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
 
@@ -48,7 +51,7 @@ class ForwardedStream(httpcore.NetworkStream):
         server_hostname: str | None = None,
         timeout: float | None = None,
     ) -> httpcore.NetworkStream:
-        """Start TLS on the channel, unless the context is NO_TLS: app servers expect plain HTTP."""
+        """Start TLS on the channel. If `ssl_context` is NO_TLS, return the stream unchanged."""
         if ssl_context is NO_TLS:
             return self
         try:
@@ -71,7 +74,10 @@ class ForwardedStream(httpcore.NetworkStream):
 
 
 class Forwarding(httpcore.NetworkBackend):
-    """Opens every connection from the SSH host to one address, regardless of the URL's host."""
+    """An httpcore backend that tunnels each connection through SSH to `address` and `port`.
+
+    The host and port in the request's URL are ignored.
+    """
 
     def __init__(
         self, transport: Transport, address: str, port: int, begins_with: bytes = b""

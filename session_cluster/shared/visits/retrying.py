@@ -17,19 +17,22 @@ from tenacity import (
 from session_cluster.shared.visits.walk import StepFailedError
 
 RETRY_SECONDS = 0.5
-# The minimum number of attempts, even after the timeout. On a small, busy host, the first request
-# to a new JVM may use up the whole timeout.
+# A failing check gets at least this many attempts, even if its timeout has expired. On a small,
+# busy host, the first request to a new JVM may use up the whole timeout and leave no time to retry.
 LEAST_ATTEMPTS = 3
-# The retry interval while the app may still be starting. It is longer than RETRY_SECONDS, because
-# failed logins are then retried too, and an app may lock a user's account after many failed logins.
+# The retry interval while the app may still be starting. During that time, every error is retried,
+# including a rejected login. The longer interval means fewer failed logins, which could make the
+# app lock the test user's account.
 STARTING_RETRY_SECONDS = 3
 
 
 @dataclass
 class RetryResult:
-    """A check's result: `failed` has the error message, and `said` other messages for the user."""
+    """The result of a health check after all attempts."""
 
+    # The error message, or None if the check has passed.
     failed: str | None = None
+    # Informational messages to print, for example that the check needed several attempts.
     said: list[str] = field(default_factory=list)
     has_timed_out: bool = False
     error: StepFailedError | None = None
@@ -87,11 +90,13 @@ def keep_trying(
 
 
 def within(seconds: int, attempt: Callable[[], None]) -> None:
-    """Run `attempt` with an overall timeout of twice `seconds`.
+    """Call `attempt` with an overall timeout of twice `seconds`.
 
-    httpx's timeouts apply to each read, so a response that trickles in would never time out. When
-    the overall timeout interrupts a request, httpx converts the TimeoutError into its own timeout
-    exception, so callers need no separate handling.
+    httpx's own timeouts aren't enough, because they restart at each read. A response that trickles
+    in would never time out.
+
+    If the overall timeout interrupts a request, httpx converts the TimeoutError into an ordinary
+    httpx timeout exception. Callers can therefore handle both timeouts in the same way.
     """
     with Timeout(2 * seconds, TimeoutError(f"not complete after {2 * seconds} s")):
         attempt()

@@ -45,9 +45,10 @@ final class AppCode {
     }
 
     /**
-     * Returns the package prefix of the app's classes, such as "com.acme." for com.acme.web.Main. In a multi-module
-     * app, the other modules are packaged as JARs, just like third-party dependencies. So `isOwn` can recognize their
-     * classes only by this prefix.
+     * Returns the package prefix of the app's classes, such as "com.acme." for com.acme.web.Main.
+     *
+     * <p>`isOwn` needs this prefix for multi-module apps. Only one module contains the main class. The remaining
+     * modules are packaged as separate JARs, so their location doesn't distinguish them from third-party dependencies.
      */
     private static String rootPackage(Class<?> main) {
         String own = main.getPackageName();

@@ -24,9 +24,14 @@ import org.apache.catalina.connector.Request;
 import sessioncluster.library.MoveReceiver.Question;
 
 /**
- * An HTTP client that is used while sessions move into or out of Redis. It runs in the JVM with in-memory sessions, and
- * connects to the other slot, the server's JVM with Spring Session. It sends control requests to MoveReceiver, and
- * forwards visitors' requests. The other slot listens on the same address as this JVM, at the port in the MoveOrder.
+ * An HTTP client for the app server's other JVM, used while sessions move into or out of Redis. The two JVMs of a
+ * server are called slots. This slot keeps its sessions in memory, and the other slot uses Spring Session.
+ *
+ * <p>The client forwards visitors' requests. It also sends control requests, for example to delete a session from
+ * Redis, which MoveReceiver handles in the other slot.
+ *
+ * <p>Both slots listen on the same IP address. The other slot's port comes from the MoveOrder, the kit's command to
+ * move the sessions.
  */
 final class OtherSlot {
     /** The reply to a control request. Only the reply to EXPORT has a body. */
@@ -42,8 +47,7 @@ final class OtherSlot {
 
     static final String NO_ANSWER = "the slot that uses Redis does not answer. Deploy again when it does";
     static final Duration PATIENCE = Duration.ofSeconds(15);
-    // How long to wait for the other slot to restart. This matches how long nginx delays requests during a restart by
-    // default.
+    // How long to wait for the other slot to restart. By default, nginx waits equally long for an app that restarts.
     private static final Duration RESTART_WAIT_TIMEOUT = Duration.ofMinutes(2);
     private static final String END_OF_HEAD = "\r\n\r\n";
     private static final Pattern ANSWER = Pattern.compile("(?im)^" + MoveOrder.HEADER + ": (.*)");
@@ -68,8 +72,8 @@ final class OtherSlot {
     }
 
     /**
-     * Queries whether Redis has a session for the request's cookies. If the other slot is unreachable, it retries while
-     * `mayWait` is true.
+     * Queries whether Redis has a session for the request's cookies. If the other slot doesn't respond, the query is
+     * retried until `mayWait` returns false or RESTART_WAIT_TIMEOUT expires.
      */
     String findSession(Request request, MoveOrder order, BooleanSupplier mayWait) {
         String cookies = SessionIds.cookiesOf(request);
@@ -129,9 +133,13 @@ final class OtherSlot {
     }
 
     /**
-     * Sends a control request from a loopback source address. The kit keeps a draining slot running while that slot has
-     * connections from other addresses, and mere lookups of expired cookies must not have that effect. A raw socket is
-     * used because the JDK's HTTP clients can't choose the source address.
+     * Sends a control request to the other slot, and returns the reply.
+     *
+     * <p>The source address must be a loopback address. The kit counts connections from any other address as visitors'
+     * traffic, and doesn't stop a draining slot that has such traffic. Even an expired session cookie causes a control
+     * request (see `findSession`), so such cookies could otherwise keep the other slot running.
+     *
+     * <p>This method uses a plain Socket, because the JDK's HTTP clients can't choose the source address.
      */
     private Reply send(MoveOrder order, Question question, byte[] body, String cookies) {
         String head = String.join("\r\n",

@@ -32,8 +32,10 @@ import java.util.zip.CRC32;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Serializes the attributes of one session, and finds what a copy would lose. The library uses this same check whenever
- * it inspects sessions, saves them for a restart, or moves them to another JVM.
+ * Serializes the attributes of one session, and checks whether a deserialized copy would work like the original. Each
+ * problem, such as an attribute that isn't Serializable, is recorded as an Obstacle.
+ *
+ * <p>This class is used whenever sessions are inspected, saved for a restart, or moved to another JVM.
  */
 final class Packing {
 
@@ -44,27 +46,31 @@ final class Packing {
 
     interface Limit {
         Limit NONE = shape -> true;
-        // Refuses objects whose serialization may take a lock. Used while another request is using the session, because
-        // that request could take the same locks in a different order and cause a deadlock.
+        // Postpones the serialization on reaching an object that may take a lock while it is serialized. Use this limit
+        // while another request is using the session. That request could take the same locks in a different order, and
+        // the two threads would deadlock.
         Limit NO_LOCKS = shape -> !shape.mayLock;
 
-        /** Returns whether serialization may continue with an object of this shape. */
+        /** Returns whether the next object may be serialized. `shape` describes the object's class. */
         boolean allows(Shape shape);
     }
 
     private static final Predicate<Object> IS_LISTENER = isA("javax.servlet.http.HttpSessionActivationListener")
             .or(isA("jakarta.servlet.http.HttpSessionActivationListener"));
     private static final Predicate<Object> IS_AUTHORITY = isA("org.springframework.security.core.GrantedAuthority");
-    // How much heap must be free for each object and each byte serialized so far. Serialization needs heap because
-    // ObjectOutputStream keeps a table of all objects, and the output buffer grows by doubling. These factors stop the
-    // serialization once it uses about a quarter of the free heap.
+    // The free heap that is required for each object and each byte serialized so far. With less free heap, the
+    // serialization is aborted, so that a huge session can't cause an OutOfMemoryError.
+    //
+    // ObjectOutputStream keeps a table of all objects, and the output buffer grows by doubling. The factors let the
+    // table or the buffer use about a quarter of the free heap.
     private static final int FREE_BYTES_PER_OBJECT = 512;
     private static final int FREE_BYTES_PER_BYTE = 8;
     private static final int OBJECTS_BETWEEN_CHECKS = 1024;
     private static final int BYTES_BETWEEN_CHECKS = 64 * 1024;
     private static final int LONGEST_NAME = 100;
 
-    // The serialized attributes, except those whose copy would be incomplete. Each part's stamp is its checksum.
+    // The serialized attributes. An attribute is left out if its copy would be incomplete. The field `stamp` of each
+    // Part holds the part's checksum.
     final List<Part> parts = new ArrayList<>();
     // The reasons why a copy would not work like the original, keyed by the names of the affected attributes.
     final Map<List<String>, Obstacle> obstacles = new LinkedHashMap<>();
@@ -174,9 +180,11 @@ final class Packing {
     }
 
     /**
-     * Returns whether it is harmless that sessions which share this array or collection will each get a separate copy.
-     * That holds for an empty array, and for a collection of Spring Security authorities, which many apps share among
-     * all users with the same role.
+     * Returns whether this array or collection may be copied even if several sessions share it. After deserialization,
+     * each session has a separate copy.
+     *
+     * <p>Separate copies are harmless for an empty array. They are also harmless for a collection of Spring Security
+     * authorities, which many apps share among all users with the same role.
      */
     private static boolean isSafeToCopy(Object container) {
         if (container instanceof Object[]) {
@@ -193,12 +201,14 @@ final class Packing {
         final List<String> names;
         Part part;
         Obstacle obstacle;
+        // The fields that have a value but weren't serialized, and that the app's classes must therefore restore.
         List<SessionOutput.Skipped> expected = List.of();
 
         // Maps each object to the field of an app class through which the object was reached.
         private final Map<Object, Field> holders = new IdentityHashMap<>();
         private String attribute;
         private Object last;
+        // The exception with which this class has aborted the serialization, or null.
         private IOException stop;
 
         Attempt(List<String> names) throws PostponedException {
@@ -206,7 +216,8 @@ final class Packing {
             try {
                 write();
             } catch (IOException | RuntimeException | LinkageError | StackOverflowError failure) {
-                // Also check the cause and `stop`, because the app's writeObject may have wrapped the exception.
+                // The app's writeObject may have wrapped the original exception, so the type of `failure` isn't enough.
+                // Also check its cause, and `stop`.
                 boolean isChanging = failure instanceof ConcurrentModificationException
                         || failure.getCause() instanceof ConcurrentModificationException;
                 if (isChanging || stop instanceof PostponedException) {
@@ -230,8 +241,9 @@ final class Packing {
                 stream.writeObject(values.get(name));
             }
             stream.flush();
-            // Take the checksum before appending the list of skipped fields, such as transient fields that have a
-            // value. Otherwise filling a cache in a transient field would count as a change to the session.
+            // Take the checksum now, so that it excludes what `writeSkipped` appends: a list of the fields that have a
+            // value but aren't serialized. That list grows when the app fills a cache in a transient field, which must
+            // not count as a change to the session.
             long stamp = checksum.getValue();
             expected = stream.writeSkipped().stream().filter(each -> each.singleton == null).collect(Collectors.toList());
             if (stop != null) {
@@ -261,7 +273,8 @@ final class Packing {
         }
 
         private void check(Object object, Shape shape) throws IOException {
-            // After a failure, ObjectOutputStream serializes the exception, which is not part of the session.
+            // Ignore IOExceptions. After a failure, ObjectOutputStream writes the exception to the stream, but that
+            // exception is not part of the session.
             if (object instanceof IOException) {
                 return;
             }
@@ -301,8 +314,11 @@ final class Packing {
         }
 
         /**
-         * Records an obstacle if the app also holds the object outside the session. Spring Security's context is
-         * exempt. An in-memory user store may hold the same user object, but apps expect a loaded user to be a copy.
+         * Records an obstacle if the app also references the object from outside the session. After deserialization,
+         * the session and the rest of the app would use two separate objects.
+         *
+         * <p>Objects in Spring Security's context are exempt. An in-memory user store may reference the context's user
+         * object. Copying that object is harmless, because apps already treat a loaded user as a copy.
          */
         private void noteIfHeldByApp(Object object, Object place) {
             String holder = appState.holderOf(object);
@@ -327,8 +343,11 @@ final class Packing {
         }
 
         /**
-         * Deserializes the part to check that its classes restore the fields that serialization skips. A part with an
-         * activation listener isn't checked, because the listener may restore the fields in the next JVM.
+         * Deserializes the part as a test, and records an obstacle if the copy has lost data. Serialization skips some
+         * fields, such as transient fields, so the app's classes must restore these fields themselves.
+         *
+         * <p>The test is omitted if an attribute is an HttpSessionActivationListener. Such an attribute may restore its
+         * fields later, when the next JVM activates the session.
          */
         private void tryRoundTrip() {
             if (hasListener(names.stream().map(values::get).collect(Collectors.toList()))) {
@@ -346,8 +365,9 @@ final class Packing {
         }
 
         /**
-         * Throws if a field of a non-Serializable superclass differs in the copy. Deserialization runs that
-         * superclass's constructor, which may set another value.
+         * Throws if a field that is inherited from a non-Serializable superclass has a different value in the copy.
+         * Java doesn't serialize such a field. In the copy, the field has whatever value the superclass's constructor
+         * assigns.
          */
         private void requireSameIfInherited(SessionOutput.Skipped original, SessionOutput.Skipped copy) throws Obstacle {
             Object value = Shape.read(original.field, original.owner);

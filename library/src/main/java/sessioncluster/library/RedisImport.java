@@ -21,19 +21,22 @@ import sessioncluster.library.MoveReceiver.Question;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * Moves sessions from Redis into this JVM's memory. It fetches them from the other slot, the server's JVM with Spring
- * Session. nginx already sends the sessions' requests to this JVM, which forwards them to the other slot until the
- * session has moved (see Swap). This JVM therefore sees every request, and can move a session while it is idle.
+ * Moves sessions from Redis into this JVM's memory. The app server runs two JVMs, called slots. The other slot uses
+ * Spring Session, and reads and deletes the sessions in Redis on behalf of this JVM.
  *
- * <p>A session is added to Tomcat only after Redis has confirmed its deletion. Otherwise the copy in Redis could undo a
- * logout.
+ * <p>During the move, nginx already sends the sessions' requests to this JVM. If a session is still in Redis, this JVM
+ * forwards the request to the other slot (see Swap). This JVM therefore sees every request, and can move each session
+ * between two of its requests.
+ *
+ * <p>A session is added to Tomcat only after Redis has confirmed its deletion. If the session existed in both places, a
+ * logout would end only Tomcat's copy. The copy in Redis would then log the visitor back in.
  */
 final class RedisImport {
     // How long a session's new requests are blocked so that its open requests can finish. Without this pause, a
     // constantly busy session would never move.
     private static final Duration OPEN_REQUESTS_TIMEOUT = Duration.ofMillis(100);
     private static final Duration PAUSE = Duration.ofMillis(1);
-    // The delay before the next attempt after an obstacle or a failure.
+    // The delay before the next attempt if a session can't be imported, or if Redis or the other slot has failed.
     private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
     private static final String BUSY = "busy";
 
@@ -46,7 +49,8 @@ final class RedisImport {
     private final Set<String> taken = ConcurrentHashMap.newKeySet();
     // The ID of the session whose requests are waiting for its move.
     private volatile String reserved = "";
-    // The session whose deletion Redis has not confirmed, or null. This object may be the session's only copy.
+    // A session that has been read from Redis, but whose deletion Redis has not confirmed; otherwise null. Redis may
+    // have deleted the session anyway, so this object may be the only remaining copy.
     private volatile MovingSession inDoubt;
     // The IDs that have yet to move, each mapped to true if it is a test session.
     private Map<String, Boolean> pending = new HashMap<>();
@@ -72,8 +76,9 @@ final class RedisImport {
      */
     Visit begin(Request request) {
         Visit visit = new Visit(request);
-        // A request joins `visits` before it reads `reserved`, and takeIfIdle does the reverse, so one of the two
-        // always waits.
+        // Register the request in `visits` first, and only then read `reserved`. `takeIfIdle` sets `reserved` first,
+        // and only then reads `visits`. If a request and a move start at the same time, at least one of the two threads
+        // therefore sees the other and waits.
         visits.add(visit);
         while (visit.ids.contains(reserved)) {
             visits.remove(visit);
@@ -92,14 +97,18 @@ final class RedisImport {
         return SessionIds.all(request).stream().anyMatch(taken::contains);
     }
 
-    /** Forgets an imported session that has moved back into Redis, so that its key no longer counts as stale. */
+    /**
+     * Call this when an imported session has moved back into Redis. Otherwise its new key in Redis would be mistaken
+     * for a stale copy.
+     */
     void forget(String id) {
         taken.remove(id);
     }
 
     /**
-     * Resets the import. Called once the kit has ended the move by removing its MoveOrder, because the other slot can
-     * then no longer confirm a deletion.
+     * Forgets the imported IDs, and discards any session whose deletion is unconfirmed. Called once the kit has ended
+     * the move by removing the MoveOrder file. Requests to the other slot need the port and the secret from that file,
+     * so the deletion can no longer be retried.
      */
     void endMove() {
         inDoubt = null;
@@ -107,8 +116,10 @@ final class RedisImport {
     }
 
     /**
-     * Imports the sessions that the kit has listed, if the kit's MoveOrder names the phase `take`. Call this repeatedly
-     * in the other phases too, so that an unconfirmed deletion is still retried.
+     * Carries out `order`, the kit's command to move sessions. In the phase `take`, this method imports the sessions
+     * that the kit has listed, and reports the progress to the kit.
+     *
+     * <p>Call this method repeatedly in every phase, because it also retries a deletion that Redis has not confirmed.
      */
     void follow(MoveOrder order, boolean isNewAttempt) throws IOException {
         retryUnconfirmedDeletion(order);
@@ -117,8 +128,8 @@ final class RedisImport {
         }
         if (isNewAttempt) {
             pending = MoveOrder.readSessionIds(slot);
-            // Requests that are open now may still create a session that the kit's list lacks. So the move is reported
-            // as unfinished until these requests have ended.
+            // Remember the requests that are open now, and report the move as unfinished until they have ended. Such a
+            // request may still create a session in Redis, which would be missing from the kit's list.
             visitsBeforeList = new HashSet<>(visits);
             moved = 0;
             retryAt = System.nanoTime();
@@ -186,7 +197,7 @@ final class RedisImport {
         }
         slot.heap.requireBesidesReserve((long) exported.body.length * RedisExport.HEAP_BYTES_PER_BYTE);
         MovingSession session = MovingSession.read(new ByteArrayInputStream(exported.body), slot, manager.getContext().getLoader().getClassLoader());
-        // The answer is NO if the session has ended since its export.
+        // Delete the session from Redis. The reply is NO if the session has ended since it was exported above.
         String answer = release(order, id);
         if (answer.equals(DONE)) {
             add(session);

@@ -27,15 +27,21 @@ final class Replica {
     final boolean isCopy;
     // Whether this JVM has loaded the session, or a change to it, from the other JVM.
     volatile boolean hasArrived;
-    // Present if the session shares a mutable object with another session. Only `Sharing.writeAll` can detect that,
-    // because it compares all sessions.
+    // The problem to report if this session shares a mutable object with another session; otherwise empty.
+    // `Sharing.writeAll` sets this field, because detecting a shared object requires comparing all sessions.
     volatile Optional<Obstacle> sharedObject = Optional.empty();
 
     private final Slot slot;
     private volatile long version;
-    // Both maps have one entry per Part (a group of attributes that are serialized together), keyed by the attribute
-    // names. `stamps` has the part's version in the file, and reveals the other JVM's changes. `checksums` reveals this
-    // JVM's changes. The JVMs can't share checksums, because a copy may serialize to other bytes than the original.
+    // The next two maps describe the session at the last read or write of the file. Each map has one entry per Part (a
+    // group of attributes that are serialized together), keyed by the attribute names.
+    //
+    // `stamps` holds each part's version number. A different number in the file means that the other JVM has changed
+    // the part.
+    //
+    // `checksums` holds each part's checksum in this JVM. A different checksum at the next save means that this JVM has
+    // changed the part. Checksums can't be compared between JVMs, because an unchanged copy may serialize to different
+    // bytes than the original.
     private Map<List<String>, Long> stamps = Map.of();
     private Map<List<String>, Long> checksums = Map.of();
     private int timeout;
@@ -78,9 +84,10 @@ final class Replica {
     }
 
     /**
-     * Loads the attributes that the other JVM has changed, and returns whether the session is complete. If an attribute
-     * fails to load, this method throws and leaves the session unchanged. If `salvages` is true, it loads the remaining
-     * attributes instead, and returns false.
+     * Loads the attributes that the other JVM has changed, and returns whether the session is complete.
+     *
+     * <p>`salvages` decides what happens if an attribute fails to load. If `salvages` is false, this method throws and
+     * leaves the session unchanged. If it is true, this method loads the remaining attributes and returns false.
      */
     boolean load(Snapshot stored, boolean salvages) throws IOException {
         ClassLoader classes = session.getManager().getContext().getLoader().getClassLoader();
@@ -112,7 +119,10 @@ final class Replica {
         return isComplete;
     }
 
-    /** Advances the last access time, by reflection because Tomcat's only setter also changes the creation time. */
+    /**
+     * Advances the session's last access time to `time`. The fields are set by reflection, because Tomcat's only setter
+     * for them also changes the creation time.
+     */
     void noteAccess(long time) {
         if (time > session.getThisAccessedTimeInternal()) {
             for (String name : new String[] {"thisAccessedTime", "lastAccessedTime"}) {
