@@ -65,14 +65,14 @@ def restore_nginx(
     The kit's internal server block, which proxies to the app, normally remains enabled. Requests
     that nginx accepted before the reload may still need that block.
     """
-    files, kept, link = machine.files, f"{adoption.adopted}/nginx", adoption.own_site_link
-    if not files.exists(kept) and not files.exists(link):
+    files, originals, link = machine.files, f"{adoption.adopted}/nginx", adoption.own_site_link
+    if not files.exists(originals) and not files.exists(link):
         return
     with changing_nginx(machine, adoption.nginx_state):
         restore_original_files(machine, adoption.nginx_paths, revised)
         files.remove(f"{layout.state}/lb")
         machine.commands.require("systemctl", "reload-or-restart", "nginx")
-        files.remove(kept)
+        files.remove(originals)
 
 
 def stop_slots(machine: Machine, layout: Layout, adoption: Adoption) -> None:

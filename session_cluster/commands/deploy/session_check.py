@@ -48,13 +48,13 @@ def require_sessions(run: Run) -> None:
         raise RefusedError("\n".join([SESSION_LOST, *(f"    {e.reason}" for e in losses), advice]))
 
 
-def _acts_for_all(run: Run, member: Member) -> bool:
+def _is_executing_on_first_host(run: Run, member: Member) -> bool:
     return member == run.members[0] and run.stage == StateStage.Execute
 
 
 @step("Get a test session before Redis changes")
 def begin_before_redis(run: Run, member: Member) -> Commands:
-    if _acts_for_all(run, member):
+    if _is_executing_on_first_host(run, member):
         # Create test sessions before any change to Redis, even a change without a restart, because
         # a changed ACL can also make sessions unreachable.
         changes = planned_changes(run.redis) if run.command.installs_jar else []
@@ -67,7 +67,7 @@ def begin_before_redis(run: Run, member: Member) -> Commands:
 
 @step("Check that the test sessions have survived")
 def finish(run: Run, member: Member) -> Commands:
-    if _acts_for_all(run, member):
+    if _is_executing_on_first_host(run, member):
         try:
             require_sessions(run)
         except RefusedError as error:

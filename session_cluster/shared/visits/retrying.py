@@ -19,7 +19,7 @@ from session_cluster.shared.visits.walk import StepFailedError
 RETRY_SECONDS = 0.5
 # A failing check gets at least this many attempts, even if its timeout has expired. On a small,
 # busy host, the first request to a new JVM may use up the whole timeout and leave no time to retry.
-LEAST_ATTEMPTS = 3
+MIN_ATTEMPTS = 3
 # The retry interval while the app may still be starting. During that time, every error is retried,
 # including a rejected login. The longer interval means fewer failed logins, which could make the
 # app lock the test user's account.
@@ -63,7 +63,7 @@ def keep_trying(
         before_retry()
 
     trying = Retrying(
-        stop=stop_after_delay(seconds) & stop_after_attempt(LEAST_ATTEMPTS),
+        stop=stop_after_delay(seconds) & stop_after_attempt(MIN_ATTEMPTS),
         wait=wait_fixed(STARTING_RETRY_SECONDS if is_starting else RETRY_SECONDS),
         retry=retry_if_exception(
             lambda error: isinstance(error, StepFailedError) and (error.is_retryable or is_starting)

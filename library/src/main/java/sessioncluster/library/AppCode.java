@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 /** Distinguishes the app's classes from third-party classes, which usually handle their own serialization. */
 final class AppCode {
 
-    private static final Pattern STARTS_THE_APP = Pattern.compile("^(?!sessioncluster\\.|org\\.springframework\\.boot\\.)");
+    private static final Pattern NOT_KIT_OR_BOOT = Pattern.compile("^(?!sessioncluster\\.|org\\.springframework\\.boot\\.)");
 
     private final List<Class<?>> mainClasses = new CopyOnWriteArrayList<>();
     private final ClassValue<Shape> shapes = new ClassValue<>() {
@@ -27,7 +27,7 @@ final class AppCode {
     void addCaller() {
         StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
                 .walk(frames -> frames.map(StackWalker.StackFrame::getDeclaringClass)
-                        .filter(type -> !isJdk(type) && STARTS_THE_APP.matcher(type.getName()).find()).findFirst())
+                        .filter(type -> !isJdk(type) && NOT_KIT_OR_BOOT.matcher(type.getName()).find()).findFirst())
                 .ifPresent(this::add);
     }
 

@@ -97,14 +97,14 @@ final class Packing {
         this.values = values;
         classes = session.getManager().getContext().getLoader().getClassLoader();
         slot.singletons.update();
-        Map<String, Attempt> single = new HashMap<>();
+        Map<String, Attempt> attemptByName = new HashMap<>();
         values.keySet().forEach(name -> groups.put(name, new TreeSet<>(Set.of(name))));
         for (String name : values.keySet()) {
-            single.put(name, new Attempt(List.of(name)));
+            attemptByName.put(name, new Attempt(List.of(name)));
         }
         for (Set<String> group : new LinkedHashSet<>(groups.values())) {
             List<String> names = List.copyOf(group);
-            finish(names.size() == 1 ? single.get(names.get(0)) : new Attempt(names));
+            finish(names.size() == 1 ? attemptByName.get(names.get(0)) : new Attempt(names));
         }
         if (session.getPrincipal() != null) {
             obstacles.put(List.of(), Obstacle.containerLogin());

@@ -94,19 +94,19 @@ final class Replica {
         // The new attribute values. A null value removes the attribute.
         Map<String, Object> changes = new HashMap<>();
         stamps.keySet().forEach(names -> names.forEach(name -> changes.put(name, null)));
-        Map<List<String>, Long> agreed = new HashMap<>();
+        Map<List<String>, Long> syncedChecksums = new HashMap<>();
         List<SessionOutput.Skipped> skipped = new ArrayList<>();
         boolean isComplete = stored.obstacle.isEmpty();
         slot.singletons.update();
         for (Part part : stored.parts) {
             if (Long.valueOf(part.stamp).equals(stamps.get(part.names))) {
                 changes.keySet().removeAll(part.names);
-                agreed.put(part.names, checksums.get(part.names));
+                syncedChecksums.put(part.names, checksums.get(part.names));
             } else {
                 isComplete &= attempt(salvages, () -> skipped.addAll(part.unpack(slot, classes, changes)));
             }
         }
-        Map<String, Object> before = replace(changes, agreed);
+        Map<String, Object> before = replace(changes, syncedChecksums);
         try {
             isComplete &= attempt(salvages, () -> SessionInput.requireRestored(skipped));
         } catch (Obstacle incomplete) {
@@ -114,7 +114,7 @@ final class Replica {
             throw incomplete;
         }
         session.setMaxInactiveInterval(stored.timeout);
-        markInSyncWith(stored, agreed);
+        markInSyncWith(stored, syncedChecksums);
         hasArrived = true;
         return isComplete;
     }
@@ -173,13 +173,13 @@ final class Replica {
         return before;
     }
 
-    private void markInSyncWith(Snapshot snapshot, Map<List<String>, Long> agreed) {
+    private void markInSyncWith(Snapshot snapshot, Map<List<String>, Long> syncedChecksums) {
         version = snapshot.version;
         timeout = snapshot.timeout;
         writtenObstacle = snapshot.obstacle;
         stamps = new HashMap<>();
         snapshot.parts.forEach(part -> stamps.put(part.names, part.stamp));
-        checksums = agreed;
+        checksums = syncedChecksums;
         checksums.keySet().retainAll(stamps.keySet());
     }
 
