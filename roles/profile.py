@@ -1,14 +1,16 @@
 """The session profile: the kit's central setting, and what it means for nginx, the app and Redis.
 
 By default, a visitor's session exists in only one JVM. With several servers, either nginx must
-route the visitor back to that JVM, or the session must be stored outside the JVM:
+route the visitor back to that JVM, or the session must be stored outside the JVM. The table
+shows how each profile routes requests and stores sessions:
 
               nginx                     the app                          Redis
   sticky      ip_hash, then a cookie    Tomcat's sessions, in memory     not needed
   clustered   round robin               Spring Session                   has the sessions
   local       round robin               Tomcat's sessions, in memory     not needed
 
-`local` does neither, and loses sessions. It exists for comparison.
+`local` loses sessions, because a request may reach a JVM that lacks the visitor's session. This
+profile exists only for comparison.
 
 Changing `session_profile` is called a swap. All profiles use the same JAR with a different
 environment (templates/app/PROFILE.env.j2), so a swap is an ordinary rollout
@@ -21,7 +23,8 @@ environment (templates/app/PROFILE.env.j2), so a swap is an ordinary rollout
 3. In a swap to `clustered`, the old JVM sends its sessions to the new JVM, which saves them in
    Redis (roles/agent/slots/into_redis.py). The old cookies then work on every server.
    In a swap to `sticky`, each new JVM fetches a share of the sessions from Redis, through the old
-   JVM (roles/agent/slots/out_of_redis.py). nginx routes by the first character of the session ID.
+   JVM (roles/agent/slots/out_of_redis.py). The first character of a session's ID determines
+   which server gets the session, and nginx routes the visitor by the same character.
 4. The old slot stops when it has no session left.
 
 A profile therefore belongs to a slot, not to the site: during a swap, two profiles are in use.

@@ -9,8 +9,9 @@ from pathlib import Path
 # Matches the non-executable archives that Maven and Gradle create next to the app's JAR.
 BY_PRODUCT = re.compile(r"-(plain|sources|javadoc|tests)(?=\.[jw]ar$)|(?<=ar)\.original$")
 # Matches the version in a file name, such as 1.2-SNAPSHOT in shop-1.2-SNAPSHOT.jar. A version
-# starts with a number or a commit hash. The match extends to the file extension, because any suffix
-# may change with the next build. A digit that is part of a word, as in shop-2fa.jar, doesn't match.
+# usually starts with a number or a commit hash. Everything from there to the file extension counts
+# as the version, because any of it may change with the next build. A word that merely contains a
+# digit, such as 2fa in shop-2fa.jar, is not a version.
 VERSION = re.compile(
     r"(?<=[-_.])(?:(?:v|r|b|rc|build)?\d+|\d+\.\d\w*|\d{6}\w*|g?(?=[a-f]*\d)[\da-f]{7,40}"
     r"|[a-f]{7,8}|SNAPSHOT)(?:[-_.+~][^/]*)?(?=\.[jw]ar$)|(?<=[a-z])\d+\.\d[^/]*(?=\.[jw]ar$)",
@@ -76,7 +77,7 @@ def for_any_version(jar: Path) -> Path:
 
 
 def _classifier(jar: Path) -> str:
-    """Return the end of a name that is the same for each build, such as "-exec"."""
+    """Return the classifier at the end of the JAR's name, such as "-exec", or ""."""
     if known := CLASSIFIER.search(jar.stem):
         return known[0]
     # An unknown suffix is a classifier if the folder also has the same JAR without that suffix.

@@ -30,9 +30,9 @@ class AppPaths(SitePaths):
     app_state = AppPath("/var/lib/{app}")
     app_logs = AppPath("/var/log/{app}")
     app_cache = AppPath("/var/cache/{app}")
-    # The next three paths are prefixes, to which @blue or @green is appended. `app_temporary` is
-    # mounted as a slot's /tmp. Its parent folder belongs to root, so that the app can't put a
-    # symlink in the place of `app_temporary`.
+    # The next three paths are prefixes, to which @blue or @green is appended. The folder
+    # `app_temporary` is mounted as a slot's /tmp. The app can't replace this folder with a symlink,
+    # because the parent folder belongs to root.
     app_temporary = AppPath("/var/cache/session-cluster/{app}")
     saved_sessions = AppPath("/var/lib/session-cluster-sessions/{app}")
     slot_runtime = AppPath("/run/session-cluster-{app}")
@@ -49,7 +49,7 @@ class AppPaths(SitePaths):
     # The unit that records a checksum of a slot's configuration files when the slot starts. The kit
     # uses the checksum to detect files that have changed since.
     sum_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-sum@.service")
-    # The files that previous kit versions installed for both slots.
+    # Files that only previous kit versions installed. Both slots shared these files.
     earlier_shared_paths = AppPath(
         "/etc/{app}/slot.xml /etc/{app}/slot.properties "
         "/var/lib/session-cluster/{app}/supervisor.sh"
@@ -74,10 +74,10 @@ class AppPaths(SitePaths):
 
     @property
     def active_unit(self) -> str:
-        """A shell expression that expands to the name of the active slot's unit.
+        """A shell expression that expands to the active slot's unit, such as shop@blue.service.
 
-        If a kit version without slots has set up the host, the expression expands to the app's only
-        unit.
+        Early kit versions had no slots. On a host that such a version has set up, the expression
+        expands to the app's only unit, such as shop.service.
         """
         return f"{self.app_name}$(readlink {self.slots}/active | sed s/^/@/).service"
 

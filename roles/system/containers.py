@@ -20,9 +20,10 @@ def is_container(unit: str, command: str) -> bool:
 
 
 def published_ports(found: Found) -> tuple[str, ...]:
-    """Return the ports, such as 80/tcp, that NAT rules forward from other machines to containers.
+    """Return the host's ports, such as 80/tcp, that NAT rules forward to containers.
 
     Packets to these ports bypass both the host's listening sockets and the firewall's input chain.
+    Ports that are published only on a loopback address are left out.
     """
     rules = filter(None, map(PUBLISHED.search, found.get("container_rule", ())))
     ports = (

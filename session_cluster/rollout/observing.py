@@ -21,7 +21,8 @@ from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
 
-# Upper limit for the estimate of a new JVM's memory, used until a start has been measured.
+# The memory that a JVM is assumed to use right after its start, if no start has been measured yet.
+# If the running JVM uses less, its current usage is assumed instead.
 START_MB = 400
 # Memory to leave free for the host's other processes.
 RESERVE_MB = 128
@@ -44,11 +45,13 @@ class Observer:
         self.run.inspect_sessions(map(self.cluster.member, servers), self.run.decision.profile)
 
     def learn(self, obstacles: Mapping[str, str]) -> bool:
-        """Record what a failed step has shown about running a second JVM on some servers.
+        """Record which servers can run a second JVM, so that a failed step is retried another way.
 
-        `obstacles` maps a server's name to the reason why a second JVM can't run, or to "" if the
-        server should use a second JVM. This overrides what the function `objections` predicts.
-        Return False, and record nothing, unless the setting `restarts` is "auto".
+        `obstacles` maps a server's name to the reason why a second JVM can't run there. The value
+        "" means that the server should use a second JVM. These values replace the predictions of
+        the function `objections`.
+
+        Return whether the values were recorded, which requires the setting restarts = "auto".
         """
         if self.cluster.settings.restarts != "auto":
             return False
@@ -63,9 +66,9 @@ class Observer:
             lb.lb_installed != lb.lb_loaded or (cluster.settings.maintenance and not lb.maintenance)
             for lb in lbs
         ):
-            # nginx hasn't loaded its installed files, or must enter maintenance mode. Add an empty
-            # list of backends, so that the planner sees a difference and reloads nginx before the
-            # first restart.
+            # Force a reload of nginx before the first JVM restarts, because nginx hasn't loaded its
+            # installed files or must enter maintenance mode. The planner reloads nginx if any list
+            # in `loaded` differs from the desired backends, and an empty list always differs.
             loaded.append(())
         own_redis = () if cluster.settings.redis_address else cluster.redis
         in_redis = count_redis_sessions(cluster, self.facts)
@@ -89,7 +92,11 @@ class Observer:
         return Server(member.name, member.url_address, slots, obstacle, drawback)
 
     def _revision(self, member: Member, found: SlotFacts) -> str:
-        """Return a slot's revision; "" if the slot has the desired revision but must restart."""
+        """Return the revision that the planner should assume for a slot.
+
+        A slot may need a restart although it has the desired revision, for example to get new
+        passwords. Return "" in that case, so that the planner treats the slot as outdated.
+        """
         desired = self.run.decision.revision_of(member)
         if self.is_recovery or not self.run.command.revision:
             return found.revision
@@ -113,8 +120,8 @@ class Observer:
         for member in self.cluster.app:
             facts = self.facts(member)
             profiles = {each.name: each.profile for each in facts.revisions}
-            # `moved` is set from a server's update until the command finishes. So a server also
-            # counts as updated if an earlier, interrupted deploy has installed this revision.
+            # `facts.moved` means that a command has updated this server and hasn't finished. That
+            # command may be this deploy, or an earlier deploy that was interrupted.
             is_updated = facts.moved and facts.revision == self.run.decision.revision
             if is_updated and facts.previous and facts.previous in profiles:
                 revisions[member.name] = (facts.previous, profiles[facts.previous])
@@ -123,9 +130,10 @@ class Observer:
 
 def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:
     """Return a slot as the planner sees it."""
-    # `until` is the deadline from the setting `linger`, at which the host restarts a draining slot
-    # with the active release. `is_past` means that the host has handled the deadline. If the host
-    # has missed it, for example by being down, reset `until` so that the planner sets a new one.
+    # Detect a drain deadline that the host has missed, for example because it was down. At the time
+    # `until` (from the setting `linger`), the host should restart a draining slot with the active
+    # release and set `is_past`. A missed deadline is passed on as 0, so that the planner sets a new
+    # deadline.
     has_missed_linger = found.until < now and not found.is_past
     # A JVM that isn't listening yet, as in a crash loop, reports no session count. Treat the count
     # as 0 rather than as unknown.
@@ -169,10 +177,10 @@ def needed_mb(start_mb: int) -> int:
 
 
 def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[str, str]:
-    """Return two reasons not to start a second JVM on a server; each is "" if it doesn't apply.
+    """Return (obstacle, drawback), two kinds of reason not to start a second JVM on a server.
 
-    The first (`Server.obstacle`) rules a second JVM out. The second (`Server.drawback`) only makes
-    the planner prefer a restart in place, if that restart keeps all sessions.
+    An obstacle rules a second JVM out. A drawback makes the planner prefer to restart the existing
+    JVM, provided that the restart keeps all sessions. Each value is "" if there is no such reason.
     """
     active, draining = facts.slot("active"), facts.slot("draining")
     owners = {each.port: each.app for each in facts.neighbours}
@@ -193,9 +201,9 @@ def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[
     if facts.log_file:
         shared = f"two instances would share the log file {facts.log_file}"
         return "", f"{shared} (log to the console instead, or {SIDE_BY_SIDE_ADVICE})"
-    # Assume that the new JVM will grow as large as the old JVM. Unless the old JVM hands its
-    # sessions over to the new JVM, both keep running and either may grow further, so also reserve
-    # one full heap.
+    # Add the memory that is needed after the start. The new JVM is assumed to grow as large as the
+    # old JVM. If the old JVM can't hand its sessions over to the new JVM, it keeps running until
+    # they end. Either JVM may grow further during that time, so reserve one full heap as well.
     may_hand_over = settings.handover and settings.linger is None and profile.saves_sessions
     hands_over = may_hand_over and active.can_share and not active.reason_to_stay
     needed += max(0, active.mb - start) + (0 if hands_over else heap_mb(settings, facts.memory_mb))

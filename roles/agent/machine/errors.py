@@ -2,4 +2,4 @@
 
 
 class FailedError(Exception):
-    """Aborts an entry point. entry.py prints the message, and returns the exit code 1."""
+    """Aborts the kit's program on a host. entry.py prints the message and returns exit code 1."""

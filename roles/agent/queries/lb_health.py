@@ -60,8 +60,9 @@ def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> 
     entrance = Entrance(
         page.site_host, "127.0.0.1", page.visitor_port, page.has_tls, page.has_proxy_protocol
     )
-    # Mark the request so that the analysis of the access log skips it. If nginx still uses the log
-    # format of a previous kit version, the request ID is the only logged field that can do this.
+    # Mark the request as a health check, so that the analysis of the access log skips it. The mark
+    # is a fixed request ID, because nginx may still use the log format of a previous kit version.
+    # That format has no other field that could carry the mark.
     mark = ("--header", f"X-Request-ID: {HEALTH_CHECK.decode()}")
     for _ in range(2):
         response = send(
@@ -72,7 +73,8 @@ def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> 
         )
         if response.is_from_app or (in_maintenance and response.status == 503):
             return ""
-    # A host set up by a previous kit version may lack curl, which must not look like an outage.
+    # Report no failure if curl, which sends the requests, is missing. A host that a previous kit
+    # version has set up may lack curl although the site works.
     if not machine.commands.succeeds("curl", "--version"):
         return ""
     return str(response.status) if response.status > TIMED_OUT else "000"

@@ -12,9 +12,9 @@ from roles.agent.slots.slot import HostSlot
 
 # A generous timeout, so that a busy server isn't mistaken for a dead one.
 PROBE_SECONDS = 10
-# How long to retry after an unexpected status below 500, such as 404. Spring opens its port only
-# when the app has started, so waiting longer rarely changes such a status. The retries allow for
-# apps that serve a placeholder page during their start.
+# How long to retry after an unexpected status below 500, such as 404. The time is short because
+# such a status rarely changes, as Spring opens its port only when the app has started. A few
+# retries are still needed, because some apps serve a placeholder page at first.
 FINAL_SECONDS = 3
 OF_ACTUATOR = "/health/readiness"
 READY, NOT_READY = ProbeResponse(200), ProbeResponse(503)
@@ -30,20 +30,20 @@ class Readiness(NamedTuple):
 
 
 def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) -> ProbeResponse:
-    """Return the response that determines readiness, normally `answer` from the readiness URL.
+    """Return the response that determines whether the app is ready.
 
-    The default readiness URL is useless if the app has no Actuator, or requires a login for it. For
-    such an app, return 200 or 503 according to the readiness that the kit's Java library reports
-    from inside the app.
+    Normally this is `answer`, the response from the readiness URL. But the default readiness URL is
+    an Actuator endpoint, which may be missing or require a login. In that case, fall back to the
+    readiness that the kit's Java library reports from inside the app, as a status of 200 or 503.
     """
     app, environment = read_description(files, slot), files.text(slot.environment)
     default = comment_in(environment, "Actuator") + OF_ACTUATOR
     if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
         return answer
     is_guarded = answer.is_from_app and answer.status != 200
-    # If the app has Actuator, use the library's report only if Actuator is at the expected URL and
-    # has rejected the request. nginx hides only the expected URL from visitors. An Actuator at
-    # another URL could be public, so the library's report must not let such an app pass.
+    # An app with Actuator gets the fallback only if Actuator is at the requested URL and has
+    # rejected the request. If Actuator is at another URL, the check is meant to fail. nginx blocks
+    # only the expected URL, so visitors might be able to reach that Actuator.
     if app.actuator and not (is_guarded and url.endswith(app.actuator + OF_ACTUATOR)):
         return answer
     return READY if app.is_ready else NOT_READY

@@ -22,7 +22,11 @@ ROLLBACK_ACTIONS = {"start_old": start_old_apps, "stop_slots": stop_slots}
 
 
 class AdoptionOrder(NamedTuple):
-    """An action, and the files of the guard service, which rolls back if the deploy dies."""
+    """The action to carry out, and its inputs.
+
+    The guard_* fields describe the guard service. This service runs on the host, and restores the
+    hand-made site if the deploy dies.
+    """
 
     action: str
     lock_id: str
@@ -30,8 +34,9 @@ class AdoptionOrder(NamedTuple):
     guard_program: str
     guard_unit_file: str
     guard_unit_text: str
-    # For the action "restore_nginx": a JSON object that maps paths of nginx files to the content to
-    # write instead of the original. The content is decoded as Latin-1, which preserves every byte.
+    # A JSON object that maps paths of nginx files to their content. The action "restore_nginx"
+    # writes this content instead of restoring the file as it was before the adoption. JSON can't
+    # hold bytes, so each byte is represented by its Latin-1 character.
     revised_files: str
 
 

@@ -28,9 +28,9 @@ KEEPS_DEFINITIONS = re.compile(
     r"(?:INSERT|UPDATE|DELETE|SELECT|COMMENT|GRANT|CREATE (?:FULLTEXT )?INDEX)\b", re.IGNORECASE
 )
 READS_TABLE = re.compile(r"CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER|UNIQUE INDEX) ", re.IGNORECASE)
-# Matches a clause that defines a key or constraint, such as `UNIQUE KEY k (title)`. Group 1 omits
-# the column list, so that `definition` doesn't mistake the clause for the definition of the column
-# title.
+# Matches a clause that defines a key or constraint, such as `UNIQUE KEY k (email)`. Group 1 is the
+# text before the column list. `MigrationHistory.definition` searches only that text. Otherwise, it
+# would mistake the example for the definition of the column `email`.
 KEY = re.compile(r"^((?:ADD )?(?:CONSTRAINT|INDEX|KEY|UNIQUE|FOREIGN)\b[^(]*).*", re.IGNORECASE)
 DEFINES = re.compile(rf"^(?:(?:ADD|MODIFY)(?: COLUMN)?|CHANGE(?: COLUMN)? {PART}) ", re.IGNORECASE)
 UNIQUE = re.compile(
@@ -58,8 +58,8 @@ def _with_schemas(migration: Migration) -> Iterator[tuple[str, str]]:
 class MigrationHistory:
     """The migrations that have already been applied, oldest first.
 
-    `repeated` are pending migrations that have run before with a different text. The old text is
-    unknown, so any object that the new text names may exist already.
+    `repeated` lists the migrations that will run again because their SQL has changed. The SQL of
+    their earlier run is unknown, so any object that the new SQL names may already exist.
     """
 
     def __init__(self, migrations: Sequence[Migration], repeated: Sequence[Migration]) -> None:
@@ -106,10 +106,10 @@ class MigrationHistory:
         return set(re.findall(r"\w+", name.rpartition(".")[2])) <= self._words
 
     def may_have(self, name: str) -> bool:
-        """Return whether an object of that name may exist.
+        """Return whether a database object of that name may exist.
 
-        The object may exist if the applied migrations mention its name. It may also exist if they
-        never use the current schema, because the content of that schema is then unknown.
+        Normally, this is true only if the migrations mention the name. But if no applied migration
+        has used the current schema, the schema's content is unknown and any object may exist.
         """
         if self.schema != DEFAULT_SCHEMA and self.schema not in self._schemas:
             return True
@@ -130,8 +130,9 @@ class MigrationHistory:
     def about(self, name: str) -> Iterator[str]:
         """Yield the statements that may define or alter the named object, newest first.
 
-        The search stops where the history becomes uncertain: at a migration without SQL text, or at
-        a matching statement that may have been skipped or may belong to another schema.
+        The search stops at the first change whose effect is unknown, because older statements may
+        no longer describe the object. A migration without SQL text is such a change. So is a
+        matching statement that may have been skipped, or that may apply to another schema.
         """
         word = _whole_word_pattern(name)
         for each in reversed(self._migrations):

@@ -22,13 +22,14 @@ ineffective_options() {
     printf '%s' "$sshd_text" | sed -n '/^[A-Z]/s/^[^ ]*/\L&/p' | grep -vxFf "$work/options" || true
 }
 
-# Prints configuration files that were changed since sshd last read them. A reload for the baseline would load
-# these untested changes too, and the host could not revert them.
+# Prints the sshd configuration files that have changed since sshd last read them. Installing the baseline reloads sshd,
+# which would activate these untested changes too. If they broke SSH logins, reverting the baseline would not restore
+# access.
 unloaded_files() {
-    # An sshd that isn't running (socket activation) reads the current files at the next connection anyway.
+    # Print nothing if sshd isn't running (socket activation). The next connection loads the current files anyway.
     systemctl is-active --quiet ssh || return 0
-    # systemd truncates this timestamp to whole seconds, so a file written just before sshd loaded it could look newer.
-    # The find command adds one second to prevent that.
+    # The time at which sshd last started or reloaded. systemd truncates the time to whole seconds, so a file written
+    # just before a reload could look newer than the reload. The find command therefore adds one second.
     since=$(TZ=UTC systemctl show -p StateChangeTimestamp --value ssh)
     find /etc/ssh/sshd_config /etc/ssh/sshd_config.d -type f ! -path "$sshd_baseline" \
         -newermt "1 second $since" 2>/dev/null || true

@@ -36,7 +36,7 @@ from roles.engine.ssh.transport import ProxyError, open_socket
 # connection attempt. The message is copied to `ADVICE` when pyinfra stops retrying, so a host with
 # `ADVICE` is unreachable.
 ADVICE, LAST_ADVICE = "session_cluster_connection_advice", "session_cluster_last_advice"
-# The entries of ssh_paramiko_connect_kwargs that override one of pyinfra's settings.
+# Maps a key of ssh_paramiko_connect_kwargs to the pyinfra setting that the key overrides.
 SETTING_OF_OPTION = {
     "username": "ssh_user",
     "port": "ssh_port",
@@ -45,7 +45,8 @@ SETTING_OF_OPTION = {
     "allow_agent": "ssh_allow_agent",
     "look_for_keys": "ssh_look_for_keys",
 }
-# If ssh_paramiko_connect_kwargs has one of these entries, paramiko's own authentication is used.
+# The keys of ssh_paramiko_connect_kwargs that supply credentials. If any of them is set, paramiko's
+# built-in authentication replaces the kit's `Authentication` class.
 OWN_CREDENTIALS = ("pkey", "key_filename", "gss_auth", "gss_kex")
 ADDRESS_SETTINGS = "ssh_hostname and ssh_port in the inventory"
 
@@ -62,8 +63,9 @@ def connect(host: Host, data: Mapping[str, Any]) -> SSHClient:
     try:
         return _connect(host, route, data)
     except (ConnectError, SSHException, EOFError):
-        # Retry once if the user was prompted meanwhile. A prompt blocks all connections of this
-        # process, so the attempt may have timed out while the user was typing.
+        # Retry once if the user was prompted during the attempt, for example for a passphrase. A
+        # prompt blocks all connections of this process, so the attempt may have timed out while the
+        # user was typing.
         if PROMPTS.times_asked == times_asked:
             raise
     return _connect(host, route, data)

@@ -1,7 +1,9 @@
 # shellcheck shell=sh
-# Runs on a load balancer that may be about to take over the virtual address. For a limited time (`seconds`), the host
-# forwards the packets of existing connections to the previous holder of the address. The rule recognises such a packet
-# by two properties: it has no SYN flag, and on this host it matches a listening socket but no connection.
+# Keeps existing connections alive while the virtual address moves to another load balancer.
+#
+# Runs on each load balancer that may take over the address. For a limited time (`seconds`), an nftables rule forwards
+# the packets of existing connections to the previous holder of the address. A packet is forwarded if it has no SYN flag
+# and matches only a listening socket on this host. Without the rule, this host would reset the connection.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

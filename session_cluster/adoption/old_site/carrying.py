@@ -62,8 +62,9 @@ PLAIN_OPTION = re.compile(r"[\w@%+=:;,./*-]+")
 OPTIONS_FILE = "jvm.options"
 IN_OPTIONS_FILE = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
 DISTRIBUTIONS_JAVA = re.compile(r"/usr/lib/jvm/java-\d+-openjdk-\w+/bin/java")
-# Options of the old app's systemd unit that need no "Not carried over" note. Either the kit's unit
-# has an equivalent, or the kit copies the option's effect, such as the umask, from the old process.
+# Matches the options of the old app's systemd unit that aren't reported as "Not carried over". The
+# kit's unit has an equivalent for most of these options. For the rest, such as UMask, the kit reads
+# the effective value from the old process.
 UNIT_OPTIONS = re.compile(
     r"Description|Documentation|After|Wants|WantedBy|Type|User|Group|WorkingDirectory|ExecStart"
     r"|Environment(File)?|SuccessExitStatus|Restart(Sec)?|Standard\w+|SyslogIdentifier|LimitNOFILE"
@@ -99,8 +100,8 @@ def _is_secret(name: str, value: str) -> bool:
 def free_ports(taken: Iterable[int], start: int) -> Iterator[int]:
     """Yield the ports that the new app could use.
 
-    An app server runs two JVMs during a release. The second JVM's port is derived from the first
-    JVM's port, so both ports must be free.
+    During a deploy, an app server runs two JVMs. The second JVM listens on `second_port_of(port)`,
+    so a port is yielded only if that second port is free too.
     """
     used = set(taken)
     return (p for p in count(max(start, 8080)) if used.isdisjoint((p, second_port_of(p))))
@@ -128,9 +129,9 @@ def carry_over(
     _carry_config_locations(started, configuration)
     _carry_from_files(carried, started, files, configuration, defaults)
     _carry_defaults(carried, configuration, has_both_schemes)
-    # The old app's arguments become the setting `spring_properties`, which has a lower precedence
-    # than environment variables and -D options. Remove the variables and options for the same
-    # properties, so that the arguments' values still win.
+    # Remove each environment variable and -D option that a command-line argument overrides. The
+    # arguments move to the setting `spring_properties`, which has a lower precedence than variables
+    # and options. An overridden value would otherwise take effect in the new app.
     started.remove_overridden()
     _carry_properties(carried, started)
     _carry_options(carried, started, defaults.paths.app_files_folder)
@@ -206,8 +207,8 @@ def _carry_redis(
 def _carry_config_locations(started: LaunchConfiguration, configuration: Configuration) -> None:
     """Turn properties such as spring.config.location into -D options of the JVM.
 
-    Spring needs these properties before it loads any configuration file. They can't go into the
-    setting `spring_properties`, which itself becomes such a file.
+    These properties tell Spring which configuration files to load. The setting `spring_properties`
+    is itself deployed as a configuration file, so Spring would read them too late from there.
     """
     steering = {
         name: configuration.value(name)
@@ -215,8 +216,9 @@ def _carry_config_locations(started: LaunchConfiguration, configuration: Configu
         if canonical(name) in started.names
     }
     started.remove(steering)
-    # The kit needs spring.config.additional-location for its own file. So append the app's
-    # additional locations to spring.config.location, which preserves their precedence.
+    # Append the app's additional locations to spring.config.location, because the kit uses
+    # spring.config.additional-location for its own file. At the end of the list, the additional
+    # locations still override the app's other locations.
     if more := steering.pop(MORE_LOCATIONS, ""):
         steering[LOCATION] = f"{steering.get(LOCATION) or DEFAULT_LOCATIONS},{more}"
     started.options += (f"-D{name}={value}" for name, value in steering.items())
@@ -229,10 +231,10 @@ def _carry_from_files(
     configuration: Configuration,
     defaults: AppSettings,
 ) -> None:
-    """Copy the properties that the kit needs from the app's configuration files on the host.
+    """Copy some properties from the app's configuration files on the host to the kit's settings.
 
-    The kit needs the properties that it checks or would override. A deploy doesn't read the app's
-    files on the host, so these values must be in the kit's settings.
+    A deploy doesn't read those files, so two kinds of property need a copy. The first kind is read
+    by the kit's checks. The second kind would otherwise be overridden by a default of the kit.
     """
     of_the_kit = {*plain_names(defaults, True, ()), canonical(ADDRESS)}
     on_host = [each for each in configuration.in_order if each.source.startswith("/")]
@@ -261,7 +263,11 @@ def _carry_from_files(
 
 
 def _carry_defaults(carried: Carried, configuration: Configuration, has_both_schemes: bool) -> None:
-    """Preserve the Spring defaults that the kit would override, or add a note on the change."""
+    """Handle the properties for which the kit and Spring have different defaults.
+
+    Forwarded headers keep their old behaviour. So does the cookie's Secure attribute, if visitors
+    use both HTTP and HTTPS. SameSite gets the kit's default, with a note for the operator.
+    """
     if not configuration.value(FORWARDING):
         carried.properties[FORWARDING] = "none"
     if has_both_schemes:
@@ -280,7 +286,8 @@ def _carry_properties(carried: Carried, started: LaunchConfiguration) -> None:
     for given in (variables, started.arguments):
         for name, value in given.items():
             if canonical(name) == EXCLUDE:
-                # session_profile determines whether Redis's auto-configurations are excluded.
+                # Remove the Redis classes from the app's list of excluded auto-configurations. The
+                # kit excludes these classes itself if session_profile requires that.
                 value = ",".join(c for c in value.split(",") if c not in REDIS_AUTO_CONFIGURATIONS)
             if _is_managed_by_kit(name) or (canonical(name) == EXCLUDE and not value):
                 continue

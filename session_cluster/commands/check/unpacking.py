@@ -41,8 +41,9 @@ def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
     path = os.pathsep.join(map(str, [app, classes, *(app / name for name in names)]))
     return [
         f"-javaagent:{_build_probe(artifact, folder, path)}",
-        # Load the kit's Java library as a deploy does. The library saves session attributes that
-        # were changed in place, and logs the test visitors out.
+        # Load the kit's Java library into the app, as a deploy does. The library saves session
+        # attributes that the app has modified without calling setAttribute. It also logs the
+        # check's test visitors out.
         f"-javaagent:{LIBRARY / 'loader.jar'}",
         f"-Dprobe.classes={classes}",
         f"-Dprobe.package={main[1].rpartition('.')[0]}",

@@ -19,10 +19,11 @@ from session_cluster.shared.visits.visitor import Visitor
 # How long keepalived stays stopped: long enough for another load balancer to take the virtual IP.
 STOPPED_SECONDS = 3
 # Extra time to wait for a Redis failover, in case a Sentinel is in TILT mode. A Sentinel enters
-# that mode after its process has stalled, and then starts no failover for this long.
+# that mode after its process has stalled, and then starts no failover for 30 seconds.
 TILT_SECONDS = 30
-# How long to wait for a new Redis primary, as a multiple of Sentinel's failover-timeout. This
-# allows three elections, because Sentinels wait for two timeouts after a tie.
+# How long to wait for a new Redis primary, as a multiple of Sentinel's failover-timeout. After a
+# tied election, the Sentinels wait for twice that timeout before they vote again. A factor of 5
+# therefore covers two ties and a third election.
 ELECTION_TIMEOUTS = 5
 
 

@@ -92,7 +92,9 @@ def _valid_variable_or_none(name: str) -> None:
 def _site_settings(url: str, user: str, variable: str, others: list[str]) -> dict[str, object]:
     """Return the settings that connect the app to the site's database.
 
-    `others` names further URL properties in the JAR, such as spring.flyway.url, to override too.
+    `variable` is the name of the environment variable with the password. `others` lists further
+    database URL properties in the JAR, such as spring.flyway.url. The returned settings point these
+    properties at the site's database too.
     """
     environment = {
         "SPRING_DATASOURCE_URL": url,

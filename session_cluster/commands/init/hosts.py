@@ -57,9 +57,11 @@ class NamedHosts:
         self.groups: dict[str, list[str]] = {}
 
     def ask(self, answers: Answers, uses_redis: bool) -> None:
-        """Prompt for a single list of hosts, or for one list per role.
+        """Prompt for the hosts, and assign them to the groups lb, app and redis.
 
-        The options --lb, --app and --redis take precedence over the single list.
+        The user enters either one list per group or a single list. With a single list, every host
+        is an app server, and the first host also runs nginx and, if needed, Redis. The options
+        --lb, --app and --redis each override this assignment for their group.
         """
         names = []
         if answers.is_given("host") or not any(map(answers.is_given, QUESTIONS)):
@@ -123,7 +125,11 @@ def _read_host(text: str, known: Iterable[Host]) -> Host:
 
 
 def _address(destination: str, port: int | None) -> str:
-    """Return the IP address that ssh connects to; "" if the address must be read on the host."""
+    """Return the IP address that ssh connects to.
+
+    Return "" if this machine can't determine an address that other hosts can use, as may happen
+    behind a jump host. The address must then be read on the host itself.
+    """
     route = read_route(destination, {"ssh_port": port})
     is_direct = not route.proxy_command
     try:
@@ -136,8 +142,9 @@ def _address(destination: str, port: int | None) -> str:
                 "configuration knows."
             ) from None
     except ValueError as error:
-        # Other hosts can't reach this address (127.0.0.1, for example). Accept the host anyway if
-        # SSH uses a proxy, or a non-standard port, which may be forwarded to a VM.
+        # Other hosts can't reach this address (127.0.0.1, for example). That is an error only for a
+        # direct connection to port 22. A proxy or a forwarded port can lead to another machine,
+        # such as a VM, which has a usable address of its own.
         if is_direct and route.port == SSH_PORT:
             raise RefusedError(
                 f"The address of {destination} is {error}: write the one that other hosts use."

@@ -37,7 +37,8 @@ class ReturningResults:
 
     survived: set[str] = field(default_factory=set)
     lost: set[str] = field(default_factory=set)
-    # Whether a session worked right after the cutover, even if it was lost later.
+    # Whether any test session still worked right after nginx had switched to the new JVMs (the
+    # cutover). This remains true if the session is lost later.
     has_passed_cutover: bool = False
     # Maps a session's place (Redis or a JVM) to the reason why the session wasn't fully checked.
     # The key "" means the whole site.
@@ -60,11 +61,12 @@ class RunRecord:
     releases: list[tuple[float, str, str]] = field(default_factory=list)
     # The number of sessions that each restart, stop or crash has ended; None is an unknown number.
     lost_sessions: list[int | None] = field(default_factory=list)
-    # The number of sessions that each candidate lost at its start. The loss counts only once the
-    # candidate passes its health checks. Otherwise, the previous release loads the saved sessions
-    # again.
+    # The number of sessions that each candidate lost at its start. These losses are provisional
+    # until the candidate passes its health checks. If the candidate fails them, the previous
+    # release restarts and loads the saved sessions again.
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
-    # Whether the run has stopped the last slot that served the sessions in Redis.
+    # Whether the run has stopped the last slot that used Redis for sessions. If so, the report
+    # counts the sessions that remain in Redis as ended.
     has_left_redis: bool = False
     # The number of sessions that were moved to a new JVM, or into or out of Redis. The key is a
     # server, such as "app1", or a draining slot, such as "app1 (blue)".
@@ -90,7 +92,7 @@ class RunRecord:
     # pages that began to reject requests.
     has_crashed: bool = False
     refusing: list[str] = field(default_factory=list)
-    # Whether the run has tried to start a JVM, which may have migrated the database.
+    # Whether the run has tried to start a JVM. Even a failed start may have migrated the database.
     started: bool = False
     # The outcome of each database migration, by host and migration name.
     migrations: dict[tuple[str, str], str] = field(default_factory=dict)

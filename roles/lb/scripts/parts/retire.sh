@@ -6,7 +6,8 @@ has_lb() {
         [ -e "$certificate_file" ] || [ -e "$renewal_file" ]
 }
 
-# Prints the files of the kit's default servers for the ports on which no other site listens.
+# Prints the default_server files that are no longer needed. The kit has one such file per port. A file is needed as
+# long as another site listens on its port.
 unused_defaults() {
     for file in $nginx_default_files; do
         [ -e "$file" ] || continue
@@ -35,8 +36,9 @@ print_lb() {
         say "serves nginx's site $app_name: it has answered requests within the last minute"
     fi
     say "delete nginx's site $app_name"
-    # The kit must check the operator's server blocks (the setting nginx_site) for other sites before it deletes them.
-    # Print that file explicitly, because `nginx -T` prints nothing if the configuration is broken.
+    # Print the nginx configuration, including the file with the operator's own server blocks (the setting nginx_site).
+    # That file will be deleted, so the kit first checks whether it also defines other sites. The file is appended
+    # separately, because `nginx -T` prints nothing if the configuration is broken.
     [ ! -e "$own_site_link" ] || say "nginx_files $({
         nginx -T 2>/dev/null || true
         echo "# configuration file $own_site_link:"

@@ -2,8 +2,8 @@
 # Queries apt for a host's available updates, and for the reasons why some updates are skipped.
 unpinned="-o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o APT::Default-Release="
 with_phased="-o APT::Get::Always-Include-Phased-Updates=true"
-# Without --mark-auto, `apt-get install` could mark the named packages as manually installed. With the option, an
-# installed package keeps its current mark, whether automatic or manual.
+# The apt-get arguments that update the named packages. Despite its name, --mark-auto leaves an installed package marked
+# as it was, whether automatic or manual. Without the option, apt could mark the package as manually installed.
 updating="install --only-upgrade --mark-auto --no-remove --no-install-recommends"
 
 half_installed() {
@@ -16,9 +16,9 @@ upgradable() { # upgradable OPTION...
     apt-mark "$@" showauto '?upgradable' && apt-mark "$@" showmanual '?upgradable'
 }
 
-# Prints the packages that have a security fix, even if another source offers a still newer version. To find them, apt
-# is given only the package lists of the security sources. An apt search pattern can't select these packages, because
-# patterns can neither match a source's label nor compare versions.
+# Prints the packages that have a pending security fix. apt is given only the package lists of the security sources, so
+# that a still newer version from another source doesn't hide a fix. An apt search pattern can't replace this method,
+# because patterns can neither match the label of a source nor compare versions.
 with_security_fix() {
     # shellcheck disable=SC2016
     lists=$(apt-get indextargets --format '$(FILENAME) $(LABEL) $(SUITE) $(CODENAME)' 'Created-By: Packages') || return
@@ -68,7 +68,8 @@ print_updates() {
     else
         left=$(with_security_fix)
         [ -d "$work/lists" ] || say "lacks_security_source yes"
-        # Include phased updates, so that the phasing of a later version doesn't delay a security fix.
+        # Include phased updates, which Ubuntu releases to only some machines at first. The newest version of a package
+        # may be phased. apt would then skip the package, and its security fix would be delayed.
         try_upgrade $with_phased
         # Simulate the installation to find the dependencies that the fixes also update. They belong in the plan,
         # because updating a dependency can restart a service too.
@@ -77,8 +78,9 @@ print_updates() {
     print_each update "$possible"
     say "$simulated" | sed -nE "s/^Inst $redis_server [^(]*\(([0-9]+:)?([0-9]+\.[0-9]+).*/redis_version \2/p"
 
-    # Lift one restriction at a time to find why each remaining update is skipped. This also classifies the updates that
-    # only depend on a phased, held or pinned package.
+    # Find out why apt skips each remaining update. Repeat the simulation with one more restriction lifted each time
+    # (phasing, holds, pins), and report the restriction that blocked the update. This also works if the restriction
+    # applies to a dependency rather than to the package itself.
     take "$(apt-mark showhold)"
     print_each on_hold "$taken"
     blame phased $with_phased

@@ -21,12 +21,14 @@ import org.apache.coyote.Response;
 import org.apache.tomcat.util.http.MimeHeaders;
 
 /**
- * Proxies one request to the other JVM on this server, and streams the response back. It implements HTTP itself,
- * because the JDK's clients would replace the Host header, and the library can't add a third-party client to the app.
+ * Proxies one request to the app's other JVM on the same server, and streams the response back.
+ *
+ * <p>This class implements HTTP itself, because the JDK's clients would replace the Host header. A third-party client
+ * isn't an option, because this code runs inside the app and can't add dependencies to it.
  */
 final class Forwarding {
 
-    // The name of the Tomcat request note that marks a forwarded request whose response is a server-sent event stream.
+    // The key for Tomcat's Request.setNote. The note is set if the response is a stream of server-sent events.
     static final String EVENT_STREAM_NOTE = "session-cluster.event-stream";
 
     private static final Set<String> HOP_BY_HOP_HEADERS = Set.of("connection", "keep-alive", "transfer-encoding", "expect");
@@ -55,8 +57,8 @@ final class Forwarding {
     }
 
     /**
-     * Returns an interruptible socket. Tomcat interrupts its threads at shutdown and waits for them, but a plain socket
-     * ignores interrupts.
+     * Returns an interruptible socket. At shutdown, Tomcat interrupts its threads and waits for them to end. A thread
+     * that is blocked on a plain socket would ignore the interrupt, and so delay the shutdown.
      */
     static Socket newSocket() throws IOException {
         return SocketChannel.open().socket();
@@ -71,9 +73,9 @@ final class Forwarding {
         try {
             send(mark);
         } catch (IOException cutOff) {
-            // Sending has failed for one of two reasons. The other JVM may have responded without reading the body, so
-            // its response is still read below. Or the visitor has disconnected, and shutting down the output tells the
-            // other JVM not to wait for the rest of the body.
+            // Close only the sending side of the socket. If the visitor has disconnected during an upload, this stops
+            // the other JVM from waiting for the rest of the body. Sending can also fail because the other JVM has
+            // responded without reading the body, so the response is still read below.
             Tasks.attempt("end a forwarded request", () -> {
                 if (!socket.isClosed()) {
                     socket.shutdownOutput();
@@ -136,7 +138,7 @@ final class Forwarding {
             if (header[0].equalsIgnoreCase("content-length")) {
                 response.setContentLength(Long.parseLong(header[1]));
             } else if (isPassedOn(header[0])) {
-                // Tomcat's addHeader would rewrite the content type.
+                // Add the header directly, because Tomcat's Response.addHeader would rewrite a Content-Type value.
                 response.getMimeHeaders().addValue(header[0]).setString(header[1]);
             }
         }
@@ -164,8 +166,9 @@ final class Forwarding {
 
     private void openTunnel() throws IOException {
         response.setHeader("Connection", "upgrade");
-        // Flush before opening the tunnel, so that this method throws if the visitor has disconnected. Tomcat would
-        // never start a tunnel for that visitor, and nothing would close the socket to the other JVM.
+        // Flush first, so that this method throws if the visitor has disconnected. Once the tunnel is open, the tunnel
+        // is responsible for closing the socket to the other JVM. But Tomcat never starts the tunnel of a disconnected
+        // visitor, so the socket would leak.
         flushToVisitor();
         WebSocketTunnel.open(request, socket, in);
         isTunnel = true;
@@ -226,8 +229,8 @@ final class Forwarding {
     }
 
     /**
-     * Reads from the other JVM, and checks at each read timeout whether the visitor is still connected. While a
-     * response is idle, no failing write would reveal the disconnect.
+     * Reads from the other JVM, and checks at each read timeout whether the visitor is still connected. Normally, a
+     * failed write to the visitor reveals a disconnect. But nothing is written while the other JVM sends no data.
      */
     private final class WhileVisitorWaits extends FilterInputStream {
 
