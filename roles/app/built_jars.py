@@ -81,9 +81,9 @@ def _classifier(jar: Path) -> str:
     if known := CLASSIFIER.search(jar.stem):
         return known[0]
     # An unknown suffix is a classifier if the folder also has the same JAR without that suffix.
-    library, _, word = jar.stem.rpartition("-")
+    base_name, _, word = jar.stem.rpartition("-")
     is_word = word.isalpha() and not QUALIFIER.fullmatch(word)
-    if is_word and os.path.isfile(jar.with_name(library + jar.suffix)):
+    if is_word and os.path.isfile(jar.with_name(base_name + jar.suffix)):
         return f"-{word}"
     return ""
 

@@ -86,7 +86,7 @@ def _check_start_pages(machine: Machine, site: LbHealthInputs, in_maintenance: b
     Start pages are the URLs, such as /, whose HTTP statuses each deploy records.
     """
     pages = recorded_pages(machine.files.text(f"{site.state}/{RECORD}"))
-    excuses = IgnoredStatuses(in_maintenance, site.removed_pages.splitlines())
+    ignored = IgnoredStatuses(in_maintenance, site.removed_pages.splitlines())
     for _ in range(2):
         found = responses(machine, [page.request for page in pages], HEALTH_TIMEOUTS)
         failed = [
@@ -94,7 +94,7 @@ def _check_start_pages(machine: Machine, site: LbHealthInputs, in_maintenance: b
             for number, response in found
             # Ignore timeouts. The deploy recorded the page's status with a longer timeout than this
             # check uses, so the page may always have been this slow.
-            if response.status != TIMED_OUT and has_failed(pages[number], response, excuses)
+            if response.status != TIMED_OUT and has_failed(pages[number], response, ignored)
         ]
         pages = [page for page, _ in failed]
     for page, response in failed:

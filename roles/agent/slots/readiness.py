@@ -15,8 +15,8 @@ PROBE_SECONDS = 10
 # How long to retry after an unexpected status below 500, such as 404. The time is short because
 # such a status rarely changes, as Spring opens its port only when the app has started. A few
 # retries are still needed, because some apps serve a placeholder page at first.
-FINAL_SECONDS = 3
-OF_ACTUATOR = "/health/readiness"
+STATUS_RETRY_SECONDS = 3
+READINESS_ENDPOINT = "/health/readiness"
 READY, NOT_READY = ProbeResponse(200), ProbeResponse(503)
 
 
@@ -37,14 +37,14 @@ def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) 
     readiness that the kit's Java library reports from inside the app, as a status of 200 or 503.
     """
     app, environment = read_description(files, slot), files.text(slot.environment)
-    default = comment_in(environment, "Actuator") + OF_ACTUATOR
+    default = comment_in(environment, "Actuator") + READINESS_ENDPOINT
     if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
         return answer
     is_guarded = answer.is_from_app and answer.status != 200
     # An app with Actuator gets the fallback only if Actuator is at the requested URL and has
     # rejected the request. If Actuator is at another URL, the check is meant to fail. nginx blocks
     # only the expected URL, so visitors might be able to reach that Actuator.
-    if app.actuator and not (is_guarded and url.endswith(app.actuator + OF_ACTUATOR)):
+    if app.actuator and not (is_guarded and url.endswith(app.actuator + READINESS_ENDPOINT)):
         return answer
     return READY if app.is_ready else NOT_READY
 
@@ -52,29 +52,33 @@ def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) 
 def await_readiness(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
     url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
     deadline = machine.clock.now() + checks.readiness_timeout
-    final: float | None = None
-    asked = machine.clock.now()
+    retry_deadline: float | None = None
+    requested_at = machine.clock.now()
     while machine.systemd.is_active(slot.unit):
         answer, now = machine.network.ask(url), machine.clock.now()
         readiness = readiness_of(machine.files, slot, url, answer)
         if readiness.status == 200:
             return ""
-        final = (final or now + FINAL_SECONDS) if readiness.is_from_app else None
-        if final and now >= final:
-            cure = _advice_for_moved_actuator(machine.files, slot, url) or _advice_for_status(
+        retry_deadline = (
+            (retry_deadline or now + STATUS_RETRY_SECONDS) if readiness.is_from_app else None
+        )
+        if retry_deadline and now >= retry_deadline:
+            advice = _advice_for_moved_actuator(machine.files, slot, url) or _advice_for_status(
                 answer.status
             )
-            return f"readiness: {_describe(url, answer)}, and waiting does not change that. {cure}"
-        if not final and now >= deadline and readiness != answer:
+            return (
+                f"readiness: {_describe(url, answer)}, and waiting does not change that. {advice}"
+            )
+        if not retry_deadline and now >= deadline and readiness != answer:
             return (
                 f"readiness: the app's start-up tasks have not ended in {checks.readiness_timeout} "
                 "s. Raise readiness_timeout; if one never ends, set readiness_path to a page."
             )
-        if not final and now >= deadline:
+        if not retry_deadline and now >= deadline:
             limit = f"{checks.readiness_timeout} s (readiness_timeout)"
             return f"readiness: {_describe(url, answer)} for {limit}"
-        machine.clock.rest(asked)
-        asked = machine.clock.now()
+        machine.clock.rest(requested_at)
+        requested_at = machine.clock.now()
     return "start: the app did not stay up"
 
 
@@ -104,7 +108,7 @@ def _describe(url: str, answer: ProbeResponse) -> str:
 
 def _advice_for_moved_actuator(files: Files, slot: HostSlot, url: str) -> str:
     app = read_description(files, slot)
-    if not app or not app.actuator or not url.endswith(OF_ACTUATOR):
+    if not app or not app.actuator or not url.endswith(READINESS_ENDPOINT):
         return ""
     port, slash, path = app.actuator[1:].partition("/")
     return (

@@ -120,12 +120,16 @@ class MigrationHistory:
         return self._is_complete and not self.may_have(name)
 
     def lacks_column(self, table: str, name: str) -> bool:
-        said = "\n".join(self.about(table)) if self._is_complete else ""
-        has_others = re.search(
-            r"(?i)\b(LIKE|INHERITS|PARTITION OF|RENAME|TABLE \S+ (AS|SELECT))\b", said
+        sql = "\n".join(self.about(table)) if self._is_complete else ""
+        may_have_unlisted_columns = re.search(
+            r"(?i)\b(LIKE|INHERITS|PARTITION OF|RENAME|TABLE \S+ (AS|SELECT))\b", sql
         )
-        created = map(plain, re.findall("create" + TABLE_NAME, said.lower()))
-        return table in created and not has_others and not _whole_word_pattern(name).search(said)
+        created = map(plain, re.findall("create" + TABLE_NAME, sql.lower()))
+        return (
+            table in created
+            and not may_have_unlisted_columns
+            and not _whole_word_pattern(name).search(sql)
+        )
 
     def about(self, name: str) -> Iterator[str]:
         """Yield the statements that may define or alter the named object, newest first.

@@ -47,7 +47,7 @@ SETTING_OF_OPTION = {
 }
 # The keys of ssh_paramiko_connect_kwargs that supply credentials. If any of them is set, paramiko's
 # built-in authentication replaces the kit's `Authentication` class.
-OWN_CREDENTIALS = ("pkey", "key_filename", "gss_auth", "gss_kex")
+CREDENTIAL_OPTIONS = ("pkey", "key_filename", "gss_auth", "gss_kex")
 ADDRESS_SETTINGS = "ssh_hostname and ssh_port in the inventory"
 
 
@@ -57,8 +57,11 @@ def connect(host: Host, data: Mapping[str, Any]) -> SSHClient:
     pyinfra doesn't retry after a ConnectError. After other errors, it retries up to
     ssh_connect_retries times.
     """
-    own = data["ssh_paramiko_connect_kwargs"] or {}
-    data = {**data, **{name: own[key] for key, name in SETTING_OF_OPTION.items() if key in own}}
+    overrides = data["ssh_paramiko_connect_kwargs"] or {}
+    data = {
+        **data,
+        **{name: overrides[key] for key, name in SETTING_OF_OPTION.items() if key in overrides},
+    }
     route, times_asked = read_route(host.name, data), PROMPTS.times_asked
     try:
         return _connect(host, route, data)
@@ -81,7 +84,7 @@ def _connect(host: Host, route: SshRoute, data: Mapping[str, Any]) -> SSHClient:
         "timeout": host.state.config.CONNECT_TIMEOUT,
         **(data["ssh_paramiko_connect_kwargs"] or {}),
     }
-    if not any(map(options.get, OWN_CREDENTIALS)):
+    if not any(map(options.get, CREDENTIAL_OPTIONS)):
         options.setdefault("auth_strategy", authentication)
     if route.option("hostkeyalias") and keys.lookup(route.known_name):
         # Make paramiko look up the host key under the HostKeyAlias. This doesn't change where the

@@ -60,7 +60,7 @@ OPTION_WITH_PORT = re.compile(
 SECRET_VALUE = re.compile(r"(?i)://[^/]*:[^/]*@|(password|pwd|secret|token|key)=")
 PLAIN_OPTION = re.compile(r"[\w@%+=:;,./*-]+")
 OPTIONS_FILE = "jvm.options"
-IN_OPTIONS_FILE = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
+OPTIONS_FILE_ESCAPES = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
 DISTRIBUTIONS_JAVA = re.compile(r"/usr/lib/jvm/java-\d+-openjdk-\w+/bin/java")
 # Matches the options of the old app's systemd unit that aren't reported as "Not carried over". The
 # kit's unit has an equivalent for most of these options. For the rest, such as UMask, the kit reads
@@ -210,18 +210,20 @@ def _carry_config_locations(started: LaunchConfiguration, configuration: Configu
     These properties tell Spring which configuration files to load. The setting `spring_properties`
     is itself deployed as a configuration file, so Spring would read them too late from there.
     """
-    steering = {
+    location_properties = {
         name: configuration.value(name)
         for name in (LOCATION, MORE_LOCATIONS, "spring.config.name", "spring.config.import")
         if canonical(name) in started.names
     }
-    started.remove(steering)
+    started.remove(location_properties)
     # Append the app's additional locations to spring.config.location, because the kit uses
     # spring.config.additional-location for its own file. At the end of the list, the additional
     # locations still override the app's other locations.
-    if more := steering.pop(MORE_LOCATIONS, ""):
-        steering[LOCATION] = f"{steering.get(LOCATION) or DEFAULT_LOCATIONS},{more}"
-    started.options += (f"-D{name}={value}" for name, value in steering.items())
+    if more := location_properties.pop(MORE_LOCATIONS, ""):
+        location_properties[LOCATION] = (
+            f"{location_properties.get(LOCATION) or DEFAULT_LOCATIONS},{more}"
+        )
+    started.options += (f"-D{name}={value}" for name, value in location_properties.items())
 
 
 def _carry_from_files(
@@ -236,12 +238,12 @@ def _carry_from_files(
     A deploy doesn't read those files, so two kinds of property need a copy. The first kind is read
     by the kit's checks. The second kind would otherwise be overridden by a default of the kit.
     """
-    of_the_kit = {*plain_names(defaults, True, ()), canonical(ADDRESS)}
+    set_by_kit = {*plain_names(defaults, True, ()), canonical(ADDRESS)}
     on_host = [each for each in configuration.in_order if each.source.startswith("/")]
     copied = {}
     for entry in on_host:
         name = INDEX.sub("", entry.name)
-        is_needed = canonical(name) in of_the_kit or READ_BY_THE_KIT.fullmatch(canonical(name))
+        is_needed = canonical(name) in set_by_kit or READ_BY_THE_KIT.fullmatch(canonical(name))
         winner = configuration.entries.get(canonical(name), entry)
         if is_needed and not _is_managed_by_kit(name) and canonical(name) not in started.names:
             is_list = name != entry.name or winner.text.startswith("[")
@@ -322,7 +324,7 @@ def _carry_options(carried: Carried, started: LaunchConfiguration, folder: str) 
                 "by its options in app_java_opts."
             )
     if private:
-        quoted = (each.translate(IN_OPTIONS_FILE) for each in private)
+        quoted = (each.translate(OPTIONS_FILE_ESCAPES) for each in private)
         carried.files[OPTIONS_FILE] = "".join(f'"{each}"\n' for each in quoted).encode()
         plain.append(f"@{folder}/{OPTIONS_FILE}")
     if plain:
