@@ -28,9 +28,9 @@ OPTIONS = """
 
 `session-cluster pyinfra --help` lists pyinfra's other options, which work too."""
 CHECK = "\n--check            one line, and an exit code for monitoring"
-# pytest's options for `verify`. Python warnings are hidden, as they only concern the kit's
-# developers. Without -c, a folder with the user's own checks could make pytest read another
-# project's configuration.
+# pytest's options for `verify`. -W hides Python warnings, which only concern the kit's developers.
+# -c selects the kit's configuration. Otherwise pytest searches for a configuration near the tests,
+# and may find another project's file if the user adds a folder of checks.
 PYTEST_OPTIONS = ("-q", "-W", "ignore", "-c", str(KIT / "pyproject.toml"))
 Run = Callable[[Sequence[str]], None]
 
@@ -161,7 +161,8 @@ def verify(arguments: Sequence[str], data: Sequence[str]) -> None:
     """
     import pytest
 
-    # The value of a pytest option could be mistaken for the inventory, so prefer a .py file.
+    # Find the inventory among the arguments. Prefer a .py file, because the first argument without
+    # a dash may be an option's value, such as `redis` in `-k redis`.
     words = [each for each in arguments if not each.startswith("-")]
     inventory = next((each for each in words if each.endswith(".py")), next(iter(words), None))
     if inventory is None:

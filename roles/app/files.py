@@ -59,8 +59,8 @@ def unpacking_sandbox(paths: AppPaths) -> tuple[str, ...]:
         *SANDBOX,
         f"UMask={PRIVATE_UMASK}",
         "PrivateNetwork=yes",
-        # Leave out AF_UNIX, because PrivateNetwork alone would still let the code connect to a Unix
-        # socket file, for example to reach a local database.
+        # Forbid Unix sockets (AF_UNIX). PrivateNetwork doesn't block socket files, so the code
+        # could otherwise connect to a local database, for example.
         "RestrictAddressFamilies=AF_INET AF_INET6",
         f"InaccessiblePaths=-{paths.configuration}",
     )
@@ -76,8 +76,9 @@ def render_environment(
 ) -> str:
     """Return the text of the environment file.
 
-    Comment lines in the file hold the checksum of app_files and the version of the static files
-    (`static`), so that a change to either creates a new revision.
+    The file's comments include the checksum of the files in the app_files setting, and the version
+    of the static files (`static`). A revision's name is derived from this text, so a change to
+    either set of files creates a new revision.
     """
     environment = app_environment(settings, member, peers, artifact, secrets)
     return render(

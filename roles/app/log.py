@@ -22,15 +22,15 @@ CAUSE = re.compile(
 # therefore never the root cause.
 MISSING_PAGE = "session-cluster-no-such-page"
 
-# Matches an error about a path that the app can't write to. That includes missing paths, because
-# File.mkdirs() fails silently, and the error only appears when the app creates a file in the
-# folder.
+# Matches an error about a path that the app can't write to. "No such file" counts too.
+# File.mkdirs() throws no exception when it can't create a folder, so the app fails only later, when
+# it creates a file in the missing folder.
 UNWRITABLE_PATH = re.compile(
     r"file\.(?:AccessDenied|NoSuchFile)Exception: (/[^\s:]*)"
     r"|(/[^\s:(),]*):? \(?(?:Read-only file system|Permission denied|No such file or directory)"
 )
-# Matches errors of the logging setup. They name the unwritable path only in later lines, so
-# `_advice` searches the whole log for that path.
+# Matches a failure to set up logging. If an unwritable log file is the reason, the file's path
+# appears only in later lines. So `_advice` searches the whole log for the path.
 LOGGING = re.compile(r"Logback configuration error|Could not initialize Log")
 NO_CONNECTION = re.compile(
     r"ConnectException|NoRouteToHost|UnknownHost|SocketTimeout|Connection to \S+ refused"
@@ -81,8 +81,8 @@ def masked(text: str, secrets: Iterable[str]) -> str:
     lines = {line.strip() for secret in secrets for line in secret.splitlines()}
     for secret in sorted(filter(None, lines), key=len, reverse=True):
         text = text.replace(secret, "***").replace(quote(secret), "***")
-    # Also mask every password in a URL. `secrets` lacks the passwords inside the JAR, and the older
-    # passwords that a rollback restores.
+    # Also mask every password in a URL, because the app may use passwords that aren't in `secrets`.
+    # They may come from a file inside the JAR, or from older settings that a rollback has restored.
     text = without_url_passwords(text)
     # A log may contain visitors' input, including escape sequences that a terminal would execute.
     return "".join(c if c.isprintable() or c in "\n\t" else ascii(c)[1:-1] for c in text)

@@ -13,9 +13,9 @@ ORIGINAL = "original"
 def rollback_target_revision(all_facts: Mapping[str, AppFacts], named: str) -> Revision:
     """Return the target revision of a rollback; raises RefusedError if there is none.
 
-    The target is the `named` release or revision. If `named` is empty, the target is the revision
-    that was deployed before the newest running revision. Revisions that a rollback has already
-    replaced are skipped, so that an interrupted rollback resumes with the same target.
+    The target is the `named` release or revision. If `named` is empty, the search starts at the
+    newest revision that runs on any server. The target is the latest earlier revision that has not
+    itself been rolled back. Repeating an interrupted rollback selects the same target again.
 
     `all_facts` has the facts of each app server. New and reinstalled servers don't affect the
     choice.
@@ -84,9 +84,9 @@ def _before(
     left = {name for facts in all_facts for name in facts.rolled_back}
     draining = [facts.slot("draining") for facts in all_facts]
     if running.isdisjoint(left) and any(s.revision in left and not s.until for s in draining):
-        # A rolled-back revision is still draining, and has no deadline (`until`) yet. This means
-        # that a rollback was interrupted after its cutover. Resume that rollback, whose target is
-        # already running.
+        # Resume a rollback that was interrupted after its cutover. Its target is already running,
+        # so don't roll back any further. The interruption is evident because the replaced revision
+        # is draining, but the rollback hasn't set the drain deadline (`until`) yet.
         return kept[max(filter(None, running), key=order.index)]
     newest = max(order.index(name) for name in running if name) if running else 0
     if older := [name for name in order[:newest] if name not in left]:

@@ -17,12 +17,14 @@ class FoundFirewall:
     kit's nftables table is unchanged since it was loaded, and will be loaded again at boot. If the
     host has a firewall that the kit doesn't manage, `another` is the command that lists its rules.
 
-    The listening `sockets` and the `tunnels` (keyed by IP protocol, such as ip/47) show what a new
-    firewall would block. They are gathered only while the kit's firewall isn't installed.
-    `published` are the ports that containers publish, which bypass the firewall.
+    `sockets` are the listening sockets. `tunnels` are the network tunnels, keyed by IP protocol
+    (such as ip/47 for GRE). Both show which traffic a new firewall would block, so they are
+    gathered only while the kit's firewall isn't installed. `published` are the ports that
+    containers publish, which bypass the firewall.
 
-    `other_apps` tells for each other app on the host whether it enables the firewall ("asks"), has
-    a rules file without enabling the firewall ("allows"), or has no rules file ("unknown").
+    `other_apps` maps each other app on the host to one of three values. "asks" means that the app
+    enables the firewall. "allows" means that the app has a rules file, but doesn't enable the
+    firewall. "unknown" means that the app has no rules file.
     """
 
     rules: tuple[str, ...] = all_of("firewall_rule")

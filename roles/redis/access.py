@@ -21,8 +21,10 @@ class RedisAccess:
     """How to log in to Redis with redis-cli from the host `member`.
 
     `client` is redis-cli with its options. `password` is a shell command that prints the password.
-    `leading` is a shell command that prints the primary's address, and needs the password in
-    REDISCLI_AUTH. `leading` is "" if `client` already connects to the right host.
+
+    `leading` is a shell command that gets the current primary's address from a Sentinel and prints
+    it. That command expects the password in REDISCLI_AUTH. `leading` is "" if `client` already
+    connects to the right host.
     """
 
     member: Member
@@ -88,7 +90,10 @@ def _port(group: RedisGroup) -> tuple[str, ...]:
 
 
 def redis_places(group: RedisGroup) -> tuple[str, ...]:
-    """Return the host:port addresses for the app: of the single Redis, or of all Sentinels."""
+    """Return the host:port addresses that the app is configured with.
+
+    With replication, these are the Sentinels' addresses. Otherwise there is one Redis address.
+    """
     settings = group.settings
     if settings.redis_address:
         return (f"{url_address(settings.redis_address)}:{settings.redis_port}",)

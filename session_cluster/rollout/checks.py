@@ -54,9 +54,10 @@ class Checks:
     ) -> list[Problem]:
         """Run the health checks on newly started slots.
 
-        `held` has the keys of the slots whose requests nginx delays during their restart. If
-        `rehearses` is set, the rehearsal compares the first of `slots` with `old`, a slot that
-        still runs the previous release.
+        `held` has the keys of the slots for which nginx is delaying requests during a restart.
+
+        If `rehearses` is set, the rehearsal compares the first of `slots` with the slot `old`,
+        which still runs the previous release.
         """
         began = monotonic()
         failures = self.visitors.visit(slots, held)
@@ -78,10 +79,12 @@ class Checks:
     ) -> dict[Slot, str]:
         """Run the rehearsal if needed, and return the updated `failures` of the health checks.
 
-        The setting `rehearsal_tolerance` may let the rollout continue although the new release
-        can't read some real sessions. If so, a failure of the health check "sessions" is ignored
-        too. That check tests whether the new release can read a test session that the previous
-        release has created.
+        The health check "sessions" fails if the new release can't read a test session from the
+        previous release. The rehearsal tests the same with real sessions. It is skipped if any
+        other health check has failed.
+
+        If the rehearsal finds unreadable sessions, the setting `rehearsal_tolerance` may accept
+        their loss. In that case, failures of the check "sessions" are ignored too.
         """
         if not all(failure.startswith(SESSIONS) for failure in failures.values()):
             return failures
@@ -187,7 +190,8 @@ class Visitors:
         self.run, self.cluster, self.facts = run, run.cluster, run.facts
         self.progress, self.journeys = Progress(run), journeys_of(run)
         self._prepared: dict[Slot, Visits] = {}
-        # One entry for each slot to which the visitor from `session_on` has sent requests.
+        # The slots on which the current test session has been used. The context manager
+        # `session_on` creates that session, and needs this list to log out at the end.
         self._visited: list[Visits] = []
         self._has_check_timed_out = False
         # The revisions (releases with their settings) that already failed the configured journey
@@ -198,7 +202,11 @@ class Visitors:
         return watched_slot(self.cluster, slot).visits(self.run)
 
     def prepare(self, slot: Slot) -> None:
-        """Create a test session on the running release, if the next release must read it."""
+        """Prepare the health checks of `slot`, before the new release starts in that slot.
+
+        If both releases keep sessions in Redis, this creates a test session on the running release.
+        The health checks later require the new release to read that session.
+        """
         if slot in self._prepared:
             return
         visits = self._prepared[slot] = self._visits(slot)
@@ -247,16 +255,21 @@ class Visitors:
         """
         if not self._visits(slot).failed_attempt():
             return None
-        # The first attempt may have failed on cache entries that the new release has written.
+        # The slot may run the previous release, which may be unable to read cache entries that the
+        # new release has written. So clear the caches before the retry.
         clear_caches(self.run)
         return self._visits(slot).failed_attempt()
 
     def try_before_migration(self, slot: Slot, is_breaking: bool) -> None:
-        """Run the configured journey on the previous revision, before the database is migrated.
+        """Check whether the previous revision passes the configured journey before a migration.
 
-        That journey may have been written for the new release. If the previous revision fails it
-        already, a later failure can't be blamed on the migration. The test is skipped if the
-        revision has a suitable journey of its own, stored when the revision was deployed.
+        After the database migration, a journey tests whether the previous revision still works. But
+        the journey in the current settings may have been written for the new release. If the
+        previous revision already fails that journey, a later failure can't be blamed on the
+        migration.
+
+        Each deploy stores its journey with the revision. This check is skipped if the previous
+        revision has a suitable stored journey, because later tests prefer that journey.
         """
         member, revision, journeys = self.cluster.member(slot.server), slot.revision, self.journeys
         if journeys.is_settled(revision) or not journeys.may_have_wrong_journey(member, revision):
@@ -267,9 +280,11 @@ class Visitors:
         if not error:
             return
         self._failed_before_migration.add(revision)
-        # From now on, test the revision with its stored journey, or else its start page. Don't use
-        # this fallback for a breaking migration, because a working start page doesn't prove that
-        # the old release fits the new schema.
+        # For later tests of this revision, fall back to its stored journey. If no journey is
+        # stored, only the start page is requested.
+        #
+        # A breaking migration gets no fallback. A working start page wouldn't prove that the old
+        # release fits the new schema.
         if not is_breaking:
             journeys.use_stored_journey(member, revision)
         line = (
@@ -297,17 +312,20 @@ class Visitors:
         try:
             yield visitor
         finally:
-            # Log out on each JVM of this server, because each may have a copy of the session and a
-            # record of the login.
+            # Log out on each visited slot of the server that created the session. Both slots may
+            # have a copy of the session and a record of the login.
             for each in self._visited:
                 if each.member == visits.member:
                     each.forget()
 
     def move_first(self, visitor: Visitor, slot: Slot, receiver: Slot) -> bool:
-        """Ask `slot` to move the visitor's session before all others; return whether it agreed."""
-        # The moved session would be tested with the last step of the new release's journey. If a
-        # different journey has created the session, that step might need data that the session
-        # lacks, so skip the test.
+        """Ask `slot` to move the test session into Redis before the real sessions.
+
+        Return whether the session will move, so that the caller can test it on `receiver`.
+        """
+        # Skip the test if the two slots use different journeys. The test sends the last step of the
+        # receiver's journey. That step could fail just because the other journey didn't put the
+        # necessary data into the session.
         if self._visits(receiver).journeys[0] != visitor.journey:
             self.progress.say(slot.server, ["no moved session is tried: the journey has changed"])
             return False

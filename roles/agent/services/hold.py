@@ -1,7 +1,10 @@
 """The service on a load balancer that holds (delays) requests while their JVM restarts.
 
-Both a start and a reload create a new process, which takes over the socket. The previous process
-responds to the requests that it still holds, and then exits.
+nginx queries this service over a Unix socket to learn where to send a request. The service holds
+the request by delaying its response to that query.
+
+Reloading the service starts a new process, which takes over the socket. The previous process
+responds to its pending queries, and then exits.
 """
 
 import os
@@ -60,10 +63,12 @@ def _poll_and_respond(
 
     Return the updated `holds`, which track the backends that are restarting.
     """
-    # During a cutover, `announced_file` contains the next version of nginx's upstream file. A
-    # deploy writes `announced_file`, then replaces the upstream file, and then deletes
-    # `announced_file`. So read `announced_file` first. In the opposite order, this code could read
-    # the old upstream file, find `announced_file` already deleted, and miss the new version.
+    # Read `announced_file` before the upstream file. During a cutover, a deploy first writes the
+    # next version of nginx's upstream file to `announced_file`. The deploy then replaces the
+    # upstream file, and deletes `announced_file`.
+    #
+    # With the two reads swapped, this code could miss the new version. It could read the upstream
+    # file just before the replacement, and then find `announced_file` already deleted.
     announced = machine.files.text(site.announced_file)
     upstream = machine.files.text(site.upstream_file)
     backends = backends_in(upstream)

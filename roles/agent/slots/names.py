@@ -6,10 +6,12 @@ from typing import Literal
 SLOTS = ("blue", "green")
 # The active slot gets new visitors. A draining slot serves only its existing visitors.
 State = Literal["empty", "active", "draining"]
-# An in-memory session's ID ends with the ID of the slot that created it, and nginx routes by that
-# suffix. The session keeps its ID when a deploy moves it to a new slot. The IDs of a server's
-# successive slots share a prefix of this length, called the family. So one nginx pattern matches
-# all sessions that a slot has taken over from its predecessors.
+# The length of a slot ID's prefix, called the family. The IDs of a server's successive slots share
+# this prefix.
+#
+# An in-memory session's ID ends with the ID of the slot that created the session. nginx routes by
+# that slot ID. When a deploy moves the session to a new slot, the session ID doesn't change. By
+# matching the family, one nginx pattern covers the sessions of a slot and of all its predecessors.
 FAMILY_LENGTH = 6
 
 

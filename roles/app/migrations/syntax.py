@@ -16,9 +16,11 @@ NAME = rf"{PART}(?: ?\. ?{PART})*"
 # it would take too long.
 LONGEST_PARSED = 20_000
 # Limits that prevent exponential parsing time. sqlglot backtracks: for example, it tries DATE(...)
-# as a type, and then as a function call. Each level of nesting doubles that work. NODES_PER_TOKEN
-# sets sqlglot's max_nodes limit. That limit doesn't count the nodes of types, so MOST_NESTED_TYPES
-# is needed too.
+# as a type, and then as a function call. Each level of nesting doubles that work.
+#
+# NODES_PER_TOKEN limits how many syntax tree nodes sqlglot may create (max_nodes). sqlglot doesn't
+# count the nodes for data types. So MOST_NESTED_TYPES separately limits how deeply type names may
+# be nested, as in DATE(DATE(...)).
 NODES_PER_TOKEN, MOST_NESTED_TYPES = 20, 5
 
 # Silence sqlglot, which would log the text of every statement that it doesn't support.

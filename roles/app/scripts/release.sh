@@ -8,9 +8,9 @@ wait_for_other_runs "$state" "$busy_timeout"
 unpacked=$(dirname "$release_folder")/.unpacking
 scratch=$unpacked.scratch
 
-# Copies the list of the JAR's pieces from standard input to standard output. A line `kept CHECKSUM` stands for a
-# library that wasn't uploaded because the running release has it. In such lines, the checksum is replaced with the
-# library's path.
+# A filter that replaces checksums with paths in the instructions for reassembling the JAR. Each line describes one
+# piece of the JAR. `sent SIZE` stands for the next SIZE bytes of the upload, and is left unchanged. `kept CHECKSUM`
+# stands for a library that the running release already has, and becomes `kept PATH`.
 with_paths() {
     awk -v sums="$current/SHA256SUMS" '
         BEGIN { while ((getline line <sums) > 0) path[substr(line, 1, 64)] = substr(line, 67) }
@@ -46,16 +46,18 @@ mv "$incoming" "$unpacked/$jar"
 chmod 0644 "$unpacked/$jar"
 
 # Succeeds if FOLDER has only regular files and folders, within the size limit. Symlinks are rejected because root could
-# follow them out of the folder. The size is checked again because a sparse file can be far larger than the tar stream
-# that it came from.
+# follow them out of the folder. Limiting the size of the tar stream below is not enough, because a small stream can
+# unpack to a huge sparse file.
 holds_files_only() { # holds_files_only FOLDER
     [ -z "$(find "$1" ! -type d ! -type f -print -quit)" ] &&
         [ "$(du -s --apparent-size -B1 "$1" | cut -f1)" -le "$most" ]
 }
 
-# The extraction runs code from the JAR, so `take` runs it in a sandbox. If it fails, as it does before Spring Boot 3.3,
-# the release keeps the unextracted JAR. The second tar makes root the owner of the files, and removes setuid and setgid
-# bits, which would otherwise grant root's permissions.
+# Extract the JAR. This executes code from the JAR, so the function `take` (confinement.sh) runs the command in a
+# sandbox. The files leave the sandbox as a tar stream of limited size. `tar -x` makes root their owner, and drops
+# setuid and setgid bits so that no file grants root's permissions.
+#
+# If the extraction fails, the release keeps the unextracted JAR. That is always the case before Spring Boot 3.3.
 if [ "$jar" = app.jar ] &&
     take "$java $confined_java -Djarmode=tools -jar $unpacked/app.jar extract \
     --destination $scratch/layers >/dev/null && tar -c -C $scratch/layers ." |

@@ -18,27 +18,33 @@ from roles.engine.pyinfra_internals import RunCallbacks, replace_connector, wrap
 from roles.engine.scripts import SudoPasswordRequiredError
 from roles.engine.text_files import is_one_line
 
-# The setting `SETTING` names the environment variable that holds the password on the control
-# machine. The shell variable `VARIABLE` holds the password on the host.
+# In this setting, the user names the control machine's environment variable with the password.
 SETTING = "sudo_password_from"
+# The shell variable that holds the password on the host.
 VARIABLE = "SESSION_CLUSTER_SUDO"
 SUDO_ADVICE = (
     "Check that its SSH user may use sudo, that `_sudo` is True in the inventory, and that "
     f"{SETTING} is set if sudo needs a password."
 )
-# The shell code for the original sudo. sudo gets the password by calling the SUDO_ASKPASS program
-# with the prompt as its argument. The program is printenv and the prompt is the variable's name, so
-# sudo runs `printenv SESSION_CLUSTER_SUDO`. This avoids a helper script in /tmp, which may be
-# mounted noexec. sudo never reads standard input, so all input after the password's line reaches
-# the command.
+# The shell code that passes the password to classic sudo (as opposed to sudo-rs).
+#
+# With -A, sudo gets the password by running the SUDO_ASKPASS program with the prompt as its
+# argument. This code sets the program to printenv, and the prompt to the variable's name. So sudo
+# runs `printenv SESSION_CLUSTER_SUDO`, which prints the password.
+#
+# This needs no askpass script in /tmp, which may be mounted noexec. It also keeps sudo from
+# consuming the command's standard input.
 WITH_ASKPASS = (
     f'export {VARIABLE}; SUDO_ASKPASS=/usr/bin/printenv exec sudo -H -A -k -p {VARIABLE} "$@"'
 )
-# The shell code for sudo-rs, the Rust implementation of sudo. sudo-rs alters the prompt, so
-# printenv can't serve as the askpass program. With -S, sudo-rs may consume the command's input. So
-# a first sudo call only authenticates, and a second call runs the command with the cached
-# credentials. The cache only applies if both calls have the same parent process. The final `exit`
-# ensures this, because a shell may otherwise exec its last command instead of forking.
+# The shell code that passes the password to sudo-rs, the Rust implementation of sudo. The first
+# sudo call only authenticates. The second call runs the command with the cached credentials.
+#
+# A single call doesn't work. With -A, sudo-rs alters the prompt, so printenv wouldn't get the
+# variable's name. With -S, sudo-rs may consume the command's input along with the password.
+#
+# The cached credentials apply only if both calls have the same parent process. A shell may exec its
+# last command, which would give the second call a different parent. The final `exit` prevents that.
 WITH_TIMESTAMP = (
     f'printf "%s\\n" "${VARIABLE}" | sudo -S -v 2>/dev/null || '
     '{ echo "sudo refuses this user or its password" >&2; exit 1; }; sudo -H -n "$@"; exit'

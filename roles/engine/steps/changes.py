@@ -22,12 +22,13 @@ from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.lock import LOST
 from roles.engine.steps.run import LockedRun
 
-# Seconds until a host reverts an unconfirmed change. This covers the timeouts of two connection
-# attempts plus a margin, because the first attempt may find the host still busy with the change.
+# Seconds until a host reverts an unconfirmed change. `confirm` makes up to two attempts to connect,
+# because the host may still be busy with the change at first. This value leaves time for both
+# attempts, plus a margin.
 TRIAL_SECONDS = 45
-# The timeout for a script that starts a trial. The script may first have to wait for a running step
-# of this app. If another app is deployed to the same host, the script may also have to wait for
-# that app's step and trial.
+# The timeout for a script that makes a change on trial. Most of this time is for waiting. The
+# script first waits up to BUSY_TIMEOUT for any running step of this app. If another app shares the
+# host, the script may wait as long again for that app's step, and then for that app's trial to end.
 TRIAL_TIMEOUT = 2 * BUSY_TIMEOUT + 2 * TRIAL_SECONDS
 
 Commands = Generator[PyinfraCommand, None, None]
@@ -55,9 +56,9 @@ def change(
 ) -> ScriptResult:
     """Run a script that changes a host; if the deploy lock is lost, the script changes nothing.
 
-    The script checks the lock again on the host, because `run.lease` may be out of date. For
-    example, someone may have just run the `unlock` command, or another deploy may have taken the
-    lock while the control machine was suspended.
+    `run.lease` is this process's record of the lock, and may be out of date. For example, someone
+    may have just used the `unlock` command, or another deploy may have taken the lock while the
+    control machine was suspended. The script therefore checks the lock again on the host.
     """
     if run.lease.lost_on is None:
         result = run_script(host, script, {**step_variables(run), **variables}, timeout)
@@ -123,8 +124,11 @@ def steps(
 ) -> Commands:
     """Convert the commands of a pyinfra operation to steps that check the deploy lock.
 
-    `around` can rewrite the text of each shell command. Other commands, such as uploads, can't
-    check the lock themselves. So an extra step checks the lock before each such command.
+    A shell command runs inside a script that checks the lock first. Other pyinfra commands, such as
+    uploads, can't run inside that script. Each of them is preceded by a step that only checks the
+    lock.
+
+    `around` can rewrite the text of each shell command.
     """
     for each in commands:
         text = each.get_raw_value() if isinstance(each, StringCommand) else each

@@ -92,7 +92,11 @@ def _other_losses(run: Run) -> list[str]:
 
 @cache
 def _planned(run: Run, stage: StateStage) -> Once[tuple[Runner, list[Member]]]:
-    """Plan the rollout once per pyinfra stage. The result is the runner and the hosts to change."""
+    """Return a lazily computed pair: the rollout's runner, and the hosts that it will change.
+
+    `stage` is only a cache key. The rollout is planned once while pyinfra prepares its operations,
+    and again when pyinfra executes them.
+    """
 
     def plan() -> tuple[Runner, list[Member]]:
         runner = runner_of(run, goal_of(run))
@@ -128,14 +132,19 @@ def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> Non
 def print_new_plan(run: Run, member: Member) -> Commands:
     if member != run.members[0] or run.stage != StateStage.Execute:
         return
-    # The plan is printed at this point in two cases. If the command has waited for the deploy lock,
-    # the earlier plan may be outdated. If a preflight check failed before the lock was taken,
-    # `apply` printed no plan, but the check may pass now and let the command continue.
+    # Normally, `apply` has printed the plan before the deploy lock was taken. Two cases need a new
+    # plan now.
+    #
+    # First, this command may have waited for the lock. Another command may have changed the hosts
+    # in the meantime.
+    #
+    # Second, `apply` prints no plan if a preflight check fails. That check may pass now, and the
+    # command would then continue without having shown a plan.
     if not has_waited(run) and not preflight_refusal(run):
         return
     try:
-        # Plan with a temporary Run object. Planning with `run` would cache its decision on what to
-        # deploy too early, before the packages are installed.
+        # Plan with a temporary Run object, because a Run caches its decision on what to deploy. The
+        # real `run` must not make that decision until the hosts' packages are installed.
         replanned = Run(run.inventory, run.command)
         if not preflight_refusal(replanned):
             logger.info("    The lock is free now, but the hosts may have changed. The new plan:")
@@ -217,7 +226,7 @@ def _join(state: State, host: Host, run: Run) -> bool:
 
 @step(ROLLOUT_STEP)
 def roll_out(run: Run, member: Member) -> Commands:
-    """Run the rollout once, as a step of all hosts that it changes."""
+    """Start the shared rollout or wait for its result, if the rollout changes this host."""
     if member in _planned(run, run.stage).get()[1]:
         yield FunctionCommand(_join, (run,), {})
 

@@ -14,10 +14,15 @@ from session_cluster.rollout.plan.model import Slot
 
 ALL_PREFIXES = "0123456789abcdef"
 TOMCAT_ID = r"[0-9A-F]{16,}\.[0-9a-f]{8,10}"
-# Matches random (version 4) UUIDs. With several servers, any other UUID prevents the move. The
-# reason is that kit version 0.4.0 stored moved sessions under UUIDs derived from Tomcat's IDs. A
-# visitor's cookie may still have the Tomcat ID, so nginx could choose the wrong server. One in 64
-# derived UUIDs matches this pattern by chance.
+# Matches random (version 4) UUIDs. On a site with several servers, the sessions don't move out of
+# Redis if any session has another kind of UUID as its ID.
+#
+# Such a UUID may come from kit version 0.4.0. When that version moved a session into Redis, it
+# derived a UUID from Tomcat's session ID. The visitor's cookie may still hold the Tomcat ID. The
+# move would choose a server by the UUID, while nginx would route by the cookie, possibly to a
+# different server.
+#
+# The check misses one in 64 derived UUIDs, which match this pattern by chance.
 RANDOM_UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
 
 
@@ -38,7 +43,8 @@ def share_out(slots: Sequence[Slot], all_slots: Iterable[Slot]) -> dict[str, str
 def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
     """Return the server to which nginx routes a session.
 
-    `slots` are the slots in use, with the `sticky` slots first.
+    `slots` are the slots in use. The first match wins, so the caller must list the slots that keep
+    sessions in memory (`sticky`) first.
     """
     slot_id = session_id.partition(".")[2]
     named = (slot for slot in slots if slot_id.startswith((slot.id, *slot.families)))

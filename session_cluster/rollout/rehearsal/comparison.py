@@ -1,6 +1,8 @@
 """Compares how the new and the running release respond to copies of the same live sessions.
 
-Each session has a trial copy for the new release, and a control copy for the running release.
+Each session has a trial copy for the new release, and a control copy for the running (old) release.
+A copy is tested by requesting a page of the app with the copy's session ID. All requests are for
+the same page.
 """
 
 from collections import Counter
@@ -12,7 +14,10 @@ from session_cluster.rollout.rehearsal.plan import ReadabilityResult, RehearsalR
 
 
 class Rehearsal:
-    """Tests the copies on the new release, then on the old release; raises RehearsalError."""
+    """Tests whether sessions survive a deploy (`forward`) and a subsequent rollback (`back`).
+
+    Both methods raise RehearsalError if the test can't be carried out.
+    """
 
     def __init__(self, pages: PageRequester, new: AppAddress, old: AppAddress | None) -> None:
         self.pages, self.new, self.old = pages, new, old
@@ -53,8 +58,9 @@ class Rehearsal:
             Counter(responses[copy].symptom for copy in worse),
             count_classes(self.pages.run, [copy.control for copy in worse], classes),
             untested=len(copies) - tested,
-            # The error message advises the user to declare these serialVersionUIDs in the new
-            # release. Omit any UID that the running release can't deserialize either.
+            # `versions` pairs each incompatible class with the serialVersionUID found in the
+            # sessions. The error message advises the user to declare that UID in the new release.
+            # Omit the UIDs that the running release can't deserialize either.
             stored_versions=[each for each in versions if each not in self._unreadable_versions],
         )
 
@@ -108,8 +114,9 @@ class Rehearsal:
     ) -> tuple[RehearsalResponse | None, RehearsalResponse] | None:
         """Return the old and the new release's responses for a session that is known to be valid.
 
-        If the responses differ, for example 200 and then 404, the new release has probably moved
-        the page. A copy that gets the same pair of responses therefore doesn't count as unreadable.
+        This detects a change to the page that has nothing to do with sessions. For example, if the
+        new release has moved the page, even a valid session gets 200 from the old release and 404
+        from the new release. A copy with the same pair of responses doesn't count as unreadable.
         """
         new = self.pages.request(self.new, [session]).get(session)
         if self.old is None or new is None or new.is_error:

@@ -44,8 +44,9 @@ def reason_to_tolerate_loss(
     app has agreed to move and save the test session like a real session.
     """
     is_shared = slot.is_shared or acts_on(done, ("share",), [slot])
-    # A handover (the step "share") moves in-memory sessions to the server's other slot. Once it has
-    # begun, the test session may be on either slot, so consider the losses of both.
+    # Find the slots that may have the test session. A handover (the step "share") moves in-memory
+    # sessions to the server's other slot. Once a handover has begun, the session may be on either
+    # slot, so a loss that the plan announces for either slot applies to it.
     slots = [s for s in site.slots if s.key == slot.key or (is_shared and s.server == slot.server)]
     if any(f"on {each}" in plan.losses for each in slots):
         return ANNOUNCED

@@ -29,7 +29,7 @@ class RequiredAppChange:
 
 
 def factory_changes(artifact: Artifact, settings: Settings) -> Iterator[RequiredAppChange]:
-    """Yield a problem for each class that connects to Redis without the app's user name."""
+    """Yield a problem for each class that connects to Redis without the required ACL user name."""
     if artifact.redis_code.sets_user or (settings.redis_address and not settings.redis_user):
         return
     for name in artifact.redis_code.factories:
@@ -83,10 +83,10 @@ def _active_needs(artifact: Artifact, settings: Settings) -> list[RedisNeed]:
 
 
 def forced_redis_sessions(artifact: Artifact, settings: Settings) -> list[str]:
-    """Return a message for each annotation that forces sessions into Redis unexpectedly.
+    """Return a message for each annotation that overrides the choice of in-memory sessions.
 
-    An annotation such as @EnableRedisHttpSession takes effect even if the session_profile setting
-    keeps sessions in memory.
+    An annotation such as @EnableRedisHttpSession stores the sessions in Redis, regardless of the
+    session_profile setting.
     """
     if settings.session_profile.in_redis:
         return []
@@ -108,9 +108,9 @@ def data_without_redis(artifact: Artifact, settings: Settings) -> list[str]:
         return []
     needs = _active_needs(artifact, settings)
     users = [need.class_name for need in needs if not need.session_annotation]
-    # Report caches only if an external Redis is configured. The app couldn't cache in the kit's own
-    # Redis anyway: its ACL allows only the caches in the redis_key_prefixes setting, which is empty
-    # whenever `uses_redis` is false.
+    # Report caches only if the site has an external Redis. A Redis that the kit manages accepts
+    # only the caches listed in the redis_key_prefixes setting. That list is empty at this point, or
+    # `uses_redis` would be true. So the app can't be relying on caches in the kit's Redis.
     if settings.redis_address and _caches_in_redis(artifact, Configuration(artifact, settings, {})):
         users += [f"the cache {name}" for name in sorted(artifact.redis_code.caches)]
     if not users:

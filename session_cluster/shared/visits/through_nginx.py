@@ -17,10 +17,12 @@ from session_cluster.shared.visits.visitor import Visitor
 class VisitsThroughNginx(Visits):
     """Runs test visitors through the load balancer `lb`.
 
-    `server` and `revision` (a release plus its settings) select the journey, the requests to send.
-    With `slot_id`, new visitors send the affinity cookie of that slot (a server's blue or green
-    JVM). Without the cookie, ip_hash would send all test visitors to one server, because they share
-    an address.
+    The visitors follow the journey (a scripted series of requests) that applies to `revision` (a
+    release plus its settings) on `server`.
+
+    `slot_id` directs new visitors to one slot (a server's blue or green JVM), by giving them that
+    slot's affinity cookie. All test visitors share an IP address, so without the cookie, ip_hash
+    would send them all to the same server.
     """
 
     def __init__(

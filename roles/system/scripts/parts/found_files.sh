@@ -18,6 +18,7 @@ print_line() { # print_line KEY FILE: prints the file's first line, if it exists
     echo "$1 $line"
 }
 
+# Builds the path of another app's file. In PATH, the literal word ANOTHER stands for that app's name.
 resolve_app_path() { # resolve_app_path PATH APP: sets `place` to PATH, with the placeholder ANOTHER replaced by APP
     place=
     rest=$1

@@ -1,8 +1,9 @@
 # shellcheck shell=sh disable=SC2154
-# Functions for keepalived, which all apps on a host share. An address stays configured while any site uses it.
+# Functions for changing the configuration of keepalived, which all apps on a host share. Several apps may use the same
+# virtual IP address. The address is removed only when no app uses it any more.
 
-# Takes the lock for changing keepalived. If an earlier change is still unconfirmed (see virtual_ip.sh), waits until its
-# deploy has confirmed the change or the host has reverted it.
+# Takes the lock for changing keepalived, and waits until no earlier change is pending. A change is pending until the
+# deploy that made it confirms it, or until the host reverts it after a timeout (see virtual_ip.sh).
 lock_keepalived() {
     mkdir -p "$(dirname "$virtual_ip_trial")"
     exec 7>"$virtual_ip_trial.step"

@@ -22,8 +22,9 @@ import org.springframework.core.Ordered;
  */
 class Watcher implements Filter, Ordered {
 
-    // The pause needs a timeout to avoid a deadlock. races.py ends the pause after a second request has finished. But
-    // if the app locks each session, that second request waits for the paused request.
+    // The maximum length of the pause. The test (races.py) pauses one request, sends a second request with the same
+    // session, and ends the pause when the second request has finished. If the app locks each session, the second
+    // request waits for the paused request. Without this timeout, the two requests would deadlock.
     private static final int HOLD_SECONDS = 5;
 
     private final ApplicationContext context;
@@ -73,7 +74,10 @@ class Watcher implements Filter, Ordered {
         return held.complete(null) ? List.of("released") : List.of();
     }
 
-    /** Returns the recorded uses. Waits for running requests, since a response can arrive before its request ends. */
+    /**
+     * Returns the recorded uses of the session, after waiting for running requests to end. The test may receive a
+     * response and call this method before `doFilter` has recorded the uses of that request.
+     */
     List<String> uses() throws InterruptedException {
         if (requests.writeLock().tryLock(HOLD_SECONDS, TimeUnit.SECONDS)) {
             requests.writeLock().unlock();

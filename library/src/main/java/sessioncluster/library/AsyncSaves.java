@@ -13,8 +13,8 @@ import org.springframework.util.ReflectionUtils;
  * filter again, so its last changes would be lost.
  */
 final class AsyncSaves implements InvocationHandler {
-    // The request attribute in which Spring Session's filter stores the repository. The same text is the name of the
-    // repository's interface, and the prefix of the attribute with the current session.
+    // The name of Spring Session's repository interface. Spring Session's filter stores the repository in a request
+    // attribute with this name. It stores the session in the attribute with this name plus ".CURRENT_SESSION".
     private static final String REPOSITORY = "org.springframework.session.SessionRepository";
     // AsyncContext.addListener, found by reflection because AsyncListener's package differs between Boot 2 and 3.
     private static final Method ADD_LISTENER = Arrays.stream(AsyncContextImpl.class.getMethods())

@@ -16,9 +16,11 @@ import org.apache.tomcat.util.net.SocketWrapperBase;
 import org.springframework.beans.BeanUtils;
 
 /**
- * Copies a WebSocket's bytes between the visitor and the other JVM, which has accepted the forwarded handshake. A
- * visitor whose session has moved into Redis keeps the old cookie, so nginx sends the visitor to the old JVM until that
- * JVM stops.
+ * Relays a WebSocket between a visitor and the app server's other JVM.
+ *
+ * <p>When a session moves from this JVM's memory into Redis, the visitor keeps the old cookie. nginx therefore keeps
+ * sending the visitor to this JVM, which forwards the requests to the other JVM. If the other JVM accepts a forwarded
+ * WebSocket handshake, this class copies the bytes in both directions.
  *
  * <p>This class implements Tomcat's upgrade handler through a dynamic proxy, because the Servlet API's package differs
  * between Boot 2 and 3.
@@ -44,7 +46,7 @@ final class WebSocketTunnel implements InvocationHandler {
 
     /**
      * Upgrades the request to a tunnel, which Tomcat starts when the request has ended. The tunnel takes ownership of
-     * the socket, which must come from `Forwarding.newSocket`.
+     * the socket `otherJvm`. That socket must have a SocketChannel, so create it with `Forwarding.newSocket`.
      */
     static void open(Request request, Socket otherJvm, InputStream fromOtherJvm) throws IOException {
         otherJvm.setSoTimeout(0);
@@ -89,8 +91,8 @@ final class WebSocketTunnel implements InvocationHandler {
         try {
             int count;
             while ((count = visitor.read(false, buffer, 0, buffer.length)) > 0) {
-                // Write to the channel. On Java 11, the socket's output stream would block while the other thread
-                // reads.
+                // Write to the socket's channel instead of its output stream. On Java 11, the stream would block while
+                // the thread in `copyToVisitor` waits to read from the same socket.
                 otherJvm.getChannel().write(ByteBuffer.wrap(buffer, 0, count));
             }
             return count == 0;
