@@ -92,7 +92,7 @@ def render_environment(
 
 
 # The length of the settings' checksum in a revision's name: enough to avoid collisions on one site.
-SETTINGS_LENGTH = 8
+SETTINGS_CHECKSUM_LENGTH = 8
 
 
 class QuotingDumper(yaml.SafeDumper):
@@ -139,7 +139,7 @@ def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str
 def revision_name(release: str, environment: str, properties: str, unit: str) -> str:
     """Return the name of a release with its settings, which is the same on every server."""
     settings = checksum("\0".join([environment, properties, unit]))
-    return f"{release}.{settings[:SETTINGS_LENGTH]}"
+    return f"{release}.{settings[:SETTINGS_CHECKSUM_LENGTH]}"
 
 
 def readiness_checks(settings: AppSettings, url_address: str) -> Readiness:

@@ -31,7 +31,7 @@ UNWRITABLE_PATH = re.compile(
 )
 # Matches a failure to set up logging. If an unwritable log file is the reason, the file's path
 # appears only in later lines. So `_advice` searches the whole log for the path.
-LOGGING = re.compile(r"Logback configuration error|Could not initialize Log")
+LOGGING_SETUP_ERROR = re.compile(r"Logback configuration error|Could not initialize Log")
 NO_CONNECTION = re.compile(
     r"ConnectException|NoRouteToHost|UnknownHost|SocketTimeout|Connection to \S+ refused"
     r"|Communications link failure|Unknown database|database \S+ does not exist"
@@ -104,8 +104,8 @@ def log_summary(lines: Iterable[str], secrets: Iterable[str]) -> list[str]:
 
 def _advice(cause: str, log: str) -> str:
     """Return what to do about the root cause in a log; "" if the kit doesn't know."""
-    if closed := UNWRITABLE_PATH.search(log if LOGGING.search(cause) else cause):
-        path = closed[1] or closed[2]
+    if unwritable := UNWRITABLE_PATH.search(log if LOGGING_SETUP_ERROR.search(cause) else cause):
+        path = unwritable[1] or unwritable[2]
         folder = dirname(path) if splitext(path)[1] else path
         return f'if the app writes there, set app_folders = ["{folder}"]: docs/apps.md'
     if "Read-only file system" in cause:

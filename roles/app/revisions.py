@@ -81,19 +81,21 @@ def _before(
     kept: Mapping[str, Revision], order: Sequence[str], all_facts: Collection[AppFacts]
 ) -> Revision:
     running = {facts.revision for facts in all_facts if facts.revision in order}
-    left = {name for facts in all_facts for name in facts.rolled_back}
+    rolled_back = {name for facts in all_facts for name in facts.rolled_back}
     draining = [facts.slot("draining") for facts in all_facts]
-    if running.isdisjoint(left) and any(s.revision in left and not s.until for s in draining):
+    if running.isdisjoint(rolled_back) and any(
+        s.revision in rolled_back and not s.until for s in draining
+    ):
         # Resume a rollback that was interrupted after its cutover. Its target is already running,
         # so don't roll back any further. The interruption is evident because the replaced revision
         # is draining, but the rollback hasn't set the drain deadline (`until`) yet.
         return kept[max(filter(None, running), key=order.index)]
     newest = max(order.index(name) for name in running if name) if running else 0
-    if older := [name for name in order[:newest] if name not in left]:
+    if older := [name for name in order[:newest] if name not in rolled_back]:
         return kept[older[-1]]
     raise RefusedError(
         "There is no earlier revision to roll back to. "
         f"Available, oldest first: {', '.join(order) or 'none'}; "
         f"running: {', '.join(sorted(filter(None, running))) or 'none'}; "
-        f"already rolled back: {', '.join(sorted(left)) or 'none'}."
+        f"already rolled back: {', '.join(sorted(rolled_back)) or 'none'}."
     )

@@ -77,15 +77,15 @@ def _poll_and_respond(
     coming = [each for each in backends_in(announced) if each.id not in known and not each.held_by]
     routes = routes_in(announced or upstream)
     run_is_alive = partial(is_alive, machine, site.lock_file)
-    moment = HoldContext(int(machine.clock.now()), cache(probes.is_open), run_is_alive)
-    holds = next_holds(backends, holds, moment, site.readiness_timeout)
+    context = HoldContext(int(machine.clock.now()), cache(probes.is_open), run_is_alive)
+    holds = next_holds(backends, holds, context, site.readiness_timeout)
     restarting = held(holds)
 
     def choose(question: RoutingQuery) -> str | None:
         if question.has_failed or not question.cookies:
-            return address_for(question, backends, restarting, moment)
+            return address_for(question, backends, restarting, context)
         corrected = rerouted(question, routes, backends + coming)
-        return address_for(corrected, backends + coming, restarting, moment) if corrected else ANY
+        return address_for(corrected, backends + coming, restarting, context) if corrected else ANY
 
     questions.answer(choose)
     return holds

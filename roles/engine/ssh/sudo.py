@@ -121,8 +121,8 @@ def _run(
 ) -> tuple[bool, CommandOutput]:
     options: dict[str, Any] = dict(arguments)
     # `_sudo_password` is set if pyinfra's command line has prompted for the password.
-    own = options.pop("_sudo_password", None)
-    password = configured or own
+    prompted = options.pop("_sudo_password", None)
+    password = configured or prompted
     if password and options.get("_sudo"):
         control = {key: options.pop(key) for key in CONNECTOR_ONLY_KEYS & options.keys()}
         command = as_root(command, **options)

@@ -35,12 +35,12 @@ class Rehearsal:
         responses, classes = self._read(self.new, copies)
         versions = self.pages.stored_versions
         worse = self._worse(responses, has_cause=bool(classes))
-        may_have_moved = any(not responses[copy].is_error for copy in worse)
-        if may_have_moved and (moved := self._page_change(own_session)):
+        page_may_have_moved = any(not responses[copy].is_error for copy in worse)
+        if page_may_have_moved and (page_change := self._page_change(own_session)):
             worse = [
                 copy
                 for copy in worse
-                if (self._control_responses.get(copy.control), responses[copy]) != moved
+                if (self._control_responses.get(copy.control), responses[copy]) != page_change
             ]
         self._readable = [
             copy
@@ -103,8 +103,8 @@ class Rehearsal:
                 self._unreadable_versions.update(self.pages.stored_versions)
 
         def is_unreadable(copy: Copy) -> bool:
-            if usual := self._control_responses.get(copy.control):
-                return is_worse(responses[copy], usual)
+            if control_response := self._control_responses.get(copy.control):
+                return is_worse(responses[copy], control_response)
             return has_cause and responses[copy].is_error
 
         return list(filter(is_unreadable, doubtful))

@@ -12,7 +12,7 @@ from roles.engine.short_messages import shortened
 from session_cluster.shared.cluster.settings import Settings
 
 # The libraries of the cache providers that Spring Boot prefers to Redis.
-BEFORE_REDIS = ("ehcache-", "jcache-", "hazelcast-spring", "infinispan-spring")
+PREFERRED_CACHE_LIBRARIES = ("ehcache-", "jcache-", "hazelcast-spring", "infinispan-spring")
 CACHE_TYPE = "spring.cache.type"
 MOST_NAMED = 3
 
@@ -47,12 +47,14 @@ def factory_changes(artifact: Artifact, settings: Settings) -> Iterator[Required
 def cache_changes(artifact: Artifact, settings: Settings) -> Iterator[RequiredAppChange]:
     """Yield a problem if the app would store caches under Redis keys that its ACL denies."""
     code, configuration = artifact.redis_code, Configuration(artifact, settings, {})
-    start = "" if code.has_cache_manager else configuration.value("spring.cache.redis.key-prefix")
+    key_prefix = (
+        "" if code.has_cache_manager else configuration.value("spring.cache.redis.key-prefix")
+    )
     allowed = tuple(settings.redis_key_prefixes)
     denied = {
         name: prefix
         for name in sorted(code.caches)
-        if not (prefix := f"{start}{name}::").startswith(allowed)
+        if not (prefix := f"{key_prefix}{name}::").startswith(allowed)
     }
     if not denied or not _caches_in_redis(artifact, configuration) or settings.redis_address:
         return
@@ -73,7 +75,7 @@ def cache_changes(artifact: Artifact, settings: Settings) -> Iterator[RequiredAp
 def _caches_in_redis(artifact: Artifact, configuration: Configuration) -> bool:
     """Return whether the app would store its caches in Redis if a Redis were configured."""
     kind = configuration.value(CACHE_TYPE).lower()
-    is_default = not kind and not has_library(artifact, *BEFORE_REDIS)
+    is_default = not kind and not has_library(artifact, *PREFERRED_CACHE_LIBRARIES)
     return artifact.redis_code.has_cache_manager or kind == "redis" or is_default
 
 
