@@ -5,10 +5,11 @@
 # certificate are then taken from your file. See docs/own-nginx.md.
 nginx_site = ""
 
-# A folder on this machine with files that nginx serves itself, such as "frontend/dist". In
-# nginx_site, write `root $<app_name>_static;`, with _ for each - in the name: `root
-# $my_shop_static;` for my-shop. The files change with the release, at a cutover or rollback. The
-# previous release's hashed assets stay available.
+# A folder on this machine with files that nginx serves itself, such as "frontend/dist". To serve
+# the files, write `root $<app_name>_static;` in your nginx_site file. Replace each hyphen in the
+# app's name with an underscore, so that my-shop becomes `$my_shop_static`. At a cutover or
+# rollback, nginx switches to the files of the release that becomes active. The previous release's
+# hashed assets stay available.
 static_folder = ""
 
 # The site's host names, such as ["shop.example", "www.shop.example"]. `session-cluster verify` uses
@@ -26,9 +27,10 @@ virtual_ip = ""
 http_port = 80
 https_port = 443
 
-# HTTPS at the load balancers: "off"; "self_signed", with browser warnings; "files", your own
-# certificate and key; "acme", a CA such as Let's Encrypt. docs/https.md explains renewal. All
-# but "off" need server_names.
+# How the load balancers get their HTTPS certificate. "off" disables HTTPS. "self_signed" generates
+# a certificate that browsers warn about. "files" uses your own certificate and key. "acme" gets a
+# certificate from a CA such as Let's Encrypt. Every value except "off" needs server_names.
+# docs/https.md explains renewal.
 tls = "off"
 
 # For tls = "files": the certificate with its chain, and the key, as PEM files on this machine. For
@@ -46,9 +48,9 @@ acme_email = ""
 hsts_seconds = 0
 
 # The networks of proxies, CDNs and load balancers in front of the site, such as ["203.0.113.0/24"].
-# nginx trusts X-Forwarded-For, -Proto, -Host and -Port from these networks, and otherwise
-# overwrites the headers. proxy_protocol is for TCP proxies: every connection must then start with
-# the PROXY protocol header.
+# nginx trusts X-Forwarded-For, -Proto, -Host and -Port in requests from these networks, and
+# overwrites these headers in all other requests. Turn proxy_protocol on behind a TCP proxy that
+# sends the PROXY protocol header. nginx then requires that header on every connection.
 trusted_proxies: list[str] = []
 proxy_protocol = False
 
@@ -57,7 +59,7 @@ proxy_protocol = False
 # the chosen server.
 sticky_by = "address"
 
-# How long the app may pause while it sends a response, in seconds.
+# How many seconds nginx waits for the app to start or continue a response (proxy_read_timeout).
 read_timeout = 60
 
 # Paths of static files that change with each release, such as ["/assets/"]. While two releases run,

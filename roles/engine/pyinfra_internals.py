@@ -28,8 +28,8 @@ _inventory_files: dict[Inventory, Path] = {}
 
 
 def _module(name: str) -> Any:
-    # pyinfra's modules are imported only when needed. pyinfra monkey-patches Python's standard
-    # library at startup, and the pyinfra_cli modules must not be loaded before these patches.
+    # Import a module when it is needed, instead of at the top of this file. Importing pyinfra_cli
+    # has a side effect: gevent monkey-patches Python's standard library.
     return importlib.import_module(name)
 
 
@@ -118,8 +118,9 @@ def limit_hosts(state: State, hosts: list[Host]) -> None:
 def skip_steps(host: Host) -> None:
     """Turn all operations of a host into no-ops.
 
-    pyinfra evaluates each operation again at execution time. So an operation that had nothing to do
-    during planning could otherwise still run commands, if the host has changed in the meantime.
+    The kit calls this when planning has found nothing to do. pyinfra evaluates each operation a
+    second time when it executes the plan. If the host had changed since planning, an operation
+    could then run commands that the plan didn't announce.
     """
     for each in host.state.ops[host].values():
         each.command_generator = lambda: iter(())
@@ -128,7 +129,9 @@ def skip_steps(host: Host) -> None:
 def commands_of(operation: Any, **arguments: Any) -> Iterable[str | PyinfraCommand]:
     """Return the commands of a pyinfra operation without queueing them.
 
-    A normal call of the operation would run the commands without checking the deploy lock.
+    The caller can then run the commands under the deploy lock, which prevents concurrent deploys.
+    If the operation were called normally, pyinfra would run the commands without checking that
+    lock.
     """
     commands: Iterable[str | PyinfraCommand] = operation._inner(**arguments)
     return commands
@@ -146,7 +149,8 @@ def wrap_shell_commands(connector: Any, wrap: Callable[..., Any]) -> None:
 def replace_connector(host: Host, connector: Any) -> None:
     """Switch a host to another connector that is already connected.
 
-    pyinfra itself can't try a new connection without closing the working connection first.
+    This lets the kit try a new SSH connection, and keep the old connection if the attempt fails.
+    pyinfra itself can reconnect only after closing the old connection.
     """
     host.connector = connector
 
@@ -230,7 +234,10 @@ def ssh_agent_keys(path: str) -> Iterator[list[PKey]]:
 
 
 def replace_execution(execute: Callable[[Callable[[], Any], Host], Any]) -> None:
-    """Wrap each remote command in `execute`, which is the only way to see a command's exit code."""
+    """Run each remote command through `execute`, which receives the original call and the host.
+
+    The wrapper can see the command's exit code, which pyinfra doesn't expose otherwise.
+    """
     ssh = _module("pyinfra.connectors.ssh")
     with_retry = ssh.execute_command_with_sudo_retry
     ssh.execute_command_with_sudo_retry = lambda host, *others: execute(
@@ -266,10 +273,13 @@ def replace_readers(
     group_data: Callable[[str], Any],
     override_data: Callable[[Sequence[str], Mapping[str, Any]], Any],
 ) -> None:
-    """Replace how pyinfra reads inventories, group_data and --data.
+    """Replace pyinfra's functions for reading inventories, group_data and --data.
 
-    pyinfra's readers ignore unknown files, and convert strings to numbers. `override_data` receives
-    the unparsed items of --data, and the command-line options for the SSH login.
+    The originals silently skip files in group_data that don't end in .py. They also convert any
+    --data value that looks like a number.
+
+    `override_data` receives two arguments: the unparsed items of --data, and the parsed options for
+    the SSH login, such as --ssh-user.
     """
     command_line, inventory = _module("pyinfra_cli.cli"), _module("pyinfra_cli.inventory")
     inventory._get_groups_from_filename, inventory._get_group_data = groups, group_data
@@ -311,11 +321,14 @@ def are_readers_replaced() -> bool:
 
 
 def cache_calculations() -> None:
-    """Cache or skip repeated work in pyinfra, which dominates the run time with many hosts.
+    """Speed up pyinfra by avoiding repeated work, which takes most of the time with many hosts.
 
-    pyinfra orders operations by their call stacks, and needlessly reads the source code of each
-    frame. `_stack` and `_caller` skip the reading. Two more lookups are cached: the types of
-    pyinfra's global arguments, and the search for connectors in all installed packages.
+    pyinfra inspects the call stack of each operation to order the operations. Python's `inspect`
+    module also reads the source code of every frame, which pyinfra doesn't need. `_stack` and
+    `_caller` are replacements that read no source code.
+
+    This function also caches the types of pyinfra's global arguments, and the search for connectors
+    in the installed packages.
     """
     util, arguments = _module("pyinfra.api.util"), _module("pyinfra.api.arguments")
     util.stack, util.getframeinfo = _stack, _caller

@@ -3,7 +3,8 @@
 from urllib.parse import quote
 
 NUMBER = r"(?:[0-9]+(?:\.[0-9]+)?|\.[0-9]+)"
-# Long enough for any duration or percentage, and short enough to keep regex matching fast.
+# The maximum length of a value that `normalized_text` accepts. Any duration or percentage fits. The
+# limit keeps the regexes that later parse the value fast.
 MOST_CHARACTERS = 80
 ASCII = "".join(map(chr, range(128)))
 

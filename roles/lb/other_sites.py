@@ -61,8 +61,9 @@ def other_sites(
         names = host_names([server])
         if any(server.below(*CONTENT)) and not names & host_names(of_app):
             return not (names & app_names and _redirect_targets(server))
-        # A block that redirects to HTTPS may list the names of several sites. Other sites need the
-        # block if it lists any of their names, unless it redirects to a name of the app.
+        # Several sites may share one block, such as a redirect to HTTPS that lists all their names.
+        # So a block that lists another site's name counts as needed by that site. The exception is
+        # a block that redirects to one of the app's names, which belongs to the app.
         return bool(names & other_names) and not _redirect_targets(server) & app_names
 
     rest = [each for each in servers if each not in of_app]
@@ -92,8 +93,9 @@ def default_sockets(servers: Sequence[Directive]) -> set[str]:
 def explicit_default_edits(servers: Sequence[Directive], files: NginxFiles) -> list[Edit]:
     """Return edits that add `default_server` where one of `servers` is the implicit default.
 
-    Without `default_server`, the first block on a socket gets the requests for unknown host names.
-    So a change in the order of files could send these requests to another site.
+    If no block on a socket has `default_server`, nginx sends requests for unknown host names to the
+    first block that it has loaded. Moving a block to another file can change the loading order.
+    Without these edits, another site could then get those requests.
     """
     blocks_at: dict[str, list[Directive]] = {}
     on_host = http_block(files).named("server")

@@ -28,8 +28,9 @@ def is_load_balancer(paths: LbPaths, entries: Entries) -> bool:
 def foreign_to_lb(paths: LbPaths, entries: Entries) -> Iterator[str]:
     """Yield the files and folders that the kit must not change or delete."""
     yield from unmarked(entries, _files(paths), {paths.site_link: paths.site_file})
-    # Error pages have no comment that marks them as the kit's files. Assume that the kit made them
-    # if it has run on this host before, even if that deploy failed.
+    # The kit recognises its files by a marker comment, but error pages have no such marker. So
+    # assume that the error pages belong to the kit if any deploy of this app has started on this
+    # host before, even a deploy that failed.
     if is_load_balancer(paths, entries) or has_run(paths, entries):
         return
     outer, pages = (entries.get(path) for path in named_folders(paths))

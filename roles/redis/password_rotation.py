@@ -22,7 +22,11 @@ STEP_TIMEOUT = 60
 
 
 class RotationStep(StrEnum):
-    """The actions of rotate_passwords.sh, in their order."""
+    """The actions of rotate_passwords.sh, in the order in which they run.
+
+    ACCEPT makes the new passwords valid in addition to the old passwords. USE switches the host's
+    own connections and password files to the new passwords. FORGET disables the old passwords.
+    """
 
     ACCEPT = "accept"
     USE = "use"

@@ -1,9 +1,11 @@
-"""Tracks which backends are restarting, so that their requests must be held (delayed).
+"""Tracks which backends are restarting, so that nginx can hold (delay) their requests.
 
-A backend restarts for one of two reasons. Either a run (one execution of a kit command) restarts
-the backend, and has written the run's ID into the backend's `held_by` field. Or the backend is
-draining, and the drain time (the `linger` setting) has ended, so that the app server restarts it
-with the active release.
+A backend restarts in two cases:
+
+- A run (one execution of a kit command) restarts the backend. The run first writes its ID into the
+  backend's `held_by` field.
+- The backend is draining, and its drain time (the `linger` setting) has ended. The app server then
+  restarts the backend with the active release.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -48,8 +50,8 @@ def next_holds(
     for each in backends:
         if each.held_by:
             found[each] = _for_run(each, holds.get(each), moment, start_seconds)
-        # Check the drain deadline even if `held_by` is set. A run that has died leaves `held_by`
-        # set until the next run.
+        # Check the drain deadline even if `held_by` is set, because `held_by` may be stale. If a
+        # run dies, its ID remains in that field until the next run.
         if each.state == "draining" and 0 < each.until <= moment.now:
             plain = _without_held_by(each)
             found[plain] = _after_linger(each, holds.get(plain), moment, start_seconds)
@@ -70,8 +72,9 @@ def _for_run(
 ) -> Hold:
     if hold is None or moment.is_alive(backend.held_by):
         return Hold(moment.now)
-    # The run has died, and may have left a JVM whose release has not passed the health checks. Give
-    # the app server time to kill that JVM, whose open port would otherwise end the hold.
+    # The run has died. Keep holding requests for STOP_SECONDS, even if the port is open. The port
+    # may belong to a new JVM that the run started, but that never passed the health checks. The app
+    # server needs time to kill that JVM, and visitors must not reach it meanwhile.
     if moment.now < hold.since + STOP_SECONDS:
         return hold
     return _until_started(backend, hold, moment, start_seconds)

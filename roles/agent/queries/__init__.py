@@ -1,4 +1,5 @@
-"""Entry points that report a host's state, mostly as `key value` lines.
+"""Queries that report a host's state, mostly as `key value` lines.
 
-If a host has no Python, they run on the control machine (roles/engine/without_python.py).
+A query normally runs on the host. If the host has no Python, the query runs on the control machine
+and inspects the host over SSH (roles/engine/without_python.py).
 """

@@ -11,7 +11,11 @@ from roles.agent.machine.machine import Machine
 
 
 class OldPorts(NamedTuple):
-    """The folder with the kit's records of the old apps, and the ports of these apps."""
+    """The arguments of this query.
+
+    `adopted` is the folder in which the kit records the state of each old app. `old_ports` lists
+    the old apps' ports, separated by spaces.
+    """
 
     adopted: str
     old_ports: str

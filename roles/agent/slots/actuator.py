@@ -1,9 +1,13 @@
 """Builds the Actuator and readiness URLs of a slot (the blue or green JVM).
 
 The URLs can change with each deploy, so each slot's environment file records them in comments, such
-as `# Actuator: 127.0.0.1:9090/actuator`. A URL without a host, such as `:8080/actuator`, stands for
-the app's address and the slot's port. Files from previous kit versions lack these comments, so
-callers pass the currently configured URL as a fallback.
+as `# Actuator: 127.0.0.1:9090/actuator`.
+
+A recorded URL without a host, such as `:8080/actuator`, means that the endpoint shares the app's
+address and port. The recorded port is then ignored, because each slot runs the app on its own port.
+
+Files from previous kit versions lack these comments, so callers pass the currently configured URL
+as a fallback.
 """
 
 from roles.agent.machine.files import Files

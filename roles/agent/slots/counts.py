@@ -1,7 +1,7 @@
 """Reads the session counts of a slot (the blue or green JVM).
 
-The kit's Java library reports the counts from inside the app (library/README.md). The app could
-write anything into these files, so only numbers and printable text are accepted.
+The kit's Java library runs inside the app and writes the counts to a file (library/README.md). The
+app could write anything into that file, so only numbers and printable text are accepted.
 """
 
 import re
@@ -20,10 +20,9 @@ OLD_REPORT = f"{NUMBER} {NUMBER} {NUMBER} {NUMBER} (true|false)$"
 OLD_SAMPLE = 200
 # The protocol version for moving in-memory sessions to the new JVM. Both JVMs must support it.
 HANDOVER_VERSION = 2
-# The reason shown to the user for why the sessions of a JVM with an old library may not survive a
-# move. The old library's serialization test is unreliable: it overlooks transient fields and shared
-# objects, and doesn't serialize singletons by name. So the sessions of such a JVM count as untested
-# (`Counts.unchecked`).
+# The explanation that the user sees for sessions that count as `unchecked` because their JVM has
+# the library of a previous kit version. That library tests whether sessions survive serialization,
+# but its test is unreliable. For example, the test overlooks transient fields and shared objects.
 OF_EARLIER_KIT = "an earlier version of the kit has started its JVM"
 
 
@@ -47,8 +46,8 @@ class Counts(NamedTuple):
     can_share: bool = False
     reason_to_stay: str = ""
     tests: int = 0
-    # True if the JVM saves its sessions at shutdown, but `unsaveable` is still unknown.
-    # inspection.py determines that number by making the JVM serialize a sample.
+    # True if the JVM saves its sessions at shutdown, but `unsaveable` is still unknown. To get that
+    # number, inspection.py makes the JVM serialize a sample of its sessions.
     needs_inspection: bool = False
     # The number of sessions that weren't inspected, for example because they were busy or too
     # large.
@@ -96,12 +95,13 @@ def _unchecked(counts: Counts) -> Counts:
 
 def is_vacant(machine: Machine, slot: HostSlot, counts: Counts) -> bool:
     """Return whether a draining slot has had sessions, but has no real visitors left."""
-    # A count of zero is trusted only if Tomcat has had a session at some time. Otherwise the app
-    # may store its sessions outside Tomcat, where they aren't counted.
+    # Trust `visitors == 0` only if Tomcat has counted at least one live or expired session. If
+    # Tomcat has never had a session, the app may be storing its visitors' sessions elsewhere.
     if counts.visitors != 0 or not (counts.live or counts.expired) or not slot.record.until:
         return False
-    # A report from before the cutover may miss a visitor who has just logged in. The slot's record
-    # is rewritten when draining begins, so require a report that is newer than the record.
+    # Trust only a report that was written after draining began. A visitor may have logged in just
+    # before the cutover, and an older report would lack that session. The slot's state file
+    # (`record`) is rewritten when draining begins, so compare the two files' modification times.
     report = machine.files.status(slot.runtime("/sessions"), follow_link=False)
     record = machine.files.status(f"{slot.files}/record")
     is_recent = bool(report and record and report.modified > record.modified)
@@ -132,9 +132,9 @@ def numbers_in(report: str) -> dict[str, int]:
 
 
 def _saves_in_slot(machine: Machine, slot: HostSlot) -> bool:
-    """Return False if a previous kit version's JVM saves sessions outside the slot's folder.
+    """Return whether the JVM saves its sessions in the slot's folder, where the next JVM looks.
 
-    The next JVM would not find these sessions.
+    This check is needed only for a JVM that a previous kit version has started.
     """
     variables = machine.processes.environment(machine.systemd.main_process(slot.unit))
     folder = variables.get("SERVER_SERVLET_SESSION_STOREDIR")

@@ -1,14 +1,16 @@
 """Moves sessions from a JVM's memory into Redis, when the session profile becomes `clustered`.
 
-The old JVM (the `giver`) and the new JVM normally run side by side. In a "restart in place", the
-old JVM instead saves its sessions to disk and stops before the new JVM starts.
+Normally, the old JVM (the `giver`) and the new JVM run side by side. The move then has two steps:
 
-try_sample   before the cutover, the new JVM tests whether Redis could store a sample
-move         once the release has proved healthy, the old JVM sends all sessions to the new JVM,
-             and forwards their requests
-load         after a restart in place, the new JVM stores the sessions that the old JVM has saved
+- `try_sample`: before the cutover, the new JVM tests whether a sample of the sessions could be
+  stored in Redis.
+- `move`: once the new release is known to be healthy, the old JVM sends all sessions to the new
+  JVM. The old JVM then forwards any request for a moved session to the new JVM.
 
-library/README.md describes the JVMs' side.
+In a "restart in place", the old JVM instead saves its sessions to disk and stops before the new JVM
+starts. `load` then makes the new JVM copy the saved sessions into Redis.
+
+library/README.md describes what happens inside the JVMs.
 """
 
 from roles.agent.machine.files import Files
@@ -41,9 +43,10 @@ def try_sample(machine: Machine, giver: HostSlot) -> str:
         machine, giver, move_order.give(machine, "try", giver, receiver)
     )
     if earlier:
-        # An unfinished move from Redis into memory had left an instruction for the JVMs, which the
-        # test has overwritten. `pause` tells `giver` to go on forwarding the requests of sessions
-        # in Redis to the other JVM, and to delay these requests while that JVM restarts.
+        # Tell `giver` to keep forwarding requests, without moving any sessions. An earlier move
+        # from Redis into memory is unfinished, so some sessions are still in Redis. `giver` must
+        # forward the requests for those sessions to the other JVM. The file that instructed `giver`
+        # to do so has just been overwritten by `give`.
         move_order.pause(machine.files, giver)
     return tried.reason
 
@@ -88,9 +91,10 @@ def _load(machine: Machine, candidate: HostSlot) -> Moved:
 
 
 def keep_copies(files: Files, layout: Layout) -> None:
-    """Make the result of `load` permanent, by deleting the list of the copied sessions.
+    """Make the result of `load` permanent.
 
-    Otherwise the next JVM would treat these sessions as leftovers of a failed move, and delete
-    them.
+    During `load`, the JVM lists the copied sessions in a file, so that a failed move can be cleaned
+    up. A later JVM that finds the file deletes the listed sessions from Redis. Removing the file
+    prevents that cleanup.
     """
     files.remove(layout.copies_in_redis)

@@ -1,8 +1,10 @@
-"""Adapts an old revision (a release plus its settings) to later changes of the host.
+"""Updates the files of an old revision (a release plus its settings) for a rollback.
 
-A rollback needs these changes before it can start the old revision. In each function, `environment`
-or `unit` is the text of the old revision's file, and `running` is the text of the same file in the
-current revision.
+The host may have changed since the revision was deployed. For example, the host may now have a
+different address or Java installation.
+
+The parameters `environment` and `unit` hold the text of the old revision's environment file and
+systemd unit. `running` holds the text of the corresponding file of the current revision.
 """
 
 import re
@@ -43,9 +45,9 @@ def with_installed_java(files: Files, unit: str, running: str) -> str:
 
 
 def other_access(environment: str, running: str) -> list[str]:
-    """Return the names of the variables with credentials or URLs whose values have changed.
+    """Return the names of the credential and URL variables that differ between the two revisions.
 
-    The kit doesn't update these variables, because only the user knows which values are valid.
+    A rollback keeps the old revision's values, because only the user knows which values are valid.
     """
     names = ACCESS.findall(environment)
     return [

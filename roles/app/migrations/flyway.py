@@ -29,8 +29,10 @@ def flyway_migrations(
 ) -> Iterator[Migration]:
     """Yield the JAR's migrations and callbacks in the order in which Flyway runs them.
 
-    A stand-in migration for each unreadable location is yielded first. `reported` are the Flyway
-    locations that the running app uses.
+    The kit can't read some locations, such as filesystem:/opt/sql. Each such location is
+    represented by one stand-in `Migration` without SQL, and these stand-ins come first.
+
+    `reported` lists the Flyway locations that the running app uses.
     """
     paths, unreadable, doubt = list[str](), list[Migration](), ""
     configured = configuration.values("spring.flyway.locations") or ["db/migration"]
@@ -115,16 +117,17 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
         for path in paths
         if path.endswith(".conf") and _has_condition(files, path)
     }
-    # Read the newest migrations first, because the total size that the kit reads is limited. If the
-    # limit is reached, only the oldest files remain unread, and their risk usually needs no rating
-    # because they have already been applied.
+    # Read the newest migrations first. The kit reads only a limited total amount of SQL, so it may
+    # have to skip some files. In this order it skips the oldest files, which have usually been
+    # applied already and need no analysis.
     migrations, may_change = [], boolean(setting("validate-on-migrate")) is False
     for repeats, version, key, folder, path in sorted(set(found), reverse=True):
         has_twin = len(folders[key]) > 1
         variant = "/".join(name for name in folder.split("/") if name in variant_names)
         code = Migration(
-            # Flyway rejects duplicate versions, so two folders that have the same version must be
-            # for different databases. Add the folder to the key to tell the two migrations apart.
+            # If several folders contain this version, add the folder to keep the key unique. Such
+            # folders must be for different databases, as db/h2 and db/mysql are, because Flyway
+            # rejects duplicate versions for one database.
             key=f"{key}@{folder}" if has_twin else key,
             name=basename(path).removesuffix(".class"),
             file=path,
@@ -167,9 +170,10 @@ def _with_text(files: ClassPath, migration: Migration, configuration: Configurat
         return replace(migration, checksum=checksum, is_opaque=True)
     replaces = boolean(configuration.value("spring.flyway.placeholder-replacement")) is not False
     text = _with_values(script, configuration) if replaces else script
-    # Flyway computes the checksum of a repeatable migration after replacing the placeholders. So
-    # the migration runs again when a placeholder's value changes, and at every start if it contains
-    # the timestamp placeholder.
+    # Flyway runs a repeatable migration again whenever its checksum changes, and computes that
+    # checksum after replacing the placeholders. So the kit's checksum must cover the placeholders'
+    # values too. The timestamp placeholder always has a new value, which makes the migration run at
+    # every start of the app.
     has_timestamp = replaces and migration.repeats and "${flyway:timestamp}" in text.lower()
     if migration.repeats and text != script:
         checksum = with_inputs(checksum, text.replace("\n", ""))

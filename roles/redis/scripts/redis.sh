@@ -1,9 +1,9 @@
 # shellcheck shell=sh
 # Configures Redis.
-#   action=check  exits 3 if there is something to do; if that needs a restart, prints the reasons
-#                 (`restart REASON`) and how much Redis has to load again (`holds KEYS`, `occupies BYTES`)
+#   action=check  exits 3 if a change is needed. If the change requires a restart, prints each reason (`restart REASON`)
+#                 and the size of the data that Redis would reload from disk (`holds KEYS`, `occupies BYTES`)
 #   action=apply  applies the configuration, if possible without a restart
-#   action=users  prints the users that Redis would have, with their password hashes
+#   action=users  prints the ACL users that action=apply would configure, with their password hashes
 # The Redis users of other apps on this host are preserved. Passwords are generated once, on the host. With several
 # Redis hosts (replicates=yes), the primary generates the shared passwords, and the kit passes them to the replicas.
 . engine/scripts/parts/common.sh
@@ -24,8 +24,9 @@ own_users() {
         echo "user $sentinel_user on $(password_hashes "$sentinel_password_file") $redis_rights"
 }
 
-# Prints the new ACL file. The lines are sorted, so that the file doesn't depend on which app was deployed last. A
-# replica gets the other apps' users from the primary (others_users).
+# Prints the new ACL file, which contains the users of all apps that share this Redis. On a replica, the other apps'
+# users come from the variable `others_users`, which the kit has read from the primary. Otherwise they come from the
+# existing file. The lines are sorted, so that the file doesn't depend on which app was deployed last.
 users() {
     {
         own_users
@@ -58,8 +59,8 @@ ready() {
 
 has_unit_options() { printf '%s' "$unit_options" | cmp -s - "$redis_unit_options"; }
 
-# Succeeds if the kit has written redis.conf. Only the first two lines are compared with the kit's initial content
-# (`seed`), because Redis appends its own lines.
+# Succeeds if redis.conf starts with the two lines that the kit writes into it (the variable `seed`). The rest of the
+# file is ignored, because Redis appends lines when it rewrites its configuration.
 is_seeded() { [ "$(head -n 2 "$redis_conf" 2>/dev/null)" = "$(printf '%s' "$seed")" ]; }
 
 is_current() {
@@ -80,8 +81,8 @@ set_directives() {
     done
 }
 
-# Reports a change that the running Redis has rejected. A restart would apply the change, but is left to the operator,
-# because the deploy's plan didn't announce one.
+# Reports a change that the running Redis has rejected, and tells the operator to restart Redis. This script doesn't
+# restart Redis in that case, because the plan shown before the deploy announced no restart.
 report_rejected() {
     say "Redis rejected $1. Its files are in place: at a quiet time, run" \
         "systemctl restart $redis_server on this host, then deploy again"

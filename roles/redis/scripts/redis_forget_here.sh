@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2034
-# Deletes the sessions of the kit's test visitors in this host's Redis. Connects with the port and TLS configuration
-# that Redis has now, because the operator's settings may not be deployed yet. On a replica, nothing is deleted.
+# Deletes from this host's Redis the sessions that the kit's own test requests have created. On a replica, nothing is
+# deleted. The script connects with the port and TLS mode that Redis currently uses. These may differ from the
+# operator's settings, if a change hasn't been deployed yet.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/forget.sh

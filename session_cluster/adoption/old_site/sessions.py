@@ -31,7 +31,7 @@ def keeps_sessions_in_redis(artifact: Artifact, configuration: Configuration) ->
 
 
 def redis_login(configuration: Configuration) -> tuple[dict[str, object], str]:
-    """Return the settings that connect the new app to the old app's Redis, and the password."""
+    """Return a pair: the kit's settings for using the old app's Redis, and the Redis password."""
     url = urlsplit(_redis(configuration, "url"))
     host = url.hostname or _redis(configuration, "host") or "localhost"
     password = unquote(url.password or "") or _redis(configuration, "password")

@@ -54,7 +54,8 @@ def rollback_move_error(
     """Return an error message if the rollback's target would not find a slot's sessions."""
     slot = _slot_to_protect(cluster, member, facts)
     servers = map(facts, cluster.app)
-    # Find a server that has kept the target revision (the release plus its settings).
+    # Look up which session store the target revision (a release plus its settings) uses. Only a
+    # server that still has the revision's files can report that.
     source = next((each for each in servers if target.name in each.session_store_of), None)
     if slot is None or slot.session_store is None or source is None:
         return None
@@ -105,8 +106,9 @@ def full_replacement_warnings(cluster: Cluster, all_facts: Mapping[Member, HostF
 def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFacts | None:
     """Return a server's slot that may have sessions in Redis, or may get new ones."""
     slot = slot_with_redis_sessions(facts(member)) if member in cluster.app else None
-    # An active slot can get new sessions. So can a draining slot without a deadline (`until`),
-    # because the deadline is set only after nginx has switched to the new slot.
+    # Always protect a slot to which nginx may still send new visitors. That applies to the active
+    # slot. It also applies to a draining slot whose drain deadline (`until`) isn't set yet, because
+    # the kit sets the deadline only after nginx has switched to the new slot.
     if slot is None or slot.state == "active" or not slot.until:
         return slot
     gets_new_sessions = any(facts(each).slot("active").session_store for each in cluster.app)
@@ -115,9 +117,11 @@ def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFa
 
 
 def _is_left_over(cluster: Cluster, member: Member, facts: FactsOf) -> bool:
-    """Return whether this server is down, and the site has moved to the new session store.
+    """Return whether this server's app is down, and the site already uses the new session store.
 
-    The site has moved if any server's active slot uses the configured Redis and namespace.
+    Such a server serves no visitors from its old session store, so the deploy may reconfigure the
+    server. The site uses the new store if any server's active slot has the configured Redis and
+    namespace.
     """
     stores = (facts(server).slot("active").session_store for server in cluster.app)
     has_site_moved = any(store and _is_configured_store(cluster, store) for store in stores)
@@ -125,11 +129,12 @@ def _is_left_over(cluster: Cluster, member: Member, facts: FactsOf) -> bool:
 
 
 def _can_drain(cluster: Cluster, store: SessionStore) -> bool:
-    """Return whether a slot can still reach its sessions after this run, without a restart."""
+    """Return whether a draining slot can still reach its sessions in `store` after this deploy."""
     if not _reconfigures(cluster, store):
         return True
-    # The slot keeps its old connection settings, so the new settings must still support them. The
-    # deploy ends by closing Redis's unused port (plain or TLS) and stopping an unused Sentinel.
+    # A draining JVM isn't restarted, so it keeps its old connection settings. At the end of the
+    # deploy, the kit closes the Redis port (plain or TLS) that the new settings don't use. The kit
+    # also stops Sentinel if the new settings don't need it. Either step could disconnect that JVM.
     keeps_protocol = store.uses_tls == cluster.settings.redis_tls
     keeps_sentinel = cluster.redis_group.replicates or not store.uses_sentinel
     return _is_configured_store(cluster, store) and keeps_protocol and keeps_sentinel
@@ -166,9 +171,10 @@ def _steps_to_drain(cluster: Cluster, facts: HostFacts, store: SessionStore) -> 
     if has_left_redis:
         steps = [drain, "Repeat this run."]
     elif cluster.settings.redis_key_prefixes and _reconfigures(cluster, store):
-        # The setting redis_key_prefixes means that the app uses Redis for more than sessions. So
-        # even a `sticky` deploy would apply the new Redis settings, and the user must undo them
-        # first.
+        # The user must undo the change of Redis's settings before switching to in-memory sessions.
+        # With redis_key_prefixes set, the app also uses Redis for other data, so even a `sticky`
+        # deploy configures Redis. That deploy would apply the change, and cut the draining slot off
+        # from its sessions.
         steps = [
             f"Undo the change of Redis's settings, and run {deploy}.",
             drain,

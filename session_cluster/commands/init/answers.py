@@ -28,7 +28,7 @@ NOT_PUBLIC = re.compile(r"^\*|^[^.]*$|\.(\d+|localhost|local|internal|test|examp
 
 
 class Answers:
-    """The options that were given, and the user's answers to the other questions."""
+    """Provides each input of `init`, either from a command-line option or by prompting."""
 
     def __init__(self, typed: Mapping[str, str | None]) -> None:
         self._typed = typed
@@ -49,7 +49,8 @@ class Answers:
     ) -> str:
         """Return an option's value. If the option is missing, prompt until the input is valid.
 
-        Raises RefusedError for an invalid option, or if there is no terminal to ask.
+        Without a terminal, `default` is used instead of a prompt, and RefusedError is raised if
+        there is no default. An option that fails `check` also raises RefusedError.
         """
         typed = self._typed.get(name)
         if typed is None and not can_ask():
@@ -124,7 +125,11 @@ def ask_domains(answers: Answers) -> list[str]:
 
 
 def ask_tls(answers: Answers, domains: Sequence[str]) -> str:
-    """Ask for the `tls` setting if the site has a name; the default is "off" without a terminal."""
+    """Return the `tls` setting. The user is prompted only if the site has a host name.
+
+    The prompt suggests "acme" if all host names are public. In every other case, including when
+    there is no terminal, the default is "off".
+    """
     if not domains and not answers.is_given("tls"):
         return "off"
     is_public = not any(NOT_PUBLIC.search(domain) for domain in domains)
@@ -144,7 +149,7 @@ def _valid_domains(text: str) -> None:
 
 
 def _check(kind: Any, value: str, error: str) -> None:
-    """Raise RefusedError for a value that a setting wouldn't accept."""
+    """Validate `value` against the pydantic type `kind`; raise RefusedError if it is invalid."""
     try:
         TypeAdapter(kind).validate_python(value)
     except ValidationError:

@@ -29,11 +29,11 @@ from session_cluster.shared.run.hosts import inventory_hosts
 
 # The prefixes of the lines that retire.sh prints. The script's header explains each of them.
 SERVES, DELETE, KNOWS, OTHER, USER, LEFT = "serves ", "delete ", "knows", "other ", "user ", "left "
-# The order of removal. Clients stop first: the load balancer before the app, the app before Redis.
+# The roles (components that the kit installs), in the order of their removal. A client is removed
+# before the service that it uses: the load balancer before the app, the app before Redis.
 ROLES = ("metrics", "adoption", "lb", "app", "redis", "baseline", "firewall", "needrestart")
 LOOK_TIMEOUT = 30
-# Seconds for the app to finish its requests and stop. The timeout of retire.sh is this time plus
-# the time that the script may wait for other commands on the host.
+# How many seconds the app may take to finish its requests and stop.
 STOP_TIMEOUT = 180
 
 
@@ -46,14 +46,17 @@ class AppTraces:
     deletes: tuple[str, ...]
     was_here: bool
     others: tuple[str, ...]
-    # For each role, the files that are named after the app but weren't created by the kit. A role
-    # that has such files isn't removed.
+    # For each role, the files that are named after the app but weren't created by the kit. If a
+    # role has any such file, the removal skips that whole role.
     foreign: Mapping[str, Sequence[str]]
     site: InstalledSite
 
     @property
     def spared(self) -> str:
-        """Return a sentence about the skipped roles, with a leading space; "" if there are none."""
+        """Return a sentence that names the roles in `foreign`, or "" if there are none.
+
+        The sentence starts with a space, so that it can be appended to another message.
+        """
         files = ", ".join(file for each in self.foreign.values() for file in each)
         roles = " and ".join(self.foreign)
         return files and f" All files of the role {roles} stay: the kit has not made {files}."
@@ -175,12 +178,13 @@ def retire(retirement: Retirement) -> Commands:
 
 def apply(retirement: Retirement) -> None:
     """Remove the app from a host; called once per host."""
-    # Print the plan outside the operation: with -y, pyinfra doesn't evaluate operations in advance.
+    # Print the plan before any operation is executed. The `retire` operation can't do that itself,
+    # because with -y pyinfra skips planning, and evaluates an operation only when executing it.
     announce(retirement)
     retire(name=f"Stop {retirement.app_name} and delete its secrets", retirement=retirement)
 
 
 @cache
 def retirement_of(inventory: Inventory) -> Retirement:
-    """Return the settings for hosts that have left their cluster."""
+    """Validate the inventory of hosts to retire, and return the `retire` command's settings."""
     return build_retirement(inventory_hosts(inventory))

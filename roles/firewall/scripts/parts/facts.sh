@@ -2,10 +2,11 @@
 # Prints facts about a host's listening sockets and firewalls. A single call of ss serves all socket facts, because ss
 # is slow: it searches all processes for the sockets' owners.
 
-# Prints the processes that listen on the TCP ports in the variable `ports`, and the ports of sshd. If the argument
-# COUNTS is not empty, also prints every listening socket, which sockets.py parses. The variable `earlier` lists the UDP
-# sockets that were open when the gathering of facts began. A UDP socket that is missing from that list is reported as
-# new, because it may belong to a short-lived client rather than to a service.
+# Prints the processes that listen on the TCP ports in the variable `ports`, and the ports of sshd.
+#
+# The argument COUNTS is a flag. If it is not empty, every listening socket is printed too, for sockets.py to parse.
+# Each UDP socket is labelled "old" or "new", which helps to tell a service from a short-lived client. A socket is "old"
+# if it appears in the variable `earlier`, the output of an earlier call of ss while these facts were being gathered.
 print_listeners() { # print_listeners COUNTS
     ss -Hltunwp | awk -v ports=" $ports " -v counts="$1" '
         # Returns the systemd unit of a process: the first part of its cgroup path that ends in .service or .scope, or
@@ -53,7 +54,8 @@ print_tunnels() {
 }
 
 print_sockets() {
-    # All sockets are needed only before the firewall is installed, to report which services it would block.
+    # List all sockets only if the kit's firewall is wanted but not yet installed. The kit uses the list to report which
+    # services the new firewall would block.
     counts=yes
     [ ! -e "$firewall_table" ] && [ "$firewall" != off ] || counts=
     {
@@ -91,8 +93,10 @@ print_other_firewalls() {
     fi
 }
 
-# Prints for each other app on the host whether it enables the firewall (asks), only has a rules file (allows), or has
-# no rules file (unknown).
+# Prints a line `other_app NAME STATE` for each other app that the kit has deployed on this host. STATE is one of:
+#   asks     the app enables the firewall
+#   allows   the app has a file with firewall rules, but doesn't enable the firewall
+#   unknown  the app has no such file
 print_other_apps() {
     for folder in "${state%/*}"/*/; do
         other_app=${folder%/}

@@ -6,8 +6,9 @@
 . redis/scripts/parts/redis_cli.sh
 . commands/backups/scripts/parts/second_redis.sh
 interval=0.1
-# The size of a batch in bytes. The next batch waits until every replica's lag is below this size. A replica that lags
-# too far would need a full resync, and a primary without replicas rejects writes.
+# The size of a batch in bytes. After each batch, the script waits until every replica lags by less than this size.
+# Without that wait, the replicas could fall so far behind that they need a full resync. During the resync, the primary
+# would have too few replicas for min-replicas-to-write, and would reject the app's writes.
 at_once=$((8 * 1024 * 1024))
 
 # Prints how many bytes the slowest replica lags behind.

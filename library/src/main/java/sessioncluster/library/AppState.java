@@ -23,11 +23,14 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Collects the objects that the app holds outside its sessions: in beans, static fields, the servlet context and
- * Spring's caches. If a session that refers to such an object moved to another JVM, the session would get a copy that
- * the rest of the app doesn't see.
+ * Spring's caches.
  *
- * <p>The search follows the app's classes and the JDK's collections. It takes none of the app's locks, and stops after
- * a limited number of objects.
+ * <p>The result reveals sessions that share an object with the rest of the app. Moving such a session to another JVM
+ * would give the session a private copy of the object. The session and the app would then no longer see each other's
+ * changes.
+ *
+ * <p>The search follows references through instances of the app's own classes, arrays and the JDK's collections. It
+ * takes none of the app's locks, and stops after a limited number of objects.
  */
 final class AppState {
 
@@ -69,7 +72,10 @@ final class AppState {
         return state;
     }
 
-    /** Returns a description of the field or cache through which the app holds this instance, or null. */
+    /**
+     * Returns a description of the field or cache through which the app holds {@code object}. Returns "" for a bean or
+     * an attribute of the servlet context, and null if the search hasn't found the object.
+     */
     String holderOf(Object object) {
         return holders.get(object);
     }
@@ -90,8 +96,8 @@ final class AppState {
         for (String name : manager.getCacheNames()) {
             Cache cache = manager.getCache(name);
             Object store = cache == null ? Map.of() : cache.getNativeCache();
-            // Caffeine's caches have `asMap`. Other third-party maps are skipped, because their content may be on
-            // another host.
+            // Scan a cache only if it is a JDK map, or has an `asMap` method as Caffeine's caches do. Any other cache
+            // may be distributed, so iterating over it could fetch data from another host.
             Object content = ClassUtils.hasMethod(store.getClass(), "asMap") ? Types.call(store, "asMap") : store;
             if (content instanceof Map && (content != store || AppCode.isJdk(store.getClass()))) {
                 addAll(((Map<?, ?>) content).values(), "a cache of Spring");

@@ -15,14 +15,16 @@ import java.util.Map;
  * secret, which only those JVMs and root can read.
  */
 final class MoveOrder {
-    // The header that carries a control request to MoveReceiver, and the reply.
+    // The HTTP header in which one JVM sends a command to the other JVM's MoveReceiver. The response carries the result
+    // in the same header.
     static final String HEADER = "Session-Cluster-Move";
     static final String WITHDRAWN = "another run has cancelled the move";
     final String phase;
     // A unique name for this attempt. The result file repeats the name, so that the kit can match result and order.
     final String attempt;
-    // The slot that carries the order out, and the port of the slot with Spring Session.
+    // The ID of the slot that must execute the order.
     final String slotId;
+    // The port of the slot that stores its sessions in Redis.
     final int otherPort;
     final String secret;
     // The name of Spring Session's cookie; "" if the name is unknown.
@@ -47,7 +49,10 @@ final class MoveOrder {
         }
     }
 
-    /** Returns the IDs of the sessions that should leave Redis, each mapped to true if it is a test session. */
+    /**
+     * Returns the IDs of the sessions to move out of Redis. An ID maps to true if the kit's own test requests created
+     * the session, and to false if a real visitor did.
+     */
     static Map<String, Boolean> readSessionIds(Slot slot) throws IOException {
         Map<String, Boolean> isTestById = new LinkedHashMap<>();
         for (String line : Files.readAllLines(Path.of(slot.moveOrderFile().orElseThrow() + ".ids"))) {

@@ -20,7 +20,10 @@ final class Types {
         }
     }
 
-    /** Returns an interface's abstract method by name, ignoring default overloads that later versions may add. */
+    /**
+     * Returns the abstract method {@code name} of the interface {@code type}. Default methods are skipped, because a
+     * newer version of the interface may add a default method with the same name.
+     */
     static Method method(String type, String name) {
         return Arrays.stream(ClassUtils.resolveClassName(type, Types.class.getClassLoader()).getMethods())
                 .filter(each -> each.getName().equals(name) && !each.isDefault()).findFirst().orElseThrow();
