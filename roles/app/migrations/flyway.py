@@ -98,7 +98,7 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
         return configuration.value(f"spring.flyway.{name}").strip().lower()
 
     pattern, target = _file_name(configuration), setting("target")
-    last = _numbers(target) if re.fullmatch(VERSION, target) else None
+    target_version = _numbers(target) if re.fullmatch(VERSION, target) else None
     has_baseline = boolean(setting("baseline-on-migrate")) is True
     baseline = _numbers(setting("baseline-version") or "1") if has_baseline else ()
     found = []
@@ -108,7 +108,7 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
             version = _numbers(name["version"] or "")
             description = "" if version else (name["description"] or "").replace("_", " ")
             key = ".".join(map(str, version)) or f"R:{description}"
-            if last is None or version <= last:
+            if target_version is None or version <= target_version:
                 found.append((not version, version, key, dirname(path), path))
                 folders[key].add(dirname(path))
     variant_names = {name for same in folders.values() for name in _differing_names(same)}
@@ -124,7 +124,7 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
     for repeats, version, key, folder, path in sorted(set(found), reverse=True):
         has_twin = len(folders[key]) > 1
         variant = "/".join(name for name in folder.split("/") if name in variant_names)
-        code = Migration(
+        migration = Migration(
             # If several folders contain this version, add the folder to keep the key unique. Such
             # folders must be for different databases, as db/h2 and db/mysql are, because Flyway
             # rejects duplicate versions for one database.
@@ -141,7 +141,7 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
             may_be_skipped=path in conditional,
             variant=folder if has_twin and not variant else variant,
         )
-        migrations.append(_with_text(files, code, configuration))
+        migrations.append(_with_text(files, migration, configuration))
     return migrations[::-1]
 
 
@@ -169,7 +169,7 @@ def _with_text(files: ClassPath, migration: Migration, configuration: Configurat
         # checksum, so that later deploys recognise the migration as already applied.
         return replace(migration, checksum=checksum, is_opaque=True)
     replaces = boolean(configuration.value("spring.flyway.placeholder-replacement")) is not False
-    text = _with_values(script, configuration) if replaces else script
+    text = _replace_placeholders(script, configuration) if replaces else script
     # Flyway runs a repeatable migration again whenever its checksum changes, and computes that
     # checksum after replacing the placeholders. So the kit's checksum must cover the placeholders'
     # values too. The timestamp placeholder always has a new value, which makes the migration run at
@@ -187,7 +187,7 @@ def _with_text(files: ClassPath, migration: Migration, configuration: Configurat
     )
 
 
-def _with_values(script: str, configuration: Configuration) -> str:
+def _replace_placeholders(script: str, configuration: Configuration) -> str:
     def setting(name: str) -> str:
         return configuration.value(f"spring.flyway.placeholder-{name}")
 

@@ -33,7 +33,9 @@ def redis_move_error(cluster: Cluster, member: Member, facts: FactsOf) -> str | 
         return None
     store = slot.session_store
     if cluster.settings.session_profile.in_redis:
-        is_harmless = _is_configured_store(cluster, store) or _is_left_over(cluster, member, facts)
+        is_harmless = _is_configured_store(cluster, store) or _is_down_after_move(
+            cluster, member, facts
+        )
     else:
         is_harmless = _can_drain(cluster, store)
     if is_harmless:
@@ -116,7 +118,7 @@ def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFa
     return None if is_vacant else slot
 
 
-def _is_left_over(cluster: Cluster, member: Member, facts: FactsOf) -> bool:
+def _is_down_after_move(cluster: Cluster, member: Member, facts: FactsOf) -> bool:
     """Return whether this server's app is down, and the site already uses the new session store.
 
     Such a server serves no visitors from its old session store, so the deploy may reconfigure the

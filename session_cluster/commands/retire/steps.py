@@ -142,38 +142,38 @@ def _find_traces(host: Host, paths: Paths) -> AppTraces:
     )
 
 
-def _remove_app(state: State, host: Host, paths: Paths, look: AppTraces) -> bool:
+def _remove_app(state: State, host: Host, paths: Paths, traces: AppTraces) -> bool:
     result = under_own_lock(
         host,
         paths,
         "retire",
-        lambda lock: _run(host, paths, RetireAction.APPLY, lock.id, look.foreign, look.site),
+        lambda lock: _run(host, paths, RetireAction.APPLY, lock.id, traces.foreign, traces.site),
     )
     if not result.succeeded:
         return show(host, result)
     left = ["the packages", f"the user {paths.app_name}", paths.audit_log]
     left += lines_after(LEFT, result.lines)
-    host.log(f"Removed {', '.join(look.deletes)}. Left: {', '.join(left)}.{look.spared}")
+    host.log(f"Removed {', '.join(traces.deletes)}. Left: {', '.join(left)}.{traces.spared}")
     return True
 
 
 def announce(retirement: Retirement) -> None:
     """Print what will be removed; raises RefusedError if the app can't be removed."""
-    look = _find_traces(host, Paths(retirement.app_name))
-    if reason := look.refusal(retirement.app_name):
+    traces = _find_traces(host, Paths(retirement.app_name))
+    if reason := traces.refusal(retirement.app_name):
         raise RefusedError(f"Nothing was changed. {host.name}: {reason}")
-    logger.info(f"    {look.plan(host.name, retirement.app_name)}", extra={PLAN: True})
+    logger.info(f"    {traces.plan(host.name, retirement.app_name)}", extra={PLAN: True})
 
 
 @operation()
 def retire(retirement: Retirement) -> Commands:
     """Stop an app's services on a host and delete its secrets; its data stays."""
     paths = Paths(retirement.app_name)
-    look = _find_traces(host, paths)
-    if reason := look.refusal(retirement.app_name):
+    traces = _find_traces(host, paths)
+    if reason := traces.refusal(retirement.app_name):
         yield FunctionCommand(refuse, (reason,), {})
-    elif look.deletes:
-        yield FunctionCommand(_remove_app, (paths, look), {})
+    elif traces.deletes:
+        yield FunctionCommand(_remove_app, (paths, traces), {})
 
 
 def apply(retirement: Retirement) -> None:

@@ -113,8 +113,8 @@ final class AppState {
             }
         } else if (!AppCode.isJdk(object.getClass())) {
             for (Field field : fields.computeIfAbsent(object.getClass(), this::ownReferences)) {
-                boolean isFirst = holder.isEmpty() || Modifier.isStatic(field.getModifiers());
-                add(Shape.read(field, object), isFirst ? "the field " + Obstacle.nameOf(field) : holder);
+                boolean isRootField = holder.isEmpty() || Modifier.isStatic(field.getModifiers());
+                add(Shape.read(field, object), isRootField ? "the field " + Obstacle.nameOf(field) : holder);
             }
         } else if (!(code.shapeOf(object.getClass()).mayLock || object instanceof Vector || object instanceof Hashtable)) {
             addAll(object instanceof Map ? ((Map<?, ?>) object).values() : (Collection<?>) object, holder);
@@ -134,8 +134,8 @@ final class AppState {
             return;
         }
         boolean isCollection = AppCode.isJdk(object.getClass()) && (object instanceof Collection || object instanceof Map);
-        boolean leadsOn = isCollection || object instanceof Object[] || code.shapeOf(object.getClass()).isOwn;
-        if (leadsOn && holders.putIfAbsent(object, holder) == null) {
+        boolean shouldFollow = isCollection || object instanceof Object[] || code.shapeOf(object.getClass()).isOwn;
+        if (shouldFollow && holders.putIfAbsent(object, holder) == null) {
             waiting.add(object);
         } else if (code.shapeOf(object.getClass()).isContainer) {
             holders.putIfAbsent(object, holder);
