@@ -18,7 +18,8 @@ QUOTED = re.compile(
     r"[^\S\n]*(?:#.*)?$",
     re.MULTILINE,
 )
-# Matches a single-quoted value that ends with a backslash, such as 'C:\data\'.
+# Matches a single-quoted value that ends with a backslash, such as 'C:\data\'. QUOTED misses such a
+# value, because it reads the last two characters as an escaped quote.
 ENDS_WITH_BACKSLASH = re.compile(r"[^\S\n]*'([^'\n]*\\)'[^\S\n]*$", re.MULTILINE)
 REST_OF_LINE = re.compile(r".*")
 COMMENT = re.compile(r"\s#.*")
@@ -27,15 +28,20 @@ COMMENT = re.compile(r"\s#.*")
 COMMON_ESCAPES = {"\\": "\\", '"': '"', "$": "$", "`": "`", "\n": ""}
 DOTENV_ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "'": "'"}
 ESCAPE = re.compile(r"\\([\s\S])")
-# The command `init --adopt` takes over a hand-made site, and writes the app's variables to
-# ADOPTED_PATH. Up to kit version 0.3.0, it put every value in single quotes and doubled each
-# backslash, so the parser undoes the doubling for that path. ADOPTED_TEXT recognises a file in the
-# same format at any path.
+# These two patterns recognise a .env file in an old format. Up to kit version 0.3.0, `init --adopt`
+# (which takes over a hand-made site) wrote every value in single quotes, and doubled each
+# backslash.
+#
+# ADOPTED_PATH is where that command writes the file. In a file at that path, the parser reads two
+# backslashes in single quotes as one.
+#
+# ADOPTED_TEXT matches the content of such a file. A matching file at another path may have been
+# moved, or may be hand-written. Two backslashes are then ambiguous, so the parser rejects them.
 ADOPTED_TEXT = re.compile(r"(?:\w+='(?:\\[\\']|[^'\\])*+'\s*)+")
 ADOPTED_PATH = "private/*/app.env"
-# The parser converts a property name such as server.port to the variable SERVER_PORT. This pattern
-# matches the names that can't be converted, because their exact spelling matters. An example is the
-# map key in logging.level.com.shop.OrderService.
+# Matches the Spring property names that the parser rejects. The parser normally converts a name
+# such as server.port to the variable SERVER_PORT. That conversion loses case and punctuation, which
+# matter in a map key such as the class name in logging.level.com.shop.OrderService.
 MAP_KEY = re.compile(r"_|(^logging\.level|\.properties)\..*[A-Z-]")
 ASSIGNMENT = "expected NAME=value, with a name of letters, digits and _, and with closed quotes"
 
@@ -152,8 +158,9 @@ class _EnvFileParser:
     def _is_continued(self, line: str) -> bool:
         """Return whether an unquoted value continues on the next line.
 
-        A trailing backslash alone doesn't decide that, because a Windows path or a password may
-        also end with a backslash.
+        A trailing backslash normally continues the value. But a Windows path or a password may also
+        end with a backslash. So if the next line starts with NAME=, the value continues only if a
+        space precedes the backslash.
         """
         following = self._position + 1
         is_last = self._text[following : following + 1] in ("", "\n", "#")

@@ -8,8 +8,8 @@ from roles.app.facts import AppFacts
 from roles.app.settings import AppSettings
 
 DEFAULT_PACKAGE = "default-jre-headless"
-# The Java versions that each distribution offers. The first is the version of default-jre and
-# default-jdk, and the rest are newer.
+# For each distribution, the Java version of default-jre and default-jdk, followed by the newer
+# versions that the distribution also offers.
 VERSIONS = {
     ("debian", "12"): (17,),
     ("debian", "13"): (21, 25),
@@ -34,7 +34,8 @@ class Java:
 def choose_java(settings: AppSettings, facts: AppFacts, artifact: Artifact | None) -> Java:
     """Return the configured Java, or a newer OpenJDK package if the default package is too old.
 
-    Without an artifact, the required version is the Java version that the app runs on now.
+    The minimum version is the version that the JAR (`artifact`) was built for. If `artifact` is
+    None, the minimum is the version that the app currently runs on.
     """
     package = settings.java_package
     version = facts.java_version if facts.java else packaged_java(package, facts)
@@ -55,8 +56,9 @@ def java_error(settings: AppSettings, facts: AppFacts, artifact: Artifact) -> st
     """Report why an app server's Java can't run the JAR; None if it can, or if that is unknown."""
     if settings.java_command and facts.java is None:
         if settings.app_user:
-            # The facts omit a Java in a home folder, but an app that runs as app_user may use such
-            # a Java. scripts/surroundings.sh checks java_command as that user instead.
+            # Report no error, because java_command may still be valid. `facts.java` is also None if
+            # the program is in a home folder, and an app that runs as app_user may use such a
+            # program. scripts/surroundings.sh checks separately that app_user can run it.
             return None
         return (
             f"java_command is {settings.java_command!r}: there is no such program that the app "

@@ -10,8 +10,8 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from roles.certificates.pem import certified_key, has_issued
 
-# The kit rejects a certificate that expires within this time, unless at least a quarter of the
-# certificate's lifetime remains.
+# The kit rejects a certificate that expires within this time. For a short-lived certificate (under
+# 12 days), the limit is a quarter of its lifetime instead.
 MIN_REMAINING_VALIDITY = timedelta(days=3)
 RENEW = "renew it, then run this again."
 
@@ -80,8 +80,9 @@ def _names(certificate: x509.Certificate) -> list[str]:
 def covers(names: Iterable[str], wanted: str) -> bool:
     """Return whether a certificate's names cover the name `wanted` (RFC 6125, 6.4.3).
 
-    A * stands for exactly one label, the first. So *.shop.example covers www.shop.example, but not
-    shop.example or a.b.shop.example. If `wanted` is itself a wildcard, `names` must contain it.
+    A leading * matches exactly one DNS label. So *.shop.example covers www.shop.example, but not
+    shop.example or a.b.shop.example. If `wanted` is itself a wildcard, only the identical wildcard
+    covers it.
     """
     names = [name.lower() for name in names]
     _, dot, parent = wanted.partition(".")

@@ -11,7 +11,7 @@ class CertificatePaths(EnginePaths):
     ticket_key = "/etc/nginx/session-cluster/tickets.key"
     # A single file with the private key, the certificate and its chain.
     certificate_file = AppPath("/etc/nginx/session-cluster/{app}.pem")
-    # Contains the lock that prevents several apps from changing nginx at once.
+    # The folder of the lock that prevents deploys of different apps from changing nginx at once.
     nginx_state = "/var/lib/session-cluster/nginx"
 
     # certbot's configuration folder, which may also hold the operator's other certificates.
@@ -22,6 +22,6 @@ class CertificatePaths(EnginePaths):
     lineage_folder = AppPath("/etc/letsencrypt/live/session-cluster-{app}")
     renewal_file = AppPath("/etc/letsencrypt/renewal/session-cluster-{app}.conf")
     renewal_hook = AppPath("/etc/letsencrypt/renewal-hooks/deploy/session-cluster-{app}")
-    # A drop-in for certbot.service. `renewal_hook` makes nginx load a renewed certificate, and the
-    # drop-in retries the hook if that has failed.
+    # A systemd drop-in for certbot.service that retries `renewal_hook` after a failure. The hook is
+    # the script that makes nginx load a renewed certificate.
     renewal_retry_file = AppPath("/etc/systemd/system/certbot.service.d/session-cluster-{app}.conf")

@@ -52,7 +52,7 @@ def _network(value: str) -> str:
 
 
 def _accepted_networks(value: str) -> str:
-    """Return the valid values that the error message suggests for an invalid network."""
+    """Return the part of an error message that suggests what to write instead of `value`."""
     try:
         host = ip_interface(value.strip())
     except ValueError:
@@ -96,13 +96,14 @@ AppName = Annotated[
 
 
 def setting(*, example: object, accepts: str | None = None, default: object = ...) -> Any:
-    """Declare the pydantic field of a setting, whose default and explanation are in group_data/.
+    """Declare the pydantic field of a setting.
 
-    docs/settings.md shows `example`. `accepts` describes the valid values in words, for that page
-    and for error messages.
+    `example` is a sample value for docs/settings.md. `accepts` describes the valid values in words,
+    for that page and for error messages.
 
-    Pass `default` only for a setting of an inventory group that may be empty. If a group has no
-    hosts, no host gets the defaults from the group's file in group_data/.
+    A setting's default normally comes from the file of an inventory group in group_data/. That file
+    has no effect if the group has no hosts. So pass `default` only for a setting whose group may be
+    empty.
     """
     return Field(default, examples=[example], description=accepts)
 

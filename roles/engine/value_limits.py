@@ -14,7 +14,10 @@ SURROGATE = re.compile("[\ud800-\udfff]")
 
 
 def beyond_limits(value: object, allows_any_text: bool = False) -> str | None:
-    """Name the limit that a value exceeds, as in "has more than 1,000,000 values"; else None."""
+    """Return a phrase that describes the limit which `value` exceeds, or None if it exceeds none.
+
+    The phrase is part of an error message, for example "has more than 1,000,000 values".
+    """
     waiting, count = [(value, 0)], 0
     while waiting:
         each, level = waiting.pop()

@@ -51,7 +51,7 @@ class LbSettings(CertificateSettings, VirtualIpSettings):
     )
     http_port: Port = setting(example=8000)
     https_port: Port = setting(example=8443)
-    # The maximum is two years. Browsers' preload lists require at least one year.
+    # The maximum of two years is enough for browsers' HSTS preload lists, which require one year.
     hsts_seconds: Annotated[int, duration_in("s", "0s", "730d")] = setting(example="365d")
     trusted_proxies: list[Network] = setting(example=["203.0.113.0/24"])
     proxy_protocol: bool = setting(example=True)
@@ -78,11 +78,17 @@ class LbSettings(CertificateSettings, VirtualIpSettings):
 
     @property
     def own_site(self) -> OwnSite | None:
-        """The operator's server blocks; raises RefusedError if their file can't be read."""
+        """The parsed nginx file that the setting nginx_site names; None if the setting is empty.
+
+        Raises RefusedError if the file can't be read.
+        """
         return read_own_site(self.nginx_site, self.app_name) if self.nginx_site else None
 
     def public_path(self, path: str) -> str:
-        """Convert a path of the app to the public path. They differ if nginx_site rewrites it."""
+        """Return the URL path that a visitor must request for the app to receive `path`.
+
+        The two paths differ if the operator's nginx file (nginx_site) rewrites request paths.
+        """
         return (self.own_site and visitors_path(self.own_site, path)) or path
 
     @property

@@ -18,13 +18,14 @@ UNITS = {"ms": 0, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800, "": 1}
 
 @dataclass(eq=False)
 class Directive:
-    """A directive or block, from offset `start` to `end` in the file's text, `source`.
+    """A directive or block of an nginx configuration file.
 
-    A block's content begins at offset `inside`. If a block is never closed, `end` is 0. The whole
-    file is represented as a block without `words`.
+    `source` is the text of the whole file, and `start` and `end` are the directive's offsets in
+    that text. A block's content begins at offset `inside`. If a block is never closed, `end` is 0.
+    The root of the tree is a block without `words`, which represents the whole file.
 
-    For a directive that includes.py has added from another file, `file` is that file's path, and
-    `include` is the directive that included the file.
+    includes.py can add the directives of included files to the tree. For such a directive, `file`
+    is the path of the included file, and `include` is the `include` directive that names the file.
     """
 
     words: list[str]
@@ -118,7 +119,7 @@ def parse(text: str, file: str = "") -> Directive:
 
 
 def word(text: str) -> str:
-    """Return a value of a directive, in quotes if nginx would not read it as one word."""
+    """Format `text` as one argument of a directive, adding quotes if necessary."""
     if re.fullmatch(r"""[^\s;{}"'#]+""", text):
         return text
     return '"' + re.sub(r'\\.|"', lambda part: r"\"" if part[0] == '"' else part[0], text) + '"'

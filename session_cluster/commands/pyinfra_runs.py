@@ -29,8 +29,8 @@ def load_pyinfra() -> None:
     # Cache the entry points, or gevent rescans all installed packages for each module it patches.
     installed = cache(entry_points)
     metadata.entry_points = lambda **chosen: installed().select(**chosen)
-    # Skip paramiko's optional import of the package `invoke`. paramiko needs it only for `Match
-    # exec` in an SSH configuration, and pyinfra has its own replacement for that.
+    # Save time by blocking paramiko's optional import of the package `invoke`. paramiko needs the
+    # package only for `Match exec` in an SSH configuration, which pyinfra implements itself.
     modules: Any = sys.modules
     modules.setdefault("invoke", None)
     # Imports create hardly any garbage, so garbage collection would only waste time.
@@ -138,15 +138,16 @@ def journal_command(app_name: str, follows: bool, lines: int | None, since: str 
 
     If `lines` is None, the command prints everything after `since`, or 100 lines without `since`.
     """
-    # Match the units of the app's two JVM instances (slots), whose log lines name the slot and the
-    # release. Also match Java's output in <app_name>.service, the unit in which previous kit
-    # versions ran the JVM. In journalctl's matches, "+" means OR.
+    # Select the app's journal entries; "+" means OR. The app runs in two systemd units (slots),
+    # blue and green. _SYSTEMD_UNIT matches a unit's output, and UNIT matches systemd's messages
+    # about the unit. Java's output in <app_name>.service is included because previous kit versions
+    # ran the JVM in that unit.
     slots = [f"{app_name}@{slot}.service" for slot in ("blue", "green")]
     matches = [
         *(f"_SYSTEMD_UNIT={unit}" for unit in slots),
         *("+", *(f"UNIT={unit}" for unit in slots)),
         *("+", f"_SYSTEMD_UNIT={app_name}.service", "_COMM=java"),
-        # What other services log about the app, which `journalctl -u` shows too.
+        # Include the messages that other services log about the app, as `journalctl -u` does.
         *("+", f"OBJECT_SYSTEMD_UNIT={app_name}.service", "_UID=0"),
     ]
     options = [*([f"--since={since}"] if since else []), *(["--follow"] if follows else [])]
@@ -155,8 +156,9 @@ def journal_command(app_name: str, follows: bool, lines: int | None, since: str 
         return f"{journal} --lines={'all' if since else 100}"
     if follows or not since:
         return f"{journal} --lines={lines}"
-    # Use tail, because before systemd 254, --lines with --since prints the first lines instead of
-    # the last. The pipe hides journalctl's exit code, so a first call checks for errors.
+    # Select the last lines with tail. Before systemd 254, journalctl prints the first lines instead
+    # if --lines is combined with --since. The pipe to tail hides journalctl's exit code, so call
+    # journalctl once with --lines=0 beforehand to detect errors.
     return f"{journal} --lines=0 --quiet && {journal} | tail -n {lines}"
 
 

@@ -39,7 +39,7 @@ class Commands:
         return self.run(*command).output.decode(errors="replace").rstrip("\n")
 
     def sha256(self, path: str) -> str:
-        """Return the checksum of a file that may be larger than the free memory."""
+        """Return a file's checksum, without loading the whole file into memory."""
         return self.output("sha256sum", path).partition(" ")[0]
 
     def require(self, *command: str) -> None:

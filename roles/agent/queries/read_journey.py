@@ -14,8 +14,9 @@ class JourneyQuery(NamedTuple):
 
 
 def main(machine: Machine, layout: Layout, asked: JourneyQuery) -> None:
-    # The stored revision may have been deleted while a draining JVM still runs it. So fall back to
-    # the copy of the revision that the kit keeps for each running JVM.
+    # Read the journey from the folder of stored revisions first. The revision may have been deleted
+    # from that folder while a draining JVM still runs it. Each JVM instance (slot) has its own copy
+    # of its revision, so fall back to that copy.
     slots = read_slots(machine.files, layout)
     running = [slot.files for slot in slots if slot.record.revision == asked.revision]
     for folder in (f"{layout.revisions}/{asked.revision}", *running):

@@ -1,4 +1,4 @@
-"""Rates the risk of a migration's UPDATE, SELECT and WITH statements to the running release."""
+"""Checks whether a migration's UPDATE, SELECT or WITH statement may break the running release."""
 
 import re
 
@@ -16,12 +16,13 @@ HARMLESS_FUNCTIONS = (
 
 
 def apply_query(batch: Batch, statement: str, mysql: bool) -> None:
-    """Record a query's risks in the batch.
+    """Record a statement's risks in `batch`, which holds the analysis of the pending migrations.
 
-    An UPDATE counts as harmless if it only writes to new columns, or only replaces NULL values.
+    An UPDATE counts as harmless if it only writes to columns that these migrations add, or only
+    replaces NULL values.
     """
-    # Blank out the literals, so that consecutive UPDATEs that differ only in their values are
-    # parsed only once.
+    # Replace numbers and MySQL's double-quoted strings with fixed values. Consecutive UPDATEs that
+    # differ only in these values then become identical, so only the first needs to be parsed.
     statement = re.sub(r"\b\d+\b", "0", MYSQL_STRING.sub("= ''", statement) if mysql else statement)
     if statement == batch.last_query:
         return

@@ -1,4 +1,4 @@
-"""The step of `session-cluster unlock`, which frees the deploy lock whoever holds it."""
+"""Implements `session-cluster unlock`, which releases the deploy lock no matter who holds it."""
 
 from pyinfra.api import FunctionCommand, Host, State
 

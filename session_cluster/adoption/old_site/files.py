@@ -13,7 +13,9 @@ from roles.lb.syntax import Directive, parse
 from session_cluster.adoption.old_site.carrying import Carried
 from session_cluster.adoption.old_site.finding import OldSite
 
-# `NGINX_SECRET` matches names that suggest a secret. `NO_SECRET` matches harmless values.
+# `NGINX_SECRET` matches the name of a directive, header or variable that may be followed by a
+# secret. `NO_SECRET` matches values that aren't secret even after such a name, for example `off` or
+# an nginx variable.
 NGINX_SECRET = re.compile(r"(?i)authorization|api.?key|token|secret|password|secure_link_md5")
 NO_SECRET = re.compile(r"(?i)|on|off|always|build|=|!=|\d{1,4}|((basic|bearer) )?(\$\w+)+")
 # Directives whose values are not secret: paths, host names and header names.
@@ -93,8 +95,8 @@ def seems_secret(directive: Directive) -> bool:
     words = [word.strip("()") for word in directive.words]
     if directive.name == "map":
         words += [each.name for each in directive.children if each.name != "default"]
-    # Only the words after a name that suggests a secret can be the secret, such as "abc" in
-    # `proxy_set_header X-Api-Key abc`.
+    # Find the first word that matches NGINX_SECRET, and treat the words after it as possible
+    # secrets. In `proxy_set_header X-Api-Key abc`, X-Api-Key matches, so abc may be a secret.
     _, *values = list(dropwhile(lambda word: not NGINX_SECRET.search(word), words)) or [""]
     line = " ".join(words)
     if PUBLIC_DIRECTIVES.fullmatch(line):

@@ -28,7 +28,8 @@ from session_cluster.adoption.old_site.targets import URL, ProxyTarget, possible
 MOST_INCLUDES = 5
 KITS_MARK = "Made by the deploy"
 OWN_SITE_SUFFIX = ".session-cluster.conf"
-# Matches the options of an upstream's `server` line that change how ip_hash distributes visitors.
+# Matches `down` and any weight other than 1 on an upstream's `server` line. Both options change
+# which server ip_hash chooses for a visitor.
 WEIGHTS = re.compile(r"weight=(?!1$)|down$")
 
 
@@ -52,9 +53,12 @@ class RunningApp:
 
 @dataclass(frozen=True)
 class ProxyRoute:
-    """A proxy_pass to Java apps. `strangers` lists upstream servers where no app was found.
+    """A proxy_pass directive, and the running Java apps (`instances`) that it leads to.
 
-    `target` is None if the variables in the URL can't be resolved to a fixed destination.
+    `target` is the parsed URL of the directive. It is None if the URL contains nginx variables that
+    can't be resolved to a fixed destination. If the URL names an upstream block, `upstream` holds
+    that block's file and the block. `strangers` lists the backend addresses at which no Java app
+    was found.
     """
 
     file: str
@@ -112,10 +116,9 @@ class OldNginx:
         return {name for name, (file, _) in self._upstreams.items() if file not in gone}
 
     def _if_deletable(self, file: str) -> str:
-        """Return `file` if the adoption may delete that file from the host, or else "".
+        """Return `file` if the adoption may delete that file from the host.
 
-        Some files, such as nginx.conf, must continue to exist. Only server blocks can move from
-        such a file into nginx_site.
+        Return "" for a file that must continue to exist, such as nginx.conf.
         """
         return "" if must_exist(file, self._configuration) else file
 
@@ -166,10 +169,10 @@ class OldNginx:
         )
 
     def routes_in_kits_sites(self) -> Iterator[ProxyRoute]:
-        """Yield the routes to manually started apps from nginx files that the kit manages.
+        """Yield the routes that are in the nginx_site files which the kit has already installed.
 
-        The kit may already deploy another site on this host, and the user may have put such a route
-        into that site's nginx_site.
+        The kit may already deploy another site on this host. The user may have added a proxy_pass
+        to that site's nginx_site, in order to reach an app that the kit doesn't manage.
         """
         for file, text in self._files.items():
             tree = parse(text if file.endswith(OWN_SITE_SUFFIX) else "")
@@ -257,10 +260,12 @@ class OldNginx:
         logs = (
             log for s in self._servers(file) if s not in others for log in s.below("access_log")
         )
-        # If the file contains other sites, they normally remain in it, along with all directives
-        # outside server blocks. But nginx must read a log_format or a map_hash_* size before its
-        # first use, and may read the kit's files first. So the whole file moves into nginx_site if
-        # it sets a map size, or defines a log_format that the app's server blocks use.
+        # If the file also contains other sites, normally only the app's server blocks move.
+        #
+        # The whole file moves if it sets a map_hash_* size, or defines a log_format that the app's
+        # server blocks use. nginx must read these directives before their first use. If they
+        # remained in the old file, nginx might read the kit's files first, and would then reject
+        # the configuration.
         depends_on_order = any(formats.intersection(each.values) for each in logs) or any(
             each.name in BEFORE_ALL_MAPS for each in shared
         )
@@ -271,7 +276,7 @@ class OldNginx:
         return [each for each in self._servers(file) if each not in staying]
 
     def notes(self, routes: Sequence[ProxyRoute]) -> Iterator[str]:
-        """Yield notes on what changes with nginx_site, and on the files that it depends on."""
+        """Yield notes for the user on changed behaviour, and on the files that nginx_site needs."""
         moving = [each for file in self.files_of(routes) for each in self._moving(file, routes)]
         if along := [each for each in self.other_servers(routes) if each in moving]:
             yield (

@@ -27,14 +27,18 @@ from session_cluster.shared.cluster.cluster import GROUPS
 from session_cluster.verify.host_keys import compare
 from session_cluster.verify.target import Target, open_target
 
-# The value for the setting public_endpoints: the Actuator endpoints that monitoring tools and front
-# ends request. A listed endpoint remains closed if the app or the site's nginx file blocks it.
+# The Actuator endpoints that the kit leaves publicly reachable on an adopted site, because
+# monitoring tools and front ends often request them. This doesn't open an endpoint that the app or
+# the site's own nginx file blocks.
 PUBLIC_ENDPOINTS = ["health", "info"]
 
 
 @contextmanager
 def _logged_in(site: NewSite, inventory: Path, adds_keys: bool) -> Iterator[Target]:
-    """Connect to the hosts using a temporary inventory, since their roles aren't known yet."""
+    """Connect to the hosts over SSH, using a temporary inventory.
+
+    The real inventory can only be written once the kit knows which hosts run nginx or the app.
+    """
     known_hosts = {"ssh_known_hosts_file": abspath(inventory.parent / "known_hosts")}
     with TemporaryDirectory(prefix="site-") as folder:
         draft = write_draft(
@@ -97,8 +101,8 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
             **carried.settings,
             **files.add_secrets(carried),
             **files.add_nginx(old, name),
-            # Disable the kit's limits per client address, so that only the limits in the site's
-            # nginx file apply, as they did before.
+            # Disable the kit's limits per client address, because the hand-made site didn't have
+            # them. Any limits in the site's own nginx file still apply.
             "connections_per_address": 0,
             "uploads_per_address": 0,
             **sudo,
@@ -126,7 +130,8 @@ def _artifact(answers: Answers, running: RunningApp, files: AdoptedFiles) -> tup
 def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], old: OldSite) -> str:
     """Prompt for an app name that isn't in use on the hosts.
 
-    The name of the existing service can't be reused, because that service is kept for a rollback.
+    Even the name of the hand-made site's service is unavailable. That service remains installed, so
+    that the kit can roll back to the hand-made site.
     """
 
     def is_taken(name: str) -> bool:
@@ -145,7 +150,11 @@ def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], o
 
 
 def _with_roles(site: NewSite, old: OldSite) -> NewSite:
-    """Assign the hosts to groups by what runs there, with the addresses from the nginx file."""
+    """Put the hosts that run nginx into the group lb, and the hosts that run the app into app.
+
+    Drop all other hosts. Also record the address at which nginx reaches each app server, unless
+    that is a loopback address.
+    """
     lbs = [front.host.name for front in old.routes]
     apps = [each.host.name for each in old.instances]
     groups = dict(zip(GROUPS, (lbs, list(dict.fromkeys(apps)), []), strict=True))

@@ -1,4 +1,4 @@
-"""Asks about a new site, writes its files, and checks the app and the hosts."""
+"""Prompts for a new site's settings, writes its files, and checks the app and the hosts."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -125,7 +125,10 @@ def _check_site(
     notes: list[str],
     to_do: list[str],
 ) -> list[str]:
-    """Print `notes` and `to_do`, check the hosts, and return `to_do` plus the hosts' errors."""
+    """Print `notes` and `to_do`, check the hosts, and return `to_do` plus the hosts' errors.
+
+    `to_do` lists the problems that the user must fix before the first deploy.
+    """
     for line in [*notes, *to_do]:
         click.echo(f"\n{line}")
     # Check the hosts last, because that may prompt the user or take a while.
@@ -182,10 +185,11 @@ def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
 
 
 def _completed(site: NewSite, artifact: Artifact | None, draft: Path) -> tuple[NewSite, Cluster]:
-    """Return the site, completed with values from the app's properties, and the site's cluster.
+    """Add values from the app's Spring properties to the site's settings, and validate the result.
 
-    `draft` is a temporary path, to which the inventory is written for validation. `artifact` is
-    None for `init --adopt`, which reads the JAR that the draft's setting app_jar names.
+    Return the updated site, and the Cluster (hosts and settings) that a deploy would load from it.
+    The validation writes a temporary inventory to the path `draft`. If `artifact` is None, the app
+    is read from the JAR that the setting app_jar names.
     """
     cluster = _read_like_a_deploy(site, draft)
     completed = with_own_values(site, artifact or read_artifact(cluster.settings.jar), cluster)
@@ -210,9 +214,11 @@ def _write(site: NewSite, cluster: Cluster, inventory: Path) -> None:
 
 
 def with_own_values(site: NewSite, artifact: Artifact, draft: Cluster) -> NewSite:
-    """Copy values from the app's properties into the settings, so the kit doesn't override them.
+    """Return the site with values from the app's Spring properties copied into its settings.
 
-    `draft` is the site's cluster without the copied values.
+    The kit sets some Spring properties itself, such as the session timeout. Without the copies, the
+    kit's defaults would override the values that the app has configured. `draft` holds the site's
+    hosts and settings before the copying.
     """
     uses_spring_session = draft.settings.session_profile.in_redis or keeps_own_sessions(artifact)
     own = own_settings(Configuration(artifact, draft.settings, {}), uses_spring_session)

@@ -32,8 +32,8 @@ BYPASSING = re.compile(
     re.IGNORECASE,
 )
 JDBC_URL = re.compile(r"jdbc:(?P<driver>[a-z][\w+.-]*):(?P<rest>\S.*)")
-# The syntax of a URL after "jdbc:<driver>:", for well-known drivers. A MySQL or MariaDB URL may
-# continue with a mode, such as "replication:".
+# For each well-known driver, a pattern for the part of a URL after "jdbc:<driver>:". MySQL and
+# MariaDB allow a mode before the slashes, as in jdbc:mysql:replication://db/shop.
 AFTER_DRIVER = {
     "postgresql": r"//[^/?\s]*/[^/?]*(\?.*)?|(//?|[^/:?]*)(\?.*)?",
     "mysql": r"([\w-]+:)?//.*",
@@ -100,9 +100,10 @@ def address(url: str) -> str:
 
 
 def bypassing_urls(configuration: Configuration) -> list[str]:
-    """Return the JAR's properties that would bypass the operator's spring.datasource.url.
+    """Return the names of the JAR's properties that would bypass the operator's database URL.
 
-    An example is a packaged spring.flyway.url that names a different database.
+    For example, the operator sets spring.datasource.url to the production database, but the JAR
+    contains a spring.flyway.url for a test database. Flyway would then migrate the wrong database.
     """
     given, url = configuration.entries.get(canonical(DATASOURCE)), configuration.value(DATASOURCE)
     if not given or given.source.startswith(CLASSES):

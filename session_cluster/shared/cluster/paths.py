@@ -25,17 +25,17 @@ class Paths(
 ):
     """The paths of one app."""
 
-    # The guard service, which runs while the kit takes over a hand-made site. If the kit's command
-    # dies, the service restores the hand-made site.
+    # The systemd service that guards an adoption, in which the kit takes over a hand-made site. If
+    # the deploy dies in the middle of the adoption, this service restores the hand-made site.
     guard_unit = AppPath("session-cluster-{app}-adoption.service")
     guard_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-adoption.service")
 
     @property
     def named_files(self) -> str:
-        """The kit's files that are named after the app, and so may collide with existing files.
+        """The space-separated paths of the kit's files that are named after the app.
 
-        The script entries.sh reports what a host already has at these paths, so that the kit can
-        detect a collision.
+        A host may already have an unrelated file with the same name. The script entries.sh reports
+        what exists at these paths, so that the kit can detect such a collision.
         """
         return " ".join([self.lock_guard, *app.named_files(self), *lb.named_files(self)])
 

@@ -1,8 +1,9 @@
-"""Describes changed settings for the plan, and records on the hosts which inventory deployed them.
+"""Describes changed settings for the plan, the list of changes that a command prints in advance.
 
-The plan is the list of changes that a command prints before it makes them. The plan also reports
-the app's Spring properties that the kit overrides. These overrides are recorded on the hosts too,
-so that later plans don't repeat them.
+This module also records two things on the hosts for later plans. The first is the name of the
+inventory, so that a plan can report that the site was last deployed from another inventory. The
+second is which of the app's Spring properties the kit overrides, so that each override is reported
+only once.
 """
 
 from collections.abc import Iterator
@@ -36,7 +37,7 @@ from session_cluster.shared.run.run import Run
 def announced_changes(run: Run, routing: lb.Routing) -> list[str]:
     """Return the plan's sentences on how the desired settings differ from the running settings.
 
-    `routing` is the routing that nginx will have after the cutover.
+    `routing` describes where nginx will send requests after the cutover to the new release.
     """
     changes = app_changes(run)
     sentences = [
@@ -105,9 +106,10 @@ def _must_record(run: Run, facts: HostFacts, inventory: Path) -> bool:
     is_renamed = recorded.parent == inventory.parent and not recorded.exists()
     if is_renamed or not facts.site_inventory or run.settings.replace_site:
         return True
-    # Two inventories may deploy the site alternately, for example from a pipeline and from a
-    # laptop. The plan shouldn't show a pending change only because the other inventory deployed
-    # last. So return False while pyinfra plans, and True once pyinfra executes the steps.
+    # Another inventory deployed the site last. Update the record when pyinfra executes the steps,
+    # but leave the update out of the plan. Two inventories may take turns, for example one in a
+    # pipeline and one on a laptop. Their plans would otherwise show a pending change even when the
+    # site is up to date.
     return run.stage == StateStage.Execute
 
 

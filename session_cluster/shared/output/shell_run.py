@@ -34,7 +34,10 @@ Result = tuple[int, CommandOutput]
 
 
 def is_problem(record: logging.LogRecord) -> bool:
-    """Accept warnings and errors, except pyinfra's line about a failed step."""
+    """Return whether a log record is a warning or an error that the user should see.
+
+    pyinfra's generic line about a failed step is hidden, because it names no cause.
+    """
     return record.levelno >= logging.WARNING and not STEP_ERROR.search(record.getMessage())
 
 

@@ -8,7 +8,7 @@ sentinel_options() { # prints the redis-cli options for this host's Sentinel; re
         END { print tls port }'
 }
 
-# Deletes a retired app's user from the running Sentinel.
+# Deletes the app's ACL user from the running Sentinel, when the app is being removed from this host.
 delete_app_user_in_sentinel() {
     # shellcheck disable=SC2046
     REDISCLI_AUTH=$(cat "$redis_admin_password_file") \

@@ -17,22 +17,25 @@ as_redis_writes_it() { # as_redis_writes_it COMMAND...: prints COMMAND in the fo
     done
 }
 
-# Prints the options with which the temporary Redis can send keys to a live Redis that uses TLS. MIGRATE uses TLS only
-# if tls-cluster is on, even without a cluster.
+# Prints the TLS options for the temporary Redis, if the live Redis uses TLS. The temporary Redis sends keys to the live
+# Redis with MIGRATE. The option tls-cluster is what makes MIGRATE use TLS, even though no Redis Cluster is involved.
 tls_options() {
     certificate=$(redis_tls_value tls-cert-file)
     [ -z "$certificate" ] || echo "--tls-cluster yes --tls-cert-file $certificate" \
         "--tls-key-file $certificate --tls-ca-cert-file $certificate"
 }
 
-# Runs a command as Redis's user. Root must not open files in a folder of that user: any of them could be a symlink.
+# Runs a command as the system user of Redis. That user owns the folder of the temporary Redis, and could replace any
+# file in it with a symlink. A command that ran as root would follow the symlink with root privileges.
 as_redis() { setpriv --reuid "$redis_account" --regid "$redis_account" --clear-groups "$@"; }
 
 ask_second() { as_redis "$redis_cli" -s "$folder/socket" "$@" 2>&1; }
 
-# Starts the temporary Redis. Loading a plain snapshot would drop the sessions that have expired since the backup. Redis
-# expires no keys while it replays an append-only file, so the snapshot becomes the base of such a file, followed by a
-# command that extends the expiry times.
+# Starts the temporary Redis, and waits until it has loaded the backup.
+#
+# If Redis loaded the backup as a plain snapshot, it would drop the sessions that have expired since the backup was
+# taken. But Redis expires no keys while it replays an append-only file. So this function builds an append-only file of
+# two parts. The first is the snapshot. The second is a Lua script that postpones each expiry by the age of the backup.
 load() {
     mkdir "$folder/appendonlydir"
     mv "$folder/sessions.rdb" "$folder/appendonlydir"

@@ -38,7 +38,10 @@ final class Handover {
         this.streams = streams;
     }
 
-    /** Starts polling for orders. A JVM that restarts during a handover rejoins it now, before the port opens. */
+    /**
+     * Starts polling for orders. If this JVM has restarted in the middle of a handover, an order already exists. In
+     * that case the JVM joins the handover immediately, before Tomcat accepts any request.
+     */
     void start() throws IOException {
         join(order());
         manager.addLifecycleListener(event -> {
@@ -56,8 +59,9 @@ final class Handover {
     }
 
     /**
-     * Returns the words of the order "PHASE FOLDER RECEIVING_SLOT_ID [OTHER_SLOT_ID]". FOLDER is the name of the folder
-     * with the session files. The list is empty if no order names this slot.
+     * Reads the current order, and returns its words: PHASE FOLDER RECEIVING_SLOT_ID [OTHER_SLOT_ID]. FOLDER is the
+     * name of the folder with the session files. Returns an empty list if there is no order, or if neither ID belongs
+     * to this JVM.
      */
     private List<String> order() throws IOException {
         Path file = slot.orderFile().orElseThrow();
@@ -183,7 +187,10 @@ final class Handover {
         }
     }
 
-    /** Returns whether Tomcat's port is open. Before that, this JVM can't publish its port to the other JVM. */
+    /**
+     * Returns whether Tomcat's port is open. No phase runs until the port is open, because each phase begins by
+     * publishing the port number to the other JVM.
+     */
     private boolean isServing() {
         return Arrays.stream(connectors()).anyMatch(connector -> connector.getLocalPort() > 0 && connector.getState().isAvailable());
     }

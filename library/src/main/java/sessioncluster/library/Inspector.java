@@ -7,8 +7,9 @@ import java.nio.file.Path;
 import org.apache.catalina.Manager;
 
 /**
- * Polls the file in which the kit requests an Inspection of the sessions. For each new request, it runs one inspection
- * and writes the result to another file.
+ * Inspects this JVM's sessions on demand (see Inspection). The kit requests an inspection by writing a file, which this
+ * class polls. Whenever that file has new content, this class runs one inspection and writes the result to another
+ * file.
  */
 final class Inspector {
 
@@ -24,7 +25,7 @@ final class Inspector {
     }
 
     void start() throws IOException {
-        // Ignore a request that already exists, because it was meant for the previous JVM.
+        // If the file already exists, treat it as answered. The kit wrote it for the JVM that ran before this one.
         answered = question();
         Tasks.every(Tasks.IDLE_POLL_INTERVAL, "inspect the sessions", () -> {
             // This thread also checks whether the kit has begun to move sessions into or out of Redis (see Swap). A

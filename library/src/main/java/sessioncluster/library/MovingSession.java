@@ -33,7 +33,7 @@ final class MovingSession {
                 session.getMaxInactiveInterval(), Packing.attributesOf(session));
     }
 
-    /** Serializes a session for `read` in the other JVM. */
+    /** Serializes a session, so that another JVM can load it with `read`. */
     static byte[] pack(StandardSession session, Packing packing) throws IOException {
         ByteArrayOutputStream buffer = new ByteArrayOutputStream();
         DataOutputStream data = new DataOutputStream(buffer);
@@ -53,8 +53,9 @@ final class MovingSession {
         Snapshot snapshot = Snapshot.read(data);
         Map<String, Object> attributes = new TreeMap<>();
         for (Part part : snapshot.parts) {
-            // Fail if a field that serialization skips, such as a transient field, has lost its value. An activation
-            // listener can't be relied on to restore the value later, because Spring Session calls no such listener.
+            // Deserialize this part of the session into `attributes`, and fail if a field has lost its value. That can
+            // happen to fields that serialization skips, such as transient fields. An app may restore such fields in an
+            // HttpSessionActivationListener, but Spring Session never calls these listeners.
             SessionInput.requireRestored(part.unpack(slot, classes, attributes));
         }
         return new MovingSession(id, snapshot.created, lastUsed, snapshot.timeout, attributes);

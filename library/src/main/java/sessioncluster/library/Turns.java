@@ -13,9 +13,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Ensures that only one of the server's two JVMs uses a session at a time. The right to use a session is called its
- * turn, and all requests in the same JVM share it. A turn is a lock on one byte of a file, so the kernel releases the
- * turns of a JVM that crashes.
+ * Locks sessions, so that only one of the server's two JVMs uses a given session at a time. A session's lock is called
+ * its turn. The turn belongs to the whole JVM, so requests within that JVM don't block each other.
+ *
+ * <p>Each turn is a file lock on one byte of a shared file. If a JVM crashes, the kernel therefore releases its turns.
  */
 final class Turns implements Closeable {
 

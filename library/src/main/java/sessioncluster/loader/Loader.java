@@ -12,11 +12,12 @@ import java.util.Set;
 import java.util.jar.JarFile;
 
 /**
- * A Java agent that adds library.jar, from the folder of this class's JAR, to the class loader that loads Spring Boot.
- * It registers as a transformer only to find that class loader, and changes no class.
+ * A Java agent that loads the kit's library.jar into the app. The agent finds library.jar beside its own JAR, and adds
+ * it to the class loader that loads Spring Boot. The agent is a ClassFileTransformer only in order to find that class
+ * loader, and changes no class.
  *
- * <p>library.jar can't be the Java agent itself. Agents are loaded by the system class loader, which can't see the
- * Spring classes inside a fat JAR.
+ * <p>library.jar can't be the Java agent itself, because it uses Spring's classes. Agents are loaded by the system
+ * class loader, which can't see the classes inside a fat JAR.
  */
 public final class Loader implements ClassFileTransformer {
 
