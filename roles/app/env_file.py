@@ -11,7 +11,7 @@ from roles.app.spring import variable_name
 from roles.engine.errors import RefusedError
 from roles.engine.text_files import UNDECODED, as_ansi, with_undecoded_bytes
 
-SKIPPED = re.compile(r"(?:\s++|[#;].*+)*+")
+BLANKS_AND_COMMENTS = re.compile(r"(?:\s++|[#;].*+)*+")
 NAME = re.compile(r"(?:export[^\S\n]+)?'?([A-Za-z_][A-Za-z0-9_.-]*)'?[^\S\n]*=")
 QUOTED = re.compile(
     r"""[^\S\n]*(?:'(?P<single>(?:\\[\s\S]|[^'\\])*+)'|"(?P<double>(?:\\[\s\S]|[^"\\])*+)")"""
@@ -68,7 +68,7 @@ class _EnvFileParser:
 
     def read(self) -> EnvFile:
         found = EnvFile()
-        while self._take(SKIPPED) and self._position < len(self._text):
+        while self._take(BLANKS_AND_COMMENTS) and self._position < len(self._text):
             self._first_line, self._doubt = self._line, ""
             name, value = self._name(), self._decoded(self._value())
             found.variables[name] = value

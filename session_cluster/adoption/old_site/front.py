@@ -25,7 +25,7 @@ from session_cluster.adoption.old_site.as_before import as_before
 from session_cluster.adoption.old_site.survey import OldHost, Process
 from session_cluster.adoption.old_site.targets import URL, ProxyTarget, possible_urls, target_of
 
-MOST_INCLUDES = 5
+MAX_INCLUDE_DEPTH = 5
 KITS_MARK = "Made by the deploy"
 OWN_SITE_SUFFIX = ".session-cluster.conf"
 # Matches `down` and any weight other than 1 on an upstream's `server` line. Both options change
@@ -101,7 +101,7 @@ class OldNginx:
             if file in own or file.endswith(OWN_SITE_SUFFIX)
             for block in http_blocks(parse(text), "upstream")
         }
-        self.texts = {file: self._movable(file, text) for file, text in own.items()}
+        self.texts = {file: self._movable_text(file, text) for file, text in own.items()}
         self.trees = {
             file: in_configuration(text, self._configuration, self._if_deletable(file))
             for file, text in self.texts.items()
@@ -111,7 +111,9 @@ class OldNginx:
     def upstream_names(self, routes: Sequence[ProxyRoute]) -> set[str]:
         """Return the names of the upstreams that remain on the host after the adoption."""
         gone = {
-            self._if_deletable(f) for f in self.files_of(routes) if not self._staying(f, routes)
+            self._if_deletable(f)
+            for f in self.files_of(routes)
+            if not self._remaining_directives(f, routes)
         }
         return {name for name, (file, _) in self._upstreams.items() if file not in gone}
 
@@ -122,7 +124,7 @@ class OldNginx:
         """
         return "" if must_exist(file, self._configuration) else file
 
-    def _movable(self, file: str, text: str) -> str:
+    def _movable_text(self, file: str, text: str) -> str:
         if not self._if_deletable(file):
             text = "\n\n".join(map(_unindented, http_blocks(parse(text), "server")))
         return self._with_includes(text).rstrip() + "\n"
@@ -130,7 +132,7 @@ class OldNginx:
     def _with_includes(self, text: str, depth: int = 0) -> str:
         """Inline the included files that have proxy, listen, server name or certificate lines."""
         edits = []
-        includes = parse(text).below("include") if depth < MOST_INCLUDES else ()
+        includes = parse(text).below("include") if depth < MAX_INCLUDE_DEPTH else ()
         for include in includes:
             pattern = pattern_of(include)
             names = sorted(name for name in self._files if matches(pattern, name))
@@ -139,8 +141,10 @@ class OldNginx:
                 r"(?m)^[^#]*\b(proxy_|listen|server_name|ssl_certificate)", content
             )
             is_inside = depth or include.around("server")
-            is_debians = pattern.endswith("proxy_params") and not parse(content).named("proxy_pass")
-            if is_needed and is_inside and not is_debians:
+            is_stock_proxy_params = pattern.endswith("proxy_params") and not parse(content).named(
+                "proxy_pass"
+            )
+            if is_needed and is_inside and not is_stock_proxy_params:
                 edits.append(replacing(include, f"# From {include.value}:\n{content.strip()}\n"))
         return edited(text, edits)[0]
 
@@ -221,7 +225,7 @@ class OldNginx:
         files = [
             file
             for file in self._files_with(routes)
-            if self._moving(file, routes) or not self._servers(file)
+            if self._moving_servers(file, routes) or not self._servers(file)
         ]
         for file in files:
             if not file.startswith(f"{dirname(LbPaths.nginx_conf)}/"):
@@ -239,9 +243,11 @@ class OldNginx:
         for file in self.files_of(routes):
             blocks = self.trees[file].named("upstream")
             of_app = [each for each in blocks if not each.file and each.value in upstreams]
-            edits = list(map(replacing, self._staying(file, routes) or of_app))
-            edits += _to_app([route for route in routes if route.file == file], app_name)
-            edits += explicit_default_edits(self._moving(file, routes), self._configuration)
+            edits = list(map(replacing, self._remaining_directives(file, routes) or of_app))
+            edits += _edits_for_kit_upstream(
+                [route for route in routes if route.file == file], app_name
+            )
+            edits += explicit_default_edits(self._moving_servers(file, routes), self._configuration)
             text = edited(self.texts[file], edits)[0].strip()
             parts.append(f"# From {file}. http://{app_name} is the app.\n{text}\n")
         return "\n".join(parts)
@@ -252,7 +258,7 @@ class OldNginx:
         of_app = {server for route in routes if (server := route.directive.around("server"))}
         return other_sites(servers, of_app, self._configuration)
 
-    def _staying(self, file: str, routes: Sequence[ProxyRoute]) -> list[Directive]:
+    def _remaining_directives(self, file: str, routes: Sequence[ProxyRoute]) -> list[Directive]:
         """Return a file's directives that don't move into nginx_site."""
         others = [each for each in self.other_servers(routes) if each in self._servers(file)]
         shared = [e for e in self.trees[file].children if not e.file and e.name != "server"]
@@ -271,13 +277,15 @@ class OldNginx:
         )
         return [*others, *shared] if others and not depends_on_order else []
 
-    def _moving(self, file: str, routes: Sequence[ProxyRoute]) -> list[Directive]:
-        staying = self._staying(file, routes)
+    def _moving_servers(self, file: str, routes: Sequence[ProxyRoute]) -> list[Directive]:
+        staying = self._remaining_directives(file, routes)
         return [each for each in self._servers(file) if each not in staying]
 
     def notes(self, routes: Sequence[ProxyRoute]) -> Iterator[str]:
         """Yield notes for the user on changed behaviour, and on the files that nginx_site needs."""
-        moving = [each for file in self.files_of(routes) for each in self._moving(file, routes)]
+        moving = [
+            each for file in self.files_of(routes) for each in self._moving_servers(file, routes)
+        ]
         if along := [each for each in self.other_servers(routes) if each in moving]:
             yield (
                 f"The server blocks of {described(along)} move into nginx_site too, because their "
@@ -310,7 +318,7 @@ def _unindented(block: Directive) -> str:
     return block.written.replace(f"\n{line}", "\n") if line.isspace() else block.written
 
 
-def _to_app(routes: Sequence[ProxyRoute], app_name: str) -> Iterator[Edit]:
+def _edits_for_kit_upstream(routes: Sequence[ProxyRoute], app_name: str) -> Iterator[Edit]:
     """Yield the edits that point routes at the kit's upstream and preserve their behaviour."""
     locations = {route.directive.around("location"): route for route in routes}
     of_app = set(filter(None, locations))

@@ -90,7 +90,7 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
                 "The kit can't judge its migrations."
             )
     site = replace(
-        _with_roles(draft, old),
+        _with_host_groups(draft, old),
         name=name,
         jar=jar,
         domains=(),
@@ -149,7 +149,7 @@ def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], o
     return ask_name(answers, f"{own[:26]}-site" if is_taken(own) else own, refuse_taken)
 
 
-def _with_roles(site: NewSite, old: OldSite) -> NewSite:
+def _with_host_groups(site: NewSite, old: OldSite) -> NewSite:
     """Put the hosts that run nginx into the group lb, and the hosts that run the app into app.
 
     Drop all other hosts. Also record the address at which nginx reaches each app server, unless

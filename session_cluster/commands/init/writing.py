@@ -72,7 +72,7 @@ def write_site(
     click.echo(description(artifact))
     site = _ask_site(answers, artifact)
     with TemporaryDirectory(prefix="site-") as folder:
-        site, cluster = _completed(site, artifact, Path(folder, inventory.name))
+        site, cluster = _complete_and_validate(site, artifact, Path(folder, inventory.name))
     to_do = list(app_errors(artifact, cluster))
     _write(site, cluster, inventory)
     if not site.groups["redis"] and not answers.is_given("redis"):
@@ -105,7 +105,7 @@ def _adopt(answers: Answers, login: NewSite, inventory: Path, adds_keys: bool) -
     found = read_site(answers, draft, inventory, adds_keys)
     with TemporaryDirectory(prefix="site-") as folder:
         found.files.write(Path(folder))
-        site, cluster = _completed(found.site, None, Path(folder, inventory.name))
+        site, cluster = _complete_and_validate(found.site, None, Path(folder, inventory.name))
         artifact = read_artifact(cluster.settings.jar)
         to_do = [*found.to_do, *app_errors(artifact, cluster)]
         notes = [*found.notes, *site_warnings(artifact, cluster)]
@@ -169,22 +169,24 @@ def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
         )
     site = NewSite(name, str(jar), hosts.by_name, hosts.groups, "", domains=domains, tls=tls)
     site, profiles = _ask_login(answers, site), own_profiles(artifact)
-    places = {
+    url_properties = {
         name: value for name, value in packaged_url_properties(artifact).items() if is_fixed(value)
     }
-    journey = ask_journey(answers, places)
+    journey = ask_journey(answers, url_properties)
     return replace(
         site,
         has_chosen_name=answers.is_given("name"),
         public_endpoints=public_endpoints(artifact),
         spring_profiles=profiles if is_fixed(profiles) else "",
-        spring_properties=places,
+        spring_properties=url_properties,
         journey=journey,
         database=ask_database(answers, artifact, profiles),
     )
 
 
-def _completed(site: NewSite, artifact: Artifact | None, draft: Path) -> tuple[NewSite, Cluster]:
+def _complete_and_validate(
+    site: NewSite, artifact: Artifact | None, draft: Path
+) -> tuple[NewSite, Cluster]:
     """Add values from the app's Spring properties to the site's settings, and validate the result.
 
     Return the updated site, and the Cluster (hosts and settings) that a deploy would load from it.

@@ -54,8 +54,8 @@ def _execute(execute: Callable[[], Result], host: Host) -> Result:
     try:
         code, output = execute()
     except (EOFError, OSError, SSHException) as error:
-        asks = isinstance(error, SudoPasswordRequiredError)
-        failure = "sudo asks for a password: set sudo_password_from" if asks else LOST
+        needs_password = isinstance(error, SudoPasswordRequiredError)
+        failure = "sudo asks for a password: set sudo_password_from" if needs_password else LOST
         host.connector_data[FAILURE] = failure
         return 1, CommandOutput([])
     host.connector_data[FAILURE] = LOST if code == NO_EXIT_CODE else f"exit code {code}"
