@@ -27,8 +27,9 @@ def run_of(hosts: Inventory, command: Command) -> Run:
 
 def begin(command: Command) -> tuple[Run, Member]:
     """Return the run, and the host for which pyinfra is reading the script."""
-    # A user's own deploy file may have included the script, with pyinfra started directly. So
-    # validate pyinfra's options, configuration and connectors at the start of every script.
+    # Validate pyinfra's options, configuration and connectors at the start of every script. Users
+    # can include the script in their own deploy file and start pyinfra directly, so pyinfra may not
+    # be set up as the kit requires.
     refuse_unsafe_inclusion()
     refuse_missing_config()
     refuse_other_connectors(host.inventory)

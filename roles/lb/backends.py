@@ -13,9 +13,11 @@ ID_LENGTH = 10
 # The state of an app that was started by hand before the kit took over the site. Such a backend
 # gets only the visitors whose sessions it has.
 ADOPTED = "adopted"
-# The first word of a serialized Backend is ID+FAMILY+FAMILY+@PREFIXES, where only the ID is
-# required. The hold service (see Backend) splits that word at "+", and so treats "@PREFIXES" as one
-# more family. This is harmless, because no slot ID starts with "@".
+# Precedes `Backend.prefixes` in a serialized Backend. The line's first word combines the fields
+# `id`, `families` and `prefixes`, as in 3fa85f6457+9b1c2d+@0123.
+#
+# The hold service (see Backend) splits that word at "+", and so misreads "@0123" as another family
+# (the start of a slot ID). This is harmless, because no slot ID starts with "@".
 PREFIXES_SEPARATOR = "+@"
 
 
@@ -33,16 +35,20 @@ class Backend:
     # HOST:PORT.
     address: str
     profile: Profile
-    # Only an "active" slot gets new visitors. An "out" slot doesn't respond, a "draining" slot is
-    # being replaced, a "standby" slot has handed its sessions over to the active slot, and the
-    # server of a "removed" slot is no longer in the inventory.
+    # ADOPTED, or one of these states:
+    # - "active": the only state in which the slot gets new visitors.
+    # - "out": the slot doesn't respond.
+    # - "draining": the slot is being replaced.
+    # - "standby": the slot has handed its sessions over to the active slot.
+    # - "removed": the slot's server is no longer in the inventory.
     state: str = "active"
     # The Unix time at which draining ends.
     until: int = 0
     # The ID of the run (execution of a command) that is restarting the slot; "" if there is none.
     held_by: str = ""
-    # A family is the first six characters of a slot ID. This slot has taken over the sessions of
-    # earlier slots from these families, so cookies with their IDs are routed to this slot.
+    # Identifies the earlier slots whose sessions this slot has taken over. Each entry (a family) is
+    # the first six characters of such a slot's ID. If the slot ID in a visitor's cookie starts with
+    # an entry, nginx routes the visitor to this slot.
     families: tuple[str, ...] = ()
     # When sessions move from Redis into memory, this slot gets the sessions whose IDs begin with
     # one of these characters.

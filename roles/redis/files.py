@@ -9,17 +9,18 @@ from roles.redis.paths import RedisPaths
 from roles.redis.primary import PRIORITY
 from roles.redis.settings import SEPARATOR, RedisSettings
 
-# Commands that read and write keys. The ACL's key patterns restrict these commands to the app's
-# keys. Commands that list keys ignore those patterns, and would reveal other apps' session IDs. An
-# ID is enough to hijack a session, so such commands are excluded.
+# The commands that every app may use. The ACL's key patterns restrict reads and writes to the app's
+# keys. Commands that list keys are excluded, because they ignore these patterns. They would reveal
+# other apps' session IDs, and an ID is enough to hijack a session.
 DATA_COMMANDS = (
     *("nocommands", "+@read", "+@write", "+@connection", "+@pubsub", "+@transaction"),
     *("-@dangerous", "-@scripting", "-scan", "-randomkey"),
     # For Actuator's health check.
     "+info",
 )
-# Additional commands for caches and locks. RedisCacheManager finds the entries to clear with KEYS,
-# or with SCAN if the app is configured for that. Locks and rate limits use Lua scripts.
+# Additional commands, only for an app that keeps caches or locks in Redis. Such an app may list
+# keys despite the risk described above, because RedisCacheManager needs KEYS or SCAN to clear a
+# cache. Locks and rate limits use Lua scripts.
 CACHE_COMMANDS = ("+keys", "+scan", "+eval", "+evalsha", "+script|load", "+script|exists")
 # Some apps configure Redis at startup, and need CONFIG GET to check that keyspace notifications are
 # on. Other apps don't get this command, because it also reveals the replication password.

@@ -68,8 +68,9 @@ class AdoptingRunner(Runner):
         self.old_site = old_apps_of(self.run)
         plan = super()._make_plan()
         plan.losses |= dict.fromkeys(lost_by_adoption(self._cluster.settings, self.old_site))
-        # An interrupted deploy may have left up-to-date JVMs, for which the planner adds no watch.
-        # These JVMs were never monitored for errors, so add the watch.
+        # Make sure that the plan includes the watch. If an interrupted deploy has already started
+        # the new JVMs, the planner finds them up to date and omits the watch. The adoption would
+        # then be confirmed without any error monitoring.
         if self.goal.watches and not plan.slots("watch"):
             plan.steps.append(Step("watch", self.final_slots(plan)))
         return plan
@@ -79,8 +80,9 @@ class AdoptingRunner(Runner):
 
     def routing(self, step: Step) -> Routing:
         old = self.old_site
-        # After the reload, wait for nginx's open requests, because the old app may abort them when
-        # it is stopped later. Don't wait if old apps have to stop before the new JVMs start.
+        # `drains` makes the rollout wait after nginx's reload until the open requests have
+        # finished. Otherwise stopping the old app later could abort these requests. The wait is
+        # skipped if any old app must stop before its replacement starts (`old.stopping`).
         routing = replace(super().routing(step), drains=not old.stopping)
         if all(each.member in old.stopping for each in old.apps):
             return routing

@@ -19,10 +19,12 @@ from roles.agent.earlier_formats.single_unit import PORT_OPTION
 from roles.agent.limits import OLD_STOP_SECONDS
 from roles.agent.machine.machine import Machine
 
-# A script that restarts an old app that has no systemd unit. The script runs in the folder PORT/
-# and reads the app's environment from a file, so that no process list shows the values. The app's
-# user controls that environment, and could use LD_PRELOAD to run code as root. So the script
-# applies the environment only after it has switched to that user.
+# A script that restarts an old app that has no systemd unit. The script starts as root in the
+# folder PORT/. It reads the app's environment from a file, so that no process list shows the
+# values.
+#
+# The script switches to the app's user before it applies that environment. Otherwise the app's
+# user, who controls the environment, could set LD_PRELOAD and so run code as root.
 LAUNCHER = """import os, pwd, signal
 for each in signal.SIGPIPE, signal.SIGXFSZ: signal.signal(each, signal.SIG_DFL)
 def read(name): return open(name, "rb").read()

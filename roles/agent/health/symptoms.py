@@ -2,6 +2,8 @@
 
 from typing import NamedTuple
 
+# The message for each symptom, by name. {0}, {1} and so on are the words that follow the name in
+# the line from the host. {rest} is all of these words except the first.
 SENTENCES = {
     "not_serving": "nginx does not serve the site",
     "not_serving_rejected": (
@@ -31,6 +33,7 @@ SENTENCES = {
         "`session-cluster docs troubleshooting`"
     ),
 }
+# The message for each warning, by name, with numbered placeholders as above.
 WARNINGS = {
     "disk": (
         "the disk of {0} has only {1} MB left: `du -xh {0} | sort -h | tail` shows what fills it, "

@@ -42,8 +42,9 @@ def rerouted(
         if each.id == target:
             return RoutingQuery(each.id)
         if target == IN_REDIS and each.profile.in_redis and each.state != "out":
-            # Any JVM that stores its sessions in Redis can serve this request. Setting `has_failed`
-            # makes `address_for` test this JVM's port, and choose another such JVM if it is closed.
+            # Any JVM that stores its sessions in Redis can serve this request, but this JVM may be
+            # down. Set `has_failed`, although no connection has failed, so that `address_for` tests
+            # the JVM's port. If the port is closed, `address_for` chooses another JVM.
             return RoutingQuery(each.id, has_failed=True)
     return None if question.slot in (BALANCED, BY_ADDRESS) else RoutingQuery(question.slot)
 
@@ -78,9 +79,9 @@ def _visitors_backend(
 ) -> UpstreamEntry | None:
     present = [each for each in backends if each.state != "removed" or now <= each.until]
     exact = [each for each in present if each.id == slot]
-    # An nginx worker from before a reload may name a slot whose sessions have since moved to
-    # another slot. A backend's `families` are the ID prefixes of the slots whose sessions it has
-    # taken over.
+    # If no backend has this slot ID, use the backend that has taken over the slot's sessions. That
+    # backend has a prefix of the ID in its `families`. Such an outdated ID can come from an nginx
+    # worker that still uses the routes from before a reload.
     heirs = [each for each in present if slot.startswith(each.families)]
     return next(iter(exact + heirs), None)
 

@@ -18,7 +18,11 @@ from roles.agent.slots.slot import is_suspended, read_slots
 
 
 class Shared(NamedTuple):
-    """The files to install, each as a line of path and base64 content, and the paths to delete."""
+    """The shared files to install and to delete.
+
+    `texts` has one line for each file to install, with the path and the base64-encoded content.
+    `earlier_shared_paths` lists the obsolete files of previous kit versions, which are deleted.
+    """
 
     texts: str
     earlier_shared_paths: str
@@ -42,8 +46,9 @@ def main(machine: Machine, layout: Layout, shared: Shared) -> None:
             move_into_slot(machine, slot, process)
     if not is_checked:
         files.write(instances[-1].slot.runtime(".sum"), "unknown\n", 0o644)
-    # Rewrite each slot's environment variables, which may refer to the obsolete files that are
-    # deleted below. Otherwise a slot could not start after a crash or a reboot.
+    # Rewrite each slot's environment variables before deleting the obsolete files. Variables from a
+    # previous kit version may still refer to these files. The slot would then fail to start after a
+    # crash or a reboot.
     for slot in read_slots(files, layout):
         if slot.state != "empty" and not is_suspended(files, slot):
             install_variables(files, slot)

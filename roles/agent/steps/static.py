@@ -22,10 +22,10 @@ ASSET = re.compile(
     r"|a?png|jpe?g|gif|svg|webp|avif|ico|mp[34]|webm|ogg|wav))(\.(gz|br|zst))?",
     re.IGNORECASE,
 )
-# Matches file names with a content hash, such as app-3f9a1c2e.js. The pattern is needed only to
-# reconstruct `own` for a folder from a previous kit version. Such a folder has a file `hashed`,
-# which lists the version's own files with a hash. Any other file with a hash is a link to an older
-# version's asset.
+# Matches file names with a content hash, such as app-3f9a1c2e.js. The pattern is used only for
+# folders that a previous kit version created, which lack the list `own`. In such a folder, a file
+# is a link to an older asset if its name matches this pattern but isn't listed in the file
+# `hashed`. All other files were uploaded with the folder's version.
 HASHED = re.compile(
     r"(.*[.-][\w-]{8,}|(.*/)?[0-9a-f]{8,})(\.\w+)+(?<!\.html)|_next/static/.*", re.ASCII
 )
@@ -133,8 +133,10 @@ def _lacking_assets(offered: Iterable[str], present: Set[str]) -> Iterator[str]:
     for name in offered:
         asset, parts = ASSET.fullmatch(name), name.split("/")
         folders = ("/".join(parts[:end]) for end in range(1, len(parts)))
-        # Skip an old app.js.gz if app.js is present, because nginx would prefer the .gz file. Also
-        # skip an asset if a present file has the name of one of the asset's folders.
+        # Skip an asset that conflicts with a file in `present`. For example:
+        # - Skip app.js.gz if app.js is present. nginx would serve the .gz file, which belongs to
+        #   another version, in place of app.js.
+        # - Skip img/logo.png if a regular file named img is present.
         if asset and present.isdisjoint((asset["plain"], *folders)):
             yield name
 

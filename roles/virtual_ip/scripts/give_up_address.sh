@@ -8,8 +8,8 @@ connections() {
 is_idle() { [ "$(connections)" = 0 ]; }
 
 # Succeeds once another load balancer has taken the address and announced it to the network (gratuitous ARP, for IPv4).
-# keepalived makes that announcement between its first two VRRP advertisements. So the test requires that the nftables
-# counter below has seen two advertisements.
+# The new holder's keepalived sends a VRRP advertisement, then the announcement, and then a second advertisement. So the
+# announcement has been sent once the nftables counter, which is created below, has counted two advertisements.
 is_taken_over() { nft list table inet session_cluster_adverts | grep -qE 'packets ([2-9]|[0-9]{2})'; }
 
 clean_up() {
@@ -21,9 +21,10 @@ clean_up() {
 
 wait_for_other_runs "$state" "$busy_timeout"
 trap clean_up EXIT
-# This script puts the address on the loopback interface, so that open connections keep working after keepalived stops.
-# With IPv4, Linux would still announce the address through ARP and so draw traffic away from the new holder. The
-# following rules prevent these announcements.
+# Stop this host from claiming an IPv4 virtual address through ARP. Further down, the script puts the address on the
+# loopback interface, so that open connections keep working after keepalived stops. Linux would then still use the
+# address in ARP packets, and so draw traffic away from the new holder. The first rule drops the ARP replies. The second
+# rule replaces the sender of ARP requests with this host's own address.
 [ "$family" = ip6 ] || nft -f - <<END
 table arp session_cluster_move {
     chain output {

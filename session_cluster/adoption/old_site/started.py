@@ -42,7 +42,7 @@ class LaunchConfiguration:
 
     @property
     def given(self) -> dict[str, str]:
-        """The properties from variables, -D options and arguments, in rising precedence."""
+        """All properties. Arguments override -D options, which override environment variables."""
         return self.variables | self.system_properties | self.arguments
 
     @property

@@ -30,8 +30,9 @@ def _words() -> Any:
 class Process:
     """A running JVM. `writes` lists the files that it has open for writing.
 
-    `user` is "" if the UID has no account. `group` is "" for the user's primary group.
-    `option_files` holds the name and text of each argument file (`java @file`).
+    `user` is the name of the JVM's user, or "" if the UID has no account. `group` is the name of
+    the JVM's group, or "" if that is the user's primary group. `option_files` holds the name and
+    text of each argument file (`java @file`).
 
     `unit` is the JVM's own systemd unit. If the JVM runs inside another program's unit, such as
     cron.service, that unit is in `foreign_unit` instead.

@@ -1,4 +1,4 @@
-"""The result of a check, as text and as JSON."""
+"""The result of the command `session-cluster check`, as text and as JSON."""
 
 import json
 from collections.abc import Iterable
@@ -12,6 +12,7 @@ Kind = Literal[
     "start", "journey", "redis", "serialization", "unsaved", "race", "size", "state", "cookie",
     "redirect", "websocket", "job", "database", "migration",
 ]  # fmt: skip
+# The setups in which the command tests the app: a single server, then each session profile.
 STAGES = ("one server", Profile.STICKY, Profile.CLUSTERED)
 PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
 
@@ -33,7 +34,7 @@ class Finding:
 
 @dataclass(frozen=True)
 class SessionCost:
-    """A session's size in Redis, and the Redis traffic and response time of a request using it."""
+    """The cost of a session in Redis: its size, and each request's traffic and response time."""
 
     bytes: int
     attributes: dict[str, int]

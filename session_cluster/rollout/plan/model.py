@@ -19,15 +19,16 @@ from roles.profile import Profile
 # Placeholder for the time at which `linger` ends. The runner fills in the time when the step runs,
 # because the earlier steps may take minutes.
 AFTER_LINGER = -1
-# The kinds of steps. "route" reloads nginx, and `TITLES` in rollout/progress.py describes the
-# actions on slots. "visit" and "return" never occur in a plan, but only in a StepError. "visit"
-# means that a request to the site failed after the cutover. "return" means that a test visitor lost
-# a session between two steps.
+# The kinds of steps. "route" reloads nginx. For the actions on slots, see `TITLES` in
+# rollout/progress.py. Two values never occur in a plan, and only label the failure in a StepError:
+# - "visit": a request to the site failed after the cutover.
+# - "return": a test visitor sent another request between two steps, and had lost its session.
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
     "watch", "share", "try_move", "move", "assign", "move_out", "visit", "return",
 ]  # fmt: skip
 # How a slot becomes active. "running" means that the slot already runs the desired revision.
+# "first" means that the server has no active slot yet.
 Method = Literal["blue-green", "in place", "running", "first"]
 # The key in `Plan.losses` for the sessions in Redis.
 IN_REDIS = "in Redis"
@@ -45,7 +46,8 @@ class Slot:
     server: str
     name: str
     state: State = "empty"
-    # Empty if the slot's files have changed, so that the slot must restart.
+    # The slot's revision. If the slot's files have changed, the value is "", which matches no
+    # desired revision and so forces a restart.
     revision: str = ""
     profile: Profile = Profile.NONE
     id: str = ""
@@ -68,9 +70,11 @@ class Slot:
     can_import: bool = False
     redis_obstacle: str = ""
     kilobytes: int = 0
-    # Whether the slot restarts in place as `clustered`, and moves its saved sessions into Redis.
+    # Whether the slot switches to the profile `clustered` by restarting in place. The old JVM saves
+    # its sessions to disk, and the new JVM moves them into Redis.
     takes_saved: bool = False
-    # Whether the slot restarts in place as `sticky`, and loads its share of the Redis sessions.
+    # Whether the slot switches to the profile `sticky` by restarting in place. The new JVM loads
+    # its share of the sessions from Redis into memory.
     loads_exported: bool = False
     is_shared: bool = False
     staying: int = 0
@@ -113,9 +117,10 @@ class Server:
     name: str
     host: str
     slots: tuple[Slot, ...] = ()
-    # Reasons not to start a second JVM. An obstacle rules a second JVM out. With a drawback, the
-    # server restarts in place if that keeps all sessions, and may otherwise still use a second JVM.
+    # The reason why the server cannot run a second JVM, or "".
     obstacle: str = ""
+    # A reason to avoid a second JVM although the server could run it, or "". With a drawback, the
+    # planner prefers a restart in place, provided that the restart keeps all sessions.
     drawback: str = ""
 
 
@@ -145,21 +150,24 @@ class Goal:
     ports: tuple[int, ...]
     # The desired revision and session profile, by server. Unlisted servers keep what they run.
     revisions: Mapping[str, tuple[str, Profile]] = field(default_factory=dict)
-    # What happens to draining slots. "keep": they keep their revision. "move": their sessions move
-    # to the active revision now, if that harms no session. "force": the sessions move even if some
-    # are harmed. "stop": the slots stop.
+    # What happens to the draining slots:
+    # - "keep": the slots keep their revision.
+    # - "move": the slots' sessions move to the active revision now, if they can move intact.
+    # - "force": the sessions move even if some of them are lost or damaged.
+    # - "stop": the slots stop.
     draining: Literal["keep", "move", "force", "stop"] = "keep"
     # The setting `handover`: whether sessions may move between running JVMs, or to and from Redis.
     hands_over: bool = True
-    # Whether the user has set `linger`, so that a deploy leaves existing sessions on the old slot.
+    # Whether the user has set `linger`. If so, a deploy leaves existing sessions on the old slot.
     lingers: bool = False
     # The keys of the slots whose sessions have failed to move to the active revision during this
     # command. A new plan doesn't try that move again.
     staying: frozenset[str] = frozenset()
-    # The keys of the slots on which a step of the move out of Redis has failed during this command.
-    # `unassigned` is for the step "assign", which divides the sessions among the servers.
-    # `staying_in_redis` is for the step "move_out", which moves the sessions.
+    # The keys of the slots on which the step "assign" has failed during this command. That step
+    # divides the sessions in Redis among the servers, before the sessions move into memory.
     unassigned: frozenset[str] = frozenset()
+    # The keys of the slots on which the step "move_out" has failed during this command. That step
+    # moves the sessions from Redis into memory.
     staying_in_redis: frozenset[str] = frozenset()
     # For restarts in place: how many servers restart at once, and how many must stay in rotation.
     batch: int = 1
@@ -198,7 +206,8 @@ class Step:
     is_final: bool = False
     # For a reload: the revision of each active slot.
     revisions: tuple[str, ...] = ()
-    # For a start or a stop: whether to skip a slot if the step would harm the slot's sessions.
+    # For a start or a stop: whether to leave a slot running as it is, if restarting or stopping the
+    # slot would lose session data.
     is_optional: bool = False
     # For a step that moves sessions out of Redis: all slots that nginx routes such sessions to.
     owners: tuple[Slot, ...] = ()
@@ -214,15 +223,16 @@ class Plan:
     losses: dict[str, int | None] = field(default_factory=dict)
     # The slots whose requests nginx holds (delays) during a restart.
     held: list[Slot] = field(default_factory=list)
-    # The slots that become active.
+    # The slots that become active, grouped by how they do so.
     methods: dict[Method, list[Slot]] = field(default_factory=dict)
     # The active slots that another revision replaces.
     replaced: list[Slot] = field(default_factory=list)
-    # The draining slots that keep their revision although the goal is to move their sessions,
-    # because the sessions might not survive a restart with the active revision.
+    # The draining slots that the goal would restart with the active revision, but that the plan
+    # leaves running. These slots' sessions might not survive the restart.
     unmoved: list[Slot] = field(default_factory=list)
-    # The draining slots that must stop although they still have sessions, whose requests the active
-    # slot forwards to them.
+    # The draining slots that must stop before they have handed all their sessions over to the
+    # active slot. Until the stop, the active slot forwards these sessions' requests to the draining
+    # slot.
     cut_off: list[Slot] = field(default_factory=list)
     refusal: str = ""
 
@@ -272,10 +282,11 @@ class Plan:
         ]
 
     def begins_linger(self, route: Step) -> bool:
-        """Return whether the reload `route` calculates a new end time for `linger`.
+        """Return whether to recalculate the end time of `linger` for the nginx reload `route`.
 
-        nginx and the app servers must agree on the end time. The app servers receive it right after
-        the cutover, so the clean-up reloads that follow must not change it.
+        The result is True up to and including the cutover. Right after the cutover, the app servers
+        receive the end time. If a later reload recalculated that time, nginx and the app servers
+        would disagree on when draining ends.
         """
         return not route.is_final or route is self.cutover
 
@@ -285,9 +296,10 @@ class Plan:
 
 @dataclass(frozen=True, repr=False)
 class SessionList:
-    """The session IDs in Redis, or in `failure` the reason why they could not be listed.
+    """The IDs of the sessions in Redis.
 
-    `test_ids` are the IDs of the sessions that the kit's test visitors have created.
+    `test_ids` are the IDs of the sessions that the kit's test visitors have created. If the
+    sessions could not be listed, `failure` is the reason.
     """
 
     ids: frozenset[str] = frozenset()
@@ -302,8 +314,9 @@ class Problem:
     host: str
     reason: str
     lines: tuple[str, ...] = ()
-    # The method to retry with: "in place" if there is an `obstacle` to a second JVM, or
-    # "blue-green" if the release can't load the saved sessions.
+    # The method with which a retry may succeed:
+    # - "in place" if the server can't use a second JVM. `obstacle` is then the reason.
+    # - "blue-green" if the new release can't load the sessions that the old JVM has saved.
     retry_with: Method | None = None
     obstacle: str = ""
     # The reason not to roll the release back despite this failure.

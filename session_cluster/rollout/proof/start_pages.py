@@ -132,8 +132,9 @@ class StartPages:
             return []
         if self._recorded:
             return [self._recorded[e.name] for e in self._pages if e.name in self._recorded]
-        # There is no record, as after a deploy by a previous kit version. Request the configured
-        # pages only if nginx already serves the configured host names and ports.
+        # The load balancer has no record, for example because a previous kit version deployed the
+        # site. Fall back to the configured pages, provided that nginx already serves the configured
+        # host names and ports.
         is_same = running_front(self.settings.paths, facts) == desired_front(self.settings)
         return self._pages if is_same else []
 
@@ -164,10 +165,12 @@ class StartPages:
     def record(self, accepted: Collection[str] = (), accepts_refusals: bool = False) -> list[str]:
         """Store the pages' latest HTTP statuses on the load balancer; return warnings to print.
 
-        If a page's response has become worse, the record keeps the expected HTTP status, so that
-        `session-cluster status` goes on reporting the page. Each such failing page gets a warning.
-        The worse response is stored as normal only if the page's name is in `accepted`, or if the
-        response is a 4xx and `accepts_refusals` is set.
+        A status that is worse than expected is not stored. The record keeps the expected status, so
+        that `session-cluster status` goes on reporting the page. Each failing page gets a warning.
+
+        In two cases, a worse status is stored and becomes the new expected status:
+        - The page's name is in `accepted`.
+        - The status is a 4xx, and `accepts_refusals` is set.
         """
         pages, warnings = [], []
         for page in self._pages:
@@ -186,11 +189,14 @@ class StartPages:
         return warnings
 
     def _expected(self, page: ProbedStartPage) -> int:
-        """Return the HTTP status with which to compare a page's response; 0 if there is none.
+        """Return the HTTP status to expect of a page; 0 if nothing is expected.
 
-        This is normally the recorded status, even a 500, because many apps always respond to / with
-        a server error. If / belongs to a static front end, however, a 500 is always a fault. The
-        result is then 404 or a better recorded status, so that the 500 counts as worse.
+        The result is normally the recorded status. Even a recorded 500 counts as normal, because
+        many apps always respond to / with a server error.
+
+        The exception is a 500 from / of a static front end, which must always be reported. In that
+        case, return the better of the recorded status and 404. Any 500 ranks below that result, and
+        so counts as a failure.
         """
         recorded = self._recorded[page.name].status if page.name in self._recorded else 0
         response = self._now.get(page.name)

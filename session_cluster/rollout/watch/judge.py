@@ -11,8 +11,8 @@ from roles.lb.access_log import UNKNOWN_PAGE
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
 from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
-# Below this number of requests, the summary reports too little traffic to compare error rates,
-# because even a page that always fails would go unnoticed.
+# The minimum number of requests for which the summary compares error rates. With fewer requests,
+# even a page that always fails could go unnoticed, so the summary reports too little traffic.
 LEAST_REQUESTS = 30
 SHOWN_PAGES = 5
 
@@ -26,17 +26,19 @@ class Judge:
 
     def __init__(self, witness: Witness, old: Tally) -> None:
         self.witness, self.old = witness, old
-        # `new` counts all requests of the new release. `_fresh` is reset whenever its error rate
-        # raises a suspicion, so that a second suspicion needs new errors.
+        # `new` counts all requests of the new release. `_fresh` counts only the requests since
+        # `of_errors` last found the error rate too high. A rollback may require two such findings,
+        # and the same errors must not cause both.
         self.new, self._fresh = Tally(), Tally()
-        # A page groups the requests for similar paths. For each page with a failed GET, this holds
-        # one path that a visitor has requested, for use in test requests.
+        # Maps a page (a group of similar paths) to one real path for which a GET has failed.
+        # `witness` requests that path to test the page.
         self._examples: dict[str, str] = {}
         self._tried = set[str]()
         # The pages that fail on the previous release too.
         self.shared = set[str]()
         self._is_suspected = False
-        # The last suspected fault, if an outage explained it.
+        # The most recent suspected fault, if it was attributed to an outage and not to the new
+        # release. Otherwise None.
         self.excused: WatchVerdict | None = None
 
     def add(self, requests: Sequence[RequestGroup]) -> None:
@@ -70,6 +72,7 @@ class Judge:
         tried = [page for page in pages[:3] if page in self._examples]
         results = {page: self.witness.fails(self._examples[page]) for page in tried}
         self._tried.update(tried)
+        # (True, False) means that a page fails on the new release, but works on the previous one.
         if (True, False) in results.values():
             return verdict
         shared = {page for page, (_, also_before) in results.items() if also_before}

@@ -65,9 +65,9 @@ def select_hosts(state: State, limit: Sequence[str], needs_all: bool) -> None:
 
 
 def warn_before_shell_command(state: State) -> None:
-    """Warn of skipped hosts and invalid settings.
+    """Warn of skipped hosts and invalid settings before an ad hoc shell command runs on the hosts.
 
-    Invalid settings don't stop the shell command, because the user may need it for a repair.
+    Invalid settings cause only a warning, because the user may need the shell command for a repair.
     """
     if names := left_out(state.inventory):
         logger.warning(f"Left out: {', '.join(names)} (without).")

@@ -3,7 +3,8 @@
 # closed. The certificate isn't verified, since the traffic never leaves the host. --cacert is passed anyway: without
 # it, redis-cli would spend most of its time loading all of the system's CA certificates.
 
-redis_tls_value() { # redis_tls_value DIRECTIVE: prints its value in the TLS files, which override other settings
+# Prints the value of a directive in Redis's TLS configuration files. These files override Redis's other settings.
+redis_tls_value() { # redis_tls_value DIRECTIVE
     [ ! -e "$redis_tls" ] || sed -n "s/^$1 //p" "$redis_tls"/*.conf 2>/dev/null || true
 }
 
@@ -17,7 +18,6 @@ redis_options() { # redis_options PORT: prints the client's options; PORT is use
 }
 
 # Sends a command to this host's Redis as its administrator.
-
 ask_redis() {
     # shellcheck disable=SC2046
     REDISCLI_AUTH=$(cat "$redis_admin_password_file") \

@@ -100,7 +100,8 @@ final class TomcatHooks implements LifecycleListener {
     }
 
     private void manageSessions(Manager any) throws IOException {
-        // Require the exact class, because a subclass may store its sessions anywhere.
+        // Manage only the sessions of Tomcat's StandardManager. Even a subclass is excluded, because a subclass may
+        // store its sessions somewhere other than in memory.
         if (any.getClass() != StandardManager.class) {
             slot.report.hide(any.getClass().getName() + " keeps the sessions");
             slot.description.setStore(any.getClass().getName());
@@ -117,8 +118,9 @@ final class TomcatHooks implements LifecycleListener {
         if (saves) {
             slot.requests.trackSessionsOf(manager);
         }
-        // Start Handover, which moves sessions to the server's other JVM, before SavedSessions. At shutdown, Handover's
-        // listener then runs first and removes the sessions that have moved, so that they aren't also saved to disk.
+        // Handover moves sessions to the server's other JVM. It must be set up before SavedSessions, because Tomcat
+        // calls their shutdown listeners in the same order. Handover's listener removes the sessions that have moved.
+        // With the opposite order, SavedSessions would also save these sessions to disk.
         if (saves && slot.orderFile().isPresent()) {
             handover = new Handover(manager, slot, streams);
             handover.start();
@@ -141,8 +143,8 @@ final class TomcatHooks implements LifecycleListener {
     }
 
     /**
-     * Returns the lines of the file from which the kit reads the session counts. Returns empty once Tomcat stops,
-     * because saving removes the sessions from the manager and would falsify the counts.
+     * Returns the lines of the file from which the kit reads the session counts, or empty once Tomcat begins to stop.
+     * At shutdown, the sessions are saved to disk and removed from the manager, so later counts would be wrong.
      */
     private Optional<String> reportLines(StandardManager manager, boolean saves) {
         String lines = "loaded " + loaded + "\nlive " + manager.getActiveSessions() + "\nexpired " + manager.getExpiredSessions()
