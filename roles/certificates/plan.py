@@ -14,7 +14,7 @@ ENDS_SOON = timedelta(days=14)
 # The kit replaces a self-signed certificate that expires within this time.
 SELF_SIGNED_RENEWAL_MARGIN = timedelta(days=30)
 # Certificates from a CA are renewed in the last third of their lifetime, as certbot does.
-RENEWED_IN_THE_LAST = 3
+RENEWAL_LIFETIME_DIVISOR = 3
 
 
 def found_certificate(facts: CertificateFacts) -> Certificate | None:
@@ -95,9 +95,9 @@ def needs_acme_certificate(
     found = found_certificate(facts)
     if found is None or found.is_self_signed or facts.acme is None:
         return True
-    ends_soon = found.ends - now < (found.ends - found.begins) / RENEWED_IN_THE_LAST
-    others = set(found.names) != set(settings.server_names)
-    return ends_soon or others or facts.acme.directory != settings.acme_url
+    ends_soon = found.ends - now < (found.ends - found.begins) / RENEWAL_LIFETIME_DIVISOR
+    names_differ = set(found.names) != set(settings.server_names)
+    return ends_soon or names_differ or facts.acme.directory != settings.acme_url
 
 
 def is_renewed(facts: CertificateFacts, hook: str) -> bool:

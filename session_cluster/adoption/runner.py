@@ -107,8 +107,8 @@ class AdoptingRunner(Runner):
         if UNSEEN in self.plan.losses:
             self.progress.record.lost_sessions.append(None)
         Group().map(self.run.refresh, self._hosts)
-        way_back = command_for("rollback", "--data", f"release={ORIGINAL}")
-        logger.info(f"The old site's files are kept. To bring it back: {way_back}")
+        rollback_command = command_for("rollback", "--data", f"release={ORIGINAL}")
+        logger.info(f"The old site's files are kept. To bring it back: {rollback_command}")
 
     def _take(self, step: Step) -> list[Problem]:
         if step.action == "route" and not (step.is_final or self._has_cut_over):
@@ -213,9 +213,9 @@ class AdoptingRunner(Runner):
         """Bring the old site back, and describe the result."""
         logger.info("- Bring the old site back", extra={PHASE: "Bring the old site back"})
         self.observer.read_again()
-        crowded = [m for m in self.old_site.stopping if self.observer.facts(m).old_stopped]
+        single_jvm_hosts = [m for m in self.old_site.stopping if self.observer.facts(m).old_stopped]
         try:
-            restore_old_site(self.run, self._hosts, crowded)
+            restore_old_site(self.run, self._hosts, single_jvm_hosts)
         except RefusedError as again:
             yield f"The old site is not back yet ({again}). The hosts go on trying by themselves."
             return

@@ -94,8 +94,8 @@ def _prepare(files: Files, new: str, served: str) -> None:
     """Link the served version's assets into the new version, replacing any earlier such links."""
     own = _own_names(files, new)
     _write_own_names(files, new, own)
-    _remove_others(files, f"{new}/files", own)
-    _link(files, served, new, _lacking_assets(_own_names(files, served), own))
+    _remove_all_except(files, f"{new}/files", own)
+    _link(files, served, new, _assets_to_link(_own_names(files, served), own))
 
 
 def _make_bridge(files: Files, bridge: str, served: str, new: str) -> None:
@@ -104,7 +104,7 @@ def _make_bridge(files: Files, bridge: str, served: str, new: str) -> None:
     files.make_folder(unfinished)
     _write_own_names(files, unfinished, _own_names(files, served))
     _link(files, served, unfinished, present)
-    _link(files, new, unfinished, _lacking_assets(_own_names(files, new), present))
+    _link(files, new, unfinished, _assets_to_link(_own_names(files, new), present))
     files.remove(bridge)
     files.move(unfinished, bridge)
 
@@ -129,7 +129,7 @@ def _names(files: Files, folder: str, prefix: str = "") -> Iterator[str]:
             yield prefix + name
 
 
-def _lacking_assets(offered: Iterable[str], present: Set[str]) -> Iterator[str]:
+def _assets_to_link(offered: Iterable[str], present: Set[str]) -> Iterator[str]:
     for name in offered:
         asset, parts = ASSET.fullmatch(name), name.split("/")
         folders = ("/".join(parts[:end]) for end in range(1, len(parts)))
@@ -141,11 +141,11 @@ def _lacking_assets(offered: Iterable[str], present: Set[str]) -> Iterator[str]:
             yield name
 
 
-def _remove_others(files: Files, folder: str, kept: Set[str], prefix: str = "") -> None:
+def _remove_all_except(files: Files, folder: str, kept: Set[str], prefix: str = "") -> None:
     for name in files.names(folder):
         path = f"{folder}/{name}"
         if files.is_folder(path):
-            _remove_others(files, path, kept, f"{prefix}{name}/")
+            _remove_all_except(files, path, kept, f"{prefix}{name}/")
         # Remove empty folders too, because `try_files $uri/` would respond with 403.
         if prefix + name not in kept and not files.names(path):
             files.remove(path)

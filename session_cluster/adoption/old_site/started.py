@@ -120,10 +120,10 @@ def differences(instances: Sequence[RunningApp]) -> Iterator[str]:
     The message names the differing properties, but doesn't show their values.
     """
     first, *others = instances
-    model = _compared(first)
+    reference = _compared(first)
     for each in others:
         own = _compared(each)
-        names = {name for name in own | model if own.get(name) != model.get(name)}
+        names = {name for name in own | reference if own.get(name) != reference.get(name)}
         if names := {n for n in names if not re.fullmatch("(?i)server[._](port|address)", n)}:
             yield (
                 f"{each.endpoint} differs from {first.endpoint}, whose settings all servers get: "

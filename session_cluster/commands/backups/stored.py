@@ -55,14 +55,14 @@ def stored_of(inventory: Inventory) -> BackupHosts:
 
 def certificate_paths(settings: Settings, paths: Paths) -> list[str]:
     """Return the paths of a load balancer's certificates, keys and ACME account."""
-    certbots = [
+    certbot_paths = [
         f"{CertificatePaths.letsencrypt}/accounts",
         f"{CertificatePaths.letsencrypt}/archive/{paths.lineage}",
         f"{CertificatePaths.letsencrypt}/live/{paths.lineage}",
         paths.renewal_file,
     ]
     own = settings.certificate_files(paths.certificate_file)
-    return [*filter(None, dict.fromkeys(own)), *(certbots if settings.tls == "acme" else ())]
+    return [*filter(None, dict.fromkeys(own)), *(certbot_paths if settings.tls == "acme" else ())]
 
 
 def second_redis(settings: Settings, purpose: str) -> dict[str, str]:

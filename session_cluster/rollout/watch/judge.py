@@ -13,7 +13,7 @@ from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
 
 # The minimum number of requests for which the summary compares error rates. With fewer requests,
 # even a page that always fails could go unnoticed, so the summary reports too little traffic.
-LEAST_REQUESTS = 30
+MIN_REQUESTS = 30
 SHOWN_PAGES = 5
 
 
@@ -75,7 +75,7 @@ class Judge:
         # (True, False) means that a page fails on the new release, but works on the previous one.
         if (True, False) in results.values():
             return verdict
-        shared = {page for page, (_, also_before) in results.items() if also_before}
+        shared = {page for page, (_, fails_on_previous) in results.items() if fails_on_previous}
         self.shared |= shared
         return None if shared else self._repeated(verdict)
 
@@ -104,7 +104,7 @@ class Judge:
     def summary(self) -> list[str]:
         """Return the summary of a watch that has found no fault."""
         requests = self.new.requests.total()
-        if requests < LEAST_REQUESTS:
+        if requests < MIN_REQUESTS:
             line = (
                 f"Too little traffic to compare errors ({requests} requests): the journey decides."
             )

@@ -99,15 +99,15 @@ final class TomcatHooks implements LifecycleListener {
         Tasks.everySecond(EventStreams.TASK, streams::inspect);
     }
 
-    private void manageSessions(Manager any) throws IOException {
+    private void manageSessions(Manager appManager) throws IOException {
         // Manage only the sessions of Tomcat's StandardManager. Even a subclass is excluded, because a subclass may
         // store its sessions somewhere other than in memory.
-        if (any.getClass() != StandardManager.class) {
-            slot.report.hide(any.getClass().getName() + " keeps the sessions");
-            slot.description.setStore(any.getClass().getName());
+        if (appManager.getClass() != StandardManager.class) {
+            slot.report.hide(appManager.getClass().getName() + " keeps the sessions");
+            slot.description.setStore(appManager.getClass().getName());
             return;
         }
-        StandardManager manager = (StandardManager) any;
+        StandardManager manager = (StandardManager) appManager;
         slot.id().ifPresent(manager.getSessionIdGenerator()::setJvmRoute);
         boolean saves = slot.sessionFolder().isPresent() && properties.allowsSaving();
         manager.addLifecycleListener(event -> {
