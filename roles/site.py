@@ -49,7 +49,8 @@ class RedisConnection:
 
     host: str
     port: int
-    # None if an external Redis has no users, or requires no password.
+    # The app's Redis credentials. `username` is None for an external Redis without ACL users, and
+    # `password` is None for an external Redis that requires no password.
     username: str | None = None
     password: str | None = field(default=None, repr=False)
     # Each Sentinel as ADDRESS:PORT. If there are any, they replace `host` and `port`.

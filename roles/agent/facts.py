@@ -22,7 +22,8 @@ class ReportedFacts:
         self._values = {name: found for name, found in values.items() if found}
 
     def __eq__(self, other: object) -> bool:
-        # Callers detect a host that couldn't be read by comparing its facts with empty facts.
+        # Compare by value. A host that couldn't be read has empty facts, and callers test for that
+        # case by comparing with a new, empty instance.
         return isinstance(other, ReportedFacts) and self._values == other._values
 
     def __getitem__(self, name: str) -> str:

@@ -29,8 +29,9 @@ def enables_firewall(
 ) -> bool:
     """Return whether this app enables the firewall on a host.
 
-    With firewall="auto", the kit's firewall remains enabled once it is installed. So a service that
-    is added to the host later is blocked until `firewall_open` allows it.
+    With firewall="auto", the kit checks for conflicts with the host's other services only until the
+    firewall is installed. From then on, the firewall remains enabled. A service that is added to
+    the host later is blocked until `firewall_open` allows it.
     """
     mode = settings.firewall
     return mode == "on" or (
@@ -85,9 +86,9 @@ def no_firewall_reason(
     if blocked := blocked_services(settings, services, facts):
         return f"it would block {' and '.join(blocked)}: add what is needed to firewall_open"
     if ports := bypassing_ports(settings, facts):
-        # Most connections to a container's published port bypass the firewall, so the port would
-        # remain open. Yet the firewall would break the connections that go through docker-proxy,
-        # such as IPv6 connections.
+        # The firewall would partly break a container's published port without protecting it. Most
+        # connections to such a port bypass the firewall. The firewall would block only the
+        # connections that go through docker-proxy, such as IPv6 connections.
         return (
             f"it can't close the ports that containers publish ({', '.join(ports)}): publish them "
             "on 127.0.0.1 only, or open them to everyone in firewall_open"

@@ -5,8 +5,10 @@ the `retire` command, and when an adoption (the takeover of a hand-made site) is
 can also contain other sites: kit version 0.4.0 adopted whole files, and operators can add sites.
 These sites must move to another file.
 
-Undoing an adoption also restores the original nginx files. The other sites in these originals may
-be outdated, because such a site may have been edited or adopted in the meantime.
+Undoing an adoption also restores the original nginx files. Another site in these files may have
+been edited or adopted in the meantime, and restoring the files unchanged would revert that work.
+This module therefore combines the app's original server blocks with the other sites' current
+blocks.
 """
 
 import re
@@ -70,7 +72,11 @@ class InstalledSite:
         return [text for path, text in self.files if path not in own]
 
     def _belongs_to_app(self, block: Directive) -> bool:
-        """Return whether a block uses the app's upstream, static files or health check name."""
+        """Return whether a server block or location belongs to the app.
+
+        Such a block refers to the app's upstream or static files, or has the server name that the
+        kit's health checks request (APP.invalid).
+        """
         name = self.paths.app_name.replace("-", "[-_]")
         is_used = re.search(rf"(//|\$\{{?){name}[-_](inner|static)\b", block.written)
         return bool(is_used) or self.paths.check_name in host_names([block])
@@ -87,8 +93,9 @@ class InstalledSite:
         if not self.other_servers and not defined & used:
             return ""
         rest, _ = edited(self.text, list(map(replacing, self.app_servers)))
-        # The deploy has moved the map_hash_* directives from nginx_site into the upstream file.
-        # Copy them back, because `retire` deletes the upstream file too.
+        # The other sites may need the map_hash_* directives of nginx_site. The deploy has moved
+        # these directives into the app's upstream file, which `retire` also deletes. So copy them
+        # into the kept text.
         sizes = parse(dict(self.files).get(self.paths.upstream_file, "")).named(*BEFORE_ALL_MAPS)
         title = f"# The other sites from the nginx_site of {self.paths.app_name}, which is retired."
         return "\n".join([title, *(each.written for each in sizes), rest.partition("\n")[2]])
@@ -154,7 +161,8 @@ class InstalledSite:
     def _blocks_to_restore(self, originals: Sequence[Directive]) -> list[Directive]:
         """Return the original server blocks to restore; [] if none of them belongs to the app.
 
-        The blocks of other sites are left out, because nginx may have newer versions of them.
+        The original blocks of other sites are not restored, because these sites may have been
+        changed since the adoption.
         """
         of_app = overlapping(originals, self.app_servers)
         if not of_app:
@@ -183,8 +191,9 @@ class InstalledSite:
     def _base(self, original: str, current: str) -> str:
         """Return the text to which the restored server blocks are added.
 
-        Use the current text if it still has server blocks, or if another app's adoption has changed
-        the file in the meantime. Otherwise use the original text without its server blocks.
+        The result is the file's current text if the file still has server blocks, or if another
+        app's adoption has changed the file. Starting from the original text would lose those blocks
+        or changes. In all other cases, the result is the original text without its server blocks.
         """
         current = current.replace(f"{rewritten_mark(self.paths.adopted)}\n", "")
         if servers_in(current) or (current and _marks(current) != _marks(original)):

@@ -8,7 +8,7 @@ from roles.engine.setting_types import RoleSettings, setting
 
 
 class MonitoringSettings(RoleSettings):
-    """The folder of node_exporter's textfile collector."""
+    """Where the kit writes its metrics for node_exporter's textfile collector."""
 
     metrics_folder: Annotated[str, StringConstraints(pattern=r"^(/[A-Za-z0-9._-]+)*/?$")] = setting(
         example="/var/lib/prometheus/node-exporter",

@@ -65,10 +65,12 @@ def hold(
 ) -> Commands:
     """Configure the virtual address on a load balancer, in one of two passes.
 
-    The first pass updates the hosts on which the address is already configured. The second pass,
-    with `newcomers`, sets up the new hosts. The order matters because a host sends VRRP
-    advertisements only to the peers in its configuration. A new host that started first would
-    receive no advertisements, and would take the address.
+    The first pass updates the hosts on which the address is already configured. That pass adds any
+    new hosts to their lists of VRRP peers. The second pass, with `newcomers`, sets up the new
+    hosts.
+
+    keepalived sends advertisements only to its listed peers. In the opposite order, a new host
+    would receive no advertisements, and would claim the address while another host still has it.
     """
     found = run.facts(member).keepalived
     known = run.settings.virtual_ip in {each.address for each in found.addresses}

@@ -7,9 +7,10 @@ import re
 from typing import NamedTuple
 
 ROUTE_LINE = re.compile(r"^# Route: (\w+) (.*)$", re.MULTILINE)
-# Special targets, in place of a backend's ID. BALANCED is nginx's load balancing for new visitors.
-# BY_ADDRESS is the oldest JVM of the server that the visitor's address hashes to. IN_REDIS is any
-# JVM that keeps its sessions in Redis.
+# A route's target is either the ID of a backend (one of the app's JVMs) or one of these values:
+# - BALANCED: load-balance the request, as for a new visitor.
+# - BY_ADDRESS: choose a server by a hash of the client's IP address, and use its oldest JVM.
+# - IN_REDIS: use any JVM that keeps its sessions in Redis.
 BALANCED, BY_ADDRESS, IN_REDIS = "any", "address", "redis"
 
 

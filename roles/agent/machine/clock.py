@@ -3,7 +3,8 @@
 import time
 from collections.abc import Callable
 
-# The range of the polling interval in seconds. After a slow check, `Clock.rest` sleeps even longer.
+# The minimum and maximum of the normal pause between two checks, in seconds. `Clock.rest` adds
+# extra time to this pause if a check took 0.1 s or more.
 LEAST_PAUSE, MOST_PAUSE = 0.02, 0.2
 
 

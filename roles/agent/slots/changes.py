@@ -1,16 +1,16 @@
 """The state transitions of a slot (the blue or green JVM), for deploys and the supervisor service.
 
 A slot's "checked" revision (a release plus its settings) has passed the health checks. A
-"candidate" revision has yet to pass them.
+"candidate" revision has yet to pass them. These functions perform the transitions:
 
-suspend, begin_candidate, start, accept    in this order, restart with another revision
+suspend, begin_candidate, start, accept    called in this order to restart with another revision
 revert                                     roll an unfinished restart back to the checked revision
-activate                                   the cutover, after which the other slot drains
+activate                                   make the slot active, and let the other slot drain
 empty                                      stop the slot permanently
 
-systemd must not restart a candidate that has crashed. So while the marker file `.unchecked` exists,
-the drop-in 00-slot.conf lets the unit start only if the marker file `.start` exists too. The
-function `start` creates `.start` just for the duration of its `systemctl start`.
+Two marker files prevent systemd from restarting a candidate that has crashed. While `.unchecked`
+exists, a condition in the unit's drop-in 00-slot.conf blocks every start. `.start` overrides that
+condition, and exists only while the function `start` runs `systemctl start`.
 """
 
 from roles.agent.machine.files import Files
@@ -36,13 +36,16 @@ OOM_SCORE_KILL_FIRST = 1000
 def suspend(machine: Machine, slot: HostSlot, owner: str, exported_ids: str | None = None) -> None:
     """Stop a slot for a restart, and save its sessions to disk.
 
-    `owner` is the ID of the deploy that restarts the slot, or "supervisor". If `exported_ids` lists
-    session IDs, the JVM moves these sessions from Redis to disk instead of saving sessions from its
-    memory.
+    `owner` identifies who restarts the slot: the ID of a deploy, or "supervisor".
+
+    Normally the JVM saves the sessions in its memory. For a JVM that uses Redis, `exported_ids` can
+    list the IDs of sessions that the JVM must move from Redis to disk.
     """
     handover.conclude(machine, slot.layout)
-    # Don't let the candidate move sessions into or out of Redis. A rollback reloads all saved
-    # sessions, so a session that the candidate had moved into Redis would then exist twice.
+    # Pause any move of sessions into or out of Redis, so that the candidate doesn't continue it.
+    # Otherwise the candidate could move a saved session into Redis and then fail its checks. The
+    # rollback would load all saved sessions again, and that session would exist both in memory and
+    # in Redis.
     move_order.pause(machine.files, slot)
     machine.files.write(slot.path("suspended"), f"{owner}\n")
     machine.files.remove(slot.path("saved"))
@@ -75,9 +78,10 @@ def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 
     files = machine.files
     install_slot(files, slot, must_load)
     checked = read_slot(files, slot.layout, slot.name)
-    # A new JVM normally loads the saved sessions only if it has the same slot ID as the stopped
-    # JVM. The exception is a stopped JVM that used Redis. Such a JVM saves sessions only to pass
-    # them to a successor with in-memory sessions, and that successor always has a new ID.
+    # Decide whether the saved sessions are meant for the new JVM. Normally both JVMs must have the
+    # same slot ID, which is the ID in the visitors' cookies by which nginx routes requests.
+    # The IDs aren't compared if the stopped JVM used Redis. Such a JVM has exported its sessions
+    # for a successor with in-memory sessions, and that successor always has a new ID.
     are_own = checked.record.id == slot.record.id or checked.record.profile.in_redis
     offer_saved(machine, slot, are_own and not slot.record.profile.in_redis)
     machine.systemd.reload()
@@ -148,8 +152,8 @@ def revert(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
     machine.systemd.stop(slot.unit)
     machine.files.remove(slot.path("candidate"))
     if slot.record.profile.in_redis:
-        # If the stopped JVM exported sessions from Redis to disk, the restarted JVM puts them back
-        # into Redis. Delete the count of saved sessions, so that they aren't reported as lost.
+        # Delete the count of saved sessions, so that sessions exported from Redis to disk aren't
+        # reported as lost. The restarted JVM puts these sessions back into Redis.
         machine.files.remove(slot.path("saved"))
     start(machine, slot, checks)
     _end_suspension(machine.files, slot)
@@ -164,8 +168,9 @@ def empty(machine: Machine, slot: HostSlot) -> SessionCounts | None:
         machine.systemd.stop(slot.unit)
         handover.leave(machine.files, slot)
     if slot.record.profile.in_redis:
-        # The other JVM may be forwarding requests to this slot. End the forwarding before the stop,
-        # or that JVM would delay the requests while it waits for this slot to restart.
+        # Tell the other JVM to stop forwarding requests to this slot, before this slot stops.
+        # Otherwise the other JVM would mistake the stop for a restart, and would delay the requests
+        # while it waits for this slot.
         move_order.forget(machine.files, slot.layout)
     machine.files.remove(slot.path("checked"), slot.path("saved"), slot.path(handover.REFUSED))
     machine.systemd.stop(slot.unit)

@@ -1,12 +1,13 @@
 # shellcheck shell=sh
-# Opens or closes the TLS port and the plain port of the running Redis, according to what its apps need.
+# Opens or closes the TLS port and the plain port of the running Redis, which several apps may share. The variable
+# `protocols` selects the ports that this app needs:
 #   protocols=both  both ports, while the app servers switch one by one
 #   protocols=tls   only the TLS port, unless another app needs the plain port
 #   protocols=""    only the plain port, unless another app needs TLS
-# `settings` holds Redis's tls-* directives, and is empty when this app turns TLS off. The installed directives are then
-# kept for as long as any client needs TLS.
-# With several Redis hosts (replicates=yes), this script runs on a new host before Redis is configured. The script
-# installs the primary's CA and the TLS files, which Redis reads when it starts.
+# `settings` holds Redis's tls-* directives. It is empty when this app turns TLS off. In that case, the installed
+# directives remain until no client needs TLS.
+# With several Redis hosts (replicates=yes), the script also prepares a new host whose Redis isn't configured yet. On
+# that host, it installs the primary's CA and the TLS files, so that Redis finds them when it starts.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/redis_tls.sh
@@ -77,8 +78,8 @@ install_supplied_certificate() {
 
 wait_for_other_runs "$redis_state" "$busy_timeout"
 mkdir -p "$apps"
-# While this app's file contains "changing", other apps' deploys close neither the TLS port nor the plain port. If this
-# script is interrupted, that value also makes the next deploy repeat the change.
+# Mark this app's change as unfinished until the end of the script. Other apps' deploys close neither port while they
+# see this mark. If the script is interrupted, the mark makes this app's next deploy repeat the change.
 echo changing >"$apps/$app_name"
 if [ -n "$settings" ]; then
     if [ -n "$supplied_certificate" ]; then

@@ -14,8 +14,8 @@ from session_cluster.shared.run.run import Run
 def surroundings_error(server: tuple[Run, Member]) -> str | None:
     """Return an error message if a server lacks the app's user, group, directory or Java.
 
-    The kit doesn't create the user or directory, because that would hide that the app's data is
-    missing.
+    The kit deliberately creates neither the user nor the directory. If they are missing, the app's
+    data is probably missing too, and the app would silently start in an empty directory.
     """
     run, member = server
     settings = run.settings
@@ -45,9 +45,10 @@ def surroundings_error(server: tuple[Run, Member]) -> str | None:
 
 
 def announced_surroundings(run: Run) -> Iterator[str]:
-    """Yield the plan's lines about the app's user and directory, if a server's user changes.
+    """Yield the plan's messages about the app's Unix user and working directory.
 
-    An app that runs as root gets a warning in every deploy.
+    The messages appear if the app doesn't yet run as the configured user on every server. The
+    warning about running as root appears in every deploy.
     """
     settings = run.settings
     if not run.command.installs_jar:

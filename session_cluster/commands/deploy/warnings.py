@@ -48,9 +48,9 @@ SAMPLE_PAGE = "/image/raw"
 def announced_app_warnings(run: Run) -> list[str]:
     """Return the warnings about the JAR and the settings.
 
-    Raises RefusedError if a first deploy or a swap (a change of session profile) would fail. A
-    problem that would stop a first deploy doesn't stop later deploys, because the app has evidently
-    worked on the servers.
+    Raises RefusedError for a problem that would make a first deploy or a swap (a change of session
+    profile) fail. The refusals for a first deploy apply only while no server has a working app. A
+    working app shows that the site can run despite the problem.
     """
     artifact, settings = run.decision.artifact, run.settings
     if artifact is None:
@@ -64,9 +64,10 @@ def announced_app_warnings(run: Run) -> list[str]:
         raise RefusedError("\n".join(bypasses))
     runs_clustered = any(facts.profile.in_redis for facts in all_facts)
     forced = forced_redis_sessions(artifact, settings)
-    # `forced` lists reasons why the app would keep its sessions in Redis even in `sticky`. Refuse
-    # the deploy only if the site runs in `clustered` now. An existing `sticky` site may always have
-    # kept its sessions in Redis, and must remain deployable.
+    # `forced` has a message for each annotation, such as @EnableRedisHttpSession, that keeps the
+    # sessions in Redis although the desired profile keeps them in memory. Such an annotation would
+    # defeat a swap from `clustered` to `sticky`, so refuse the swap. A site that is already
+    # `sticky` gets only a warning, because it may always have run with the annotation.
     if forced and runs_clustered:
         raise RefusedError("\n".join(forced))
     is_changing = any(map(run.needs_update, run.cluster.app))
@@ -282,9 +283,10 @@ def _apps_at_same_name(settings: Settings, lb: HostFacts) -> Iterator[str]:
 
 
 def announced_old_revision(cluster: Cluster, facts: FactsOf, revision: str) -> Iterator[str]:
-    """Warn if the revision (a release plus its settings) that a rollback restores is outdated.
+    """Warn if a rollback would restore an outdated revision (a release plus its settings).
 
-    The revision's Java may no longer be installed, or its passwords or URLs may have changed since.
+    A revision is outdated if its Java is no longer installed, or if it contains passwords or URLs
+    that have since been changed.
     """
     for server in cluster.app:
         if java := facts(server).missing_java.get(revision):

@@ -40,7 +40,9 @@ def avoid_site_conflicts(
 ) -> NewSite:
     """Return `site` with a name, ports and session namespace that avoid other sites on its hosts.
 
-    The site's files must already be written. With `asks_hosts`, deployed sites are read over SSH.
+    The new site's inventory and other files must already exist on disk. Other sites are found in
+    the other inventories of the same folder. With `asks_hosts`, the hosts are also queried over SSH
+    for deployed sites.
     """
     taken = _taken_in_folder(site, inventory)
     all_facts = facts_of_hosts(inventory) if asks_hosts else []
@@ -87,8 +89,8 @@ def _add_deployed(taken: Taken, facts: HostFacts, settings: Settings, inventory:
     front = running_front(settings.paths, facts)
     has_other_names = front and not front.shares_a_name(desired_front(settings))
     if has_other_names or facts.site_inventory not in ("", name_of(inventory)):
-        # A different site is deployed under this app name. Assume that it runs the same app, and so
-        # already uses the new site's Actuator port.
+        # A different site is already deployed under this app name, so the name is taken. That site
+        # probably runs the same app with the same Actuator port, so treat that port as taken too.
         taken.add(settings.app_name, [settings.actuator.port])
 
 

@@ -1,6 +1,7 @@
-"""All settings, assembled from roles and workflows, and validated before any host is changed.
+"""Combines the settings of all roles and commands into one model, `Settings`.
 
-Defaults and explanations are in group_data/.
+The settings are validated before any host is changed. Their defaults and explanations are in
+group_data/.
 """
 
 from collections.abc import Iterable, Mapping
@@ -81,7 +82,7 @@ class Settings(
 
     @property
     def public_journey(self) -> list[JourneyStep]:
-        """The journey (a test visitor's requests) with the paths that nginx publishes.
+        """The journey (a test visitor's requests), with the app's paths mapped to public paths.
 
         The operator's own nginx configuration (the nginx_site setting) may publish the app's paths
         under a different prefix.

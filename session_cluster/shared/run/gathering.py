@@ -17,9 +17,10 @@ from session_cluster.shared.cluster.packages import known_packages
 from session_cluster.shared.cluster.paths import Paths
 
 FACTS_TIMEOUT = 60
-# Tests whether the host can open an IPv6 socket: the kernel may lack IPv6, or a filter may forbid
-# it. The test uses bash, which is on every Debian and Ubuntu, and starts faster than Python. The
-# test sends no packet, and ignores a failure of connect().
+# OPENS_IPV6_SOCKET is a shell command that succeeds if the host can create an IPv6 socket. The
+# kernel may lack IPv6, or a filter may forbid such sockets. The command opens a UDP socket without
+# sending a packet, and fails only if the error comes from socket(), not from connect(). It uses
+# bash, which is on every Debian and Ubuntu, and starts faster than Python.
 TRY_IPV6_SOCKET = "LC_ALL=C bash --norc -c ': </dev/udp/::1/9' 2>&1"
 OPENS_IPV6_SOCKET = f"! {TRY_IPV6_SOCKET} | grep -q ': socket: '"
 # Path templates for finding other apps' files. facts.sh replaces ANOTHER with an app's name.
@@ -55,7 +56,8 @@ def fact_variables(
 ) -> dict[str, str]:
     """Return the variables for facts.sh.
 
-    `checks_health` enables the health checks. A deploy skips them, because they send requests.
+    With `checks_health`, facts.sh also sends health check requests to the host's services. Commands
+    that change hosts, such as a deploy, gather their facts without these requests.
     """
     settings = cluster.settings
     pages = (s.path for s in settings.journey if s.method == "GET" and "{" not in s.path)
@@ -78,7 +80,8 @@ def fact_variables(
 
 def _system_variables(cluster: Cluster) -> dict[str, str]:
     settings = cluster.settings
-    # Include the ports of all roles, even of roles that this host doesn't have.
+    # The ports for which facts.sh reports the listening process. Every host gets the ports of all
+    # roles, including roles that the host doesn't have.
     ports = {settings.http_port, settings.https_port, settings.app_port, settings.actuator.port}
     ports |= {
         settings.second_port,

@@ -21,8 +21,8 @@ KNOWN_HOSTS = "ssh_known_hosts_file"
 def prepared(data: Mapping[str, Any]) -> dict[str, Any]:
     """Convert the paths and the `without` setting (hosts to skip) in `data` to strings.
 
-    The conversion can't wait for the validation of the settings, because pyinfra and the host
-    selection use these values earlier. Raises RefusedError for invalid data.
+    pyinfra and the selection of hosts read these values before the settings are validated, so the
+    values need this early conversion. Raises RefusedError for invalid data.
     """
     if error := data_error(data):
         raise RefusedError(error)
@@ -46,9 +46,10 @@ def _expanded(value: Any) -> Any:
 
 
 def resolve_file_paths(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
-    """Normalize the data, and resolve each file path that exists in the inventory's `folder`.
+    """Normalize the data, and resolve its file paths against the inventory's `folder`.
 
-    Other relative paths are left unchanged, and so are relative to the current folder.
+    If a relative path doesn't exist in `folder`, the path is left unchanged. It then refers to the
+    current working directory.
     """
     found = prepared(data)
     for name in FILES & found.keys():
@@ -68,7 +69,11 @@ def _exists(path: Path) -> bool:
 
 
 def resolve_command_line_paths(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
-    """Resolve file paths from the command line against the current folder, or else `folder`."""
+    """Resolve the file paths that were given on the command line.
+
+    A file is looked up in the current working directory first, and then in the inventory's
+    `folder`.
+    """
     data = prepared(data)
     elsewhere = {
         name: value

@@ -65,9 +65,9 @@ def forget(run: Run, keys: Collection[str]) -> SessionDeletionResult:
     """Delete sessions from the Redis that the app uses. If it uses none, no host is contacted."""
     if not keys:
         return SessionDeletionResult()
-    # Exclude these keys from later session counts, because the keys may still exist. The deletion
-    # may fail. Also, a session of Spring Session's indexed repository isn't deleted at once, but
-    # expires after INDEX_SECONDS.
+    # Record the keys as test sessions, so that later session counts skip any key that is still in
+    # Redis. A key remains if the deletion below fails. With Spring Session's indexed repository, a
+    # key also remains for INDEX_SECONDS after a successful deletion.
     run.test_sessions.update(keys)
     by_id = {key.rpartition(":")[2]: key for key in keys}
     in_redis = run.decision.profile.in_redis
@@ -88,8 +88,9 @@ def _deletion_variables(keys: Iterable[str]) -> dict[str, str]:
 def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[ScriptResult]:
     """Delete sessions from the Redis that the slots (the app's JVM instances) actually use.
 
-    That Redis is identified from the slots' own configuration. After a change to the `sticky`
-    profile (sessions in memory), a slot may still use a Redis that the settings no longer name.
+    The Redis address comes from a slot's installed configuration, and not from the kit's settings.
+    After a change to the `sticky` profile (sessions in memory), the settings may name no Redis,
+    while a draining slot still uses Redis.
     """
 
     def facts(member: Member) -> HostFacts:
@@ -140,7 +141,8 @@ def clear_caches(run: Run) -> list[str]:
 def fresh_caches(run: Run) -> Iterator[None]:
     """Empty the caches before and after a `with` block that moves visitors off a release.
 
-    The second time is needed because the outgoing release may refill the caches during the block.
+    The outgoing release still serves requests during the block, and may refill the caches. The
+    caches are therefore emptied again afterwards.
     """
     lines = clear_caches(run)
     yield

@@ -2,8 +2,9 @@
 # Prints facts about a host's Redis, such as whether the app can log in, the number of sessions, and the replication
 # state. roles/redis/facts.py parses the output.
 
-# Sets found_options to the redis-cli options for the port in this host's Redis configuration. The setting redis_port is
-# only a fallback, because the operator may have changed it while a draining JVM still uses the old port.
+# Sets found_options to the redis-cli options for connecting to this host's Redis. The port comes from the installed
+# Redis configuration, with the setting redis_port as a fallback. The two can differ: after the operator has changed the
+# setting, Redis may still serve a draining JVM on the old port.
 find_redis_options() {
     [ -z "${found_options:-}" ] || return 0
     installed_port=$(sed -n 's/^port //p' "$redis_settings" 2>/dev/null)
@@ -22,9 +23,10 @@ query_redis_with_password() { # query_redis_with_password PASSWORD_FILE COMMAND.
     REDISCLI_AUTH=$password timeout 2 "$redis_cli" $found_options "$@" 2>/dev/null
 }
 
-# Prints the session keys among KEYS, except for the kit's test sessions. Each key is followed by 1 if the session has
-# an `expires` key (Spring Session's indexed repository), and otherwise by 0. The repository's auxiliary keys are
-# skipped. Session IDs are secret, so awk gets them on standard input, which process lists don't show.
+# Prints a line for each real visitor's session among the Redis keys KEYS. The kit's test sessions and Spring Session's
+# auxiliary keys are skipped. A line has the session's key and a flag. The flag is 1 if the session also has an
+# `expires` key, which only Spring Session's indexed repository creates, and 0 otherwise.
+# awk gets the secret session IDs on standard input, because arguments would be visible in process lists.
 visitors_sessions() { # visitors_sessions KEYS
     printf '%s\n' "$test_session_ids" "$1" | awk -F: '
         NR == 1 { split($0, ids, " "); for (n in ids) is_test[ids[n]] = 1; next }
@@ -36,8 +38,8 @@ visitors_sessions() { # visitors_sessions KEYS
 # Prints how many of SESSIONS (the output of visitors_sessions) have been logged out. The indexed repository keeps such
 # a session for five minutes, but deletes its `expires` key and sets its maxInactiveInterval to 0. grep matches that 0
 # as JSON or as a serialized Java Integer.
-# Spring Session's default repository has no `expires` keys, so every session would have to be queried. The number of
-# queries is therefore limited to 500.
+# Only sessions without an `expires` key are queried. With Spring Session's default repository, that means every
+# session, so the function stops after 500 queries. Any further sessions count as not logged out.
 count_logged_out() { # count_logged_out SESSIONS
     printf '%s\n' "$1" | awk '/^[A-Za-z0-9:._-]+ 0$/ && ++asked <= 500 { print "hget", $1, "maxInactiveInterval" }' |
         query_redis_with_password "$redis_admin_password_file" --no-raw | grep -cE '^"0"$|xp(\\x00){4}"$'
@@ -122,8 +124,9 @@ print_found_settings() {
         is_packaged "$redis_server" "$redis_conf" || echo "found_settings $redis_conf"
         [ ! -e "$redis_users" ] || echo "found_settings $redis_users"
     fi
-    # Sentinel rewrites sentinel.conf at its first start, so the file can't be compared with the packaged version. The
-    # file counts as unmodified if it lists only the default primary (mymaster), and no replicas or other Sentinels.
+    # Report a sentinel.conf that someone has customised: a file that lists a replica, another Sentinel, or a primary
+    # other than the package's default (mymaster). A comparison with the packaged file wouldn't work, because Sentinel
+    # itself rewrites the file at its first start.
     if [ -e "$sentinel_conf" ] && ! is_marked "$sentinel_conf" &&
         grep '^sentinel \(monitor\|known-\)' "$sentinel_conf" | grep -qv ' mymaster 127.0.0.1 6379 2$'; then
         echo "found_settings $sentinel_conf"

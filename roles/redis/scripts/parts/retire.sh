@@ -33,8 +33,9 @@ other_users() {
     grep -s "^user " "$redis_users" | grep -v "^user \(default\|$app_name\|$sentinel_user\) "
 }
 
-# Succeeds if anything other than this app uses Redis. Connections from the other Redis hosts don't count. On a replica,
-# CLIENT LIST shows the primary's connection with the user "(superuser)".
+# Succeeds if another app has a Redis user, or if a remote client other than this app is connected. Connections from the
+# other Redis hosts are ignored. CLIENT LIST shows them with Sentinel's user, or with "(superuser)" for a replica's
+# connection to its primary.
 is_shared() {
     other_users | grep -q . ||
         clients | grep -qv "^\($app_name\|$sentinel_user\|(superuser)\) "

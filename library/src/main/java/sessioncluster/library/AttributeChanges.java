@@ -46,8 +46,9 @@ final class AttributeChanges {
     }
 
     /**
-     * Tracks a value that the app has just set. With `flush-mode=immediate`, setAttribute has already written the value
-     * to Redis, so the old checksum is discarded.
+     * Tracks a value that the app has just set. If no write is pending for the attribute, setAttribute has already
+     * written the value to Redis (`flush-mode=immediate`). The old checksum then no longer describes the value in
+     * Redis, so tracking restarts with a new checksum.
      */
     void watchAfterSet(String name, Object value) {
         if (name != null && !delta().containsKey(FIELD_PREFIX + name)) {
@@ -99,8 +100,9 @@ final class AttributeChanges {
                 return stored;
             }
             if (current.equals(stored)) {
-                // Spring calls setAttribute for every session-scoped bean that a request has read. Writing this
-                // unchanged value would overwrite a change that a concurrent request has saved.
+                // Cancel any pending write of the unchanged value. A write may be pending because Spring calls
+                // setAttribute for every session-scoped bean that a request has merely read. That write could overwrite
+                // a change that a concurrent request has saved.
                 delta().remove(field);
                 return stored;
             }
@@ -108,8 +110,9 @@ final class AttributeChanges {
         }
 
         /**
-         * Adds a copy of the value to the next save; returns false if copying fails. Copying verifies that the next
-         * request can deserialize the value, and no other thread can change the copy during the save.
+         * Adds a copy of the value to the next save; returns false if copying fails. The copy is made by serializing
+         * and deserializing the value, which verifies that the next request can read it. A copy is also safe from
+         * changes by other threads during the save.
          */
         private boolean addCopy() {
             Object copy = attempt(() -> serializer.copyOf(value));

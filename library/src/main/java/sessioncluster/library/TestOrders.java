@@ -15,8 +15,9 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Handles orders: OPTIONS requests with which the kit's test visitors (scripted HTTP clients) control their sessions.
- * The header Session-Cluster-Test names the order. `keep` and `move-first` make a test session survive restarts and
- * moves like a real session, and `end` ends the session. library/README.md has the details.
+ * The header Session-Cluster-Test names the order. After `keep`, a test session is preserved like a real session when
+ * the JVM restarts or is replaced. `move-first` does the same, and also makes the session move ahead of the real
+ * sessions when the site switches to Redis. `end` ends the session. library/README.md has the details.
  *
  * <p>Orders aren't authenticated, so an order affects only the session that the app itself would find for the request.
  */
@@ -26,14 +27,17 @@ final class TestOrders {
     private static final String KEEP = "keep";
     private static final Set<String> ORDERS = Set.of(KEEP, "move-first", END);
     private static final String SPRING = "org.springframework.session.";
-    // Identifies this JVM in the reply "end unlisted", which means that the login is not in this JVM's Spring Security
-    // registry. The sender then repeats the order, and uses this ID to tell the JVMs behind the load balancer apart.
+    // A random ID for this JVM, sent in the response "end unlisted". That response means that this JVM has deleted the
+    // session, but that the login may be in another JVM's Spring Security registry. The test visitor then repeats the
+    // order through the load balancer to reach that other JVM. It uses the ID to count the responses from each JVM, and
+    // gives up if the same JVM responds too often.
     private static final String THIS_JVM = UUID.randomUUID().toString();
     private static final int NO_CONTENT = 204;
-    // Limits the deletions for one request.
+    // The maximum number of sessions that one `end` order deletes. A request can carry many session cookies.
     private static final int MAX_IDS = 3;
-    // The limit on concurrent orders to keep a session, each of which scans the app's beans. A flood of orders can
-    // occupy only one core and this many Tomcat threads.
+    // The maximum number of `keep` and `move-first` orders in progress. Further orders are ignored. Each order scans
+    // the app's beans, and the scans run one at a time. A flood of orders can therefore occupy only one core and this
+    // many Tomcat threads.
     private static final int MAX_CONCURRENT_KEEP_ORDERS = 4;
     private static final Duration BUSY_SESSION_TIMEOUT = Duration.ofSeconds(2);
 
@@ -53,7 +57,7 @@ final class TestOrders {
 
     /**
      * Carries out the order and sets the response. Returns whether the order has ended an in-memory session. `open` is
-     * null if this JVM saves no sessions.
+     * this request's entry in the list of requests in progress, or null if this JVM saves no sessions.
      */
     boolean answer(Request request, OpenRequests.Open open) {
         String order = request.getHeader(Visitors.TEST_HEADER);
@@ -77,7 +81,8 @@ final class TestOrders {
         if (open == null || session == null || slot.reasonToStay.isPresent() || slot.report.hidden().isPresent()) {
             return "";
         }
-        // The session may not be marked as a test yet, if the request that created it is still open.
+        // Mark a new test session now. The request that created the session may still be in progress, and may not have
+        // marked the session yet.
         slot.visitors.noteIfTest(open.request);
         if (!slot.visitors.isTest(session) || !waiting.tryAcquire()) {
             return "";
@@ -110,8 +115,9 @@ final class TestOrders {
     }
 
     /**
-     * Ends the request's session, and returns the acknowledgement or "". A session is removed from Spring Security's
-     * registry only after it has ended, because a user could otherwise evade maximumSessions.
+     * Ends the request's session, and returns the acknowledgement or "". The session is ended first, and is then
+     * removed from Spring Security's registry. A session that was removed but still valid would not count towards
+     * maximumSessions, so a user could evade that limit.
      */
     private String end(Request request, Session session) {
         if (session != null) {

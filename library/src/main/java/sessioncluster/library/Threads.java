@@ -20,7 +20,8 @@ final class Threads {
     private static final Pattern IN_REQUEST = Pattern.compile(
             "\\.(CoyoteAdapter\\.service|ServletInitialHandler\\.dispatchRequest|jetty\\.server\\.Server\\.handle"
                     + "|HttpServerOperations\\.onInboundNext)$");
-    // Frames of forwarded requests. They wait for the other JVM, so they don't show whether this JVM hangs.
+    // Stack frames of requests that this JVM forwards to the app's other JVM on the same server. Threads with these
+    // frames are ignored, because waiting for the other JVM doesn't show whether this JVM hangs.
     private static final Pattern FORWARDS = Pattern.compile("^sessioncluster\\.library\\.(Forwarding|WebSocketTunnel)\\.");
     // Frames that wait for another server, a child process or a connection pool. The pattern omits the socket calls
     // `accept` and `select`, because idle web servers and event loops always wait in those calls.
@@ -35,8 +36,9 @@ final class Threads {
     // The frame of the thread with which Spring keeps a reactive app alive. That thread waits for the web server's
     // shutdown the whole time, so it must not count as waiting for another server.
     private static final Pattern AWAITS_SHUTDOWN = Pattern.compile("\\.NettyWebServer\\$");
-    // Frames of network clients, Tomcat's socket I/O and retries. Idle threads have these frames too, so they count
-    // only in request threads, and in threads whose lock a request waits for.
+    // Frames of network clients, Tomcat's socket I/O and retries. A request with such a frame is not stuck. Idle
+    // background threads have these frames too, so the pattern is applied only to request threads and to the owners of
+    // locks that requests wait for.
     private static final Pattern IN_CLIENT = Pattern.compile(
             "\\.(lettuce|redisson|mongodb|grpc|kafka)\\.|\\.NioEndpoint\\$NioSocketWrapper\\.|\\.retry\\.");
     // The CPU time between two dumps above which a thread counts as busy. Any busy thread counts as progress, because
@@ -76,8 +78,9 @@ final class Threads {
     }
 
     /**
-     * Returns whether a deadlock blocks most requests. The kit restarts a deadlocked JVM, so a deadlock among unrelated
-     * threads must not count. The requests may only be waiting for a server that is down.
+     * Returns whether most requests wait for a lock that a deadlocked thread owns. The kit restarts a JVM that reports
+     * such a deadlock. A deadlock among unrelated threads is ignored. The requests may then be waiting for a server
+     * that is down, and a restart would not help them.
      */
     private boolean isDeadlocked() {
         long[] found = threads.findDeadlockedThreads();
@@ -90,8 +93,9 @@ final class Threads {
     }
 
     /**
-     * Returns whether the thread waits for something outside the JVM. All threads are checked, because a latch or a
-     * queue doesn't show which thread a request is waiting for.
+     * Returns whether the thread waits for something outside the JVM. The caller checks background threads too. A
+     * request may be waiting on a latch or a queue for a background thread's result, and a thread dump doesn't show
+     * which thread will deliver that result.
      */
     private boolean waitsOutside(ThreadInfo thread) {
         return has(thread, WAITS_OUTSIDE) || has(thread, AWAITS_RESULT) && !has(thread, AWAITS_SHUTDOWN);
