@@ -144,14 +144,14 @@ class InstalledSite:
         and the current text. The current text is "" if the adoption removed the file.
         """
         originals = {path: servers_in(original) for path, (original, _) in texts.items()}
-        returning = self._blocks_to_restore(
+        to_restore = self._blocks_to_restore(
             [each for servers in originals.values() for each in servers]
         )
-        if not returning:
+        if not to_restore:
             return {}
         other_blocks, revised = self._other_servers_by_file(originals), {}
         for path, (original, current) in texts.items():
-            own_blocks = [each for each in originals[path] if each in returning]
+            own_blocks = [each for each in originals[path] if each in to_restore]
             text = self._with_blocks(self._base(original, current), own_blocks + other_blocks[path])
             has_same_directives = _comparable_form(parse(text)) == _comparable_form(parse(original))
             if not has_same_directives or _marks(text) != _marks(original):
@@ -203,12 +203,12 @@ class InstalledSite:
     def _with_blocks(self, text: str, blocks: Sequence[Directive]) -> str:
         """Add server blocks to `text`, preserving nginx's current order and default servers."""
 
-        def place(block: Directive) -> int:
+        def position(block: Directive) -> int:
             return min(
                 (each.start for each in overlapping(self.servers, [block])), default=len(self.text)
             )
 
-        added = "".join(f"\n{each.written}\n" for each in sorted(blocks, key=place))
+        added = "".join(f"\n{each.written}\n" for each in sorted(blocks, key=position))
         unmarked = default_sockets(self.app_servers) - default_sockets(servers_in(added))
         added, _ = edited(
             added, marking_default(overlapping(servers_in(added), self.app_servers), unmarked)

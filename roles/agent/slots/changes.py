@@ -82,8 +82,8 @@ def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 
     # same slot ID, which is the ID in the visitors' cookies by which nginx routes requests.
     # The IDs aren't compared if the stopped JVM used Redis. Such a JVM has exported its sessions
     # for a successor with in-memory sessions, and that successor always has a new ID.
-    are_own = checked.record.id == slot.record.id or checked.record.profile.in_redis
-    offer_saved(machine, slot, are_own and not slot.record.profile.in_redis)
+    are_for_new_jvm = checked.record.id == slot.record.id or checked.record.profile.in_redis
+    offer_saved(machine, slot, are_for_new_jvm and not slot.record.profile.in_redis)
     machine.systemd.reload()
     files.write(slot.runtime(".unchecked"), "")
     files.write(slot.runtime(".start"), "")

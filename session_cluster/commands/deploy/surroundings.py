@@ -53,14 +53,14 @@ def announced_surroundings(run: Run) -> Iterator[str]:
     settings = run.settings
     if not run.command.installs_jar:
         return
-    others = {run.facts(server).running_user for server in run.cluster.app} - {settings.user}
-    if others and settings.app_user:
+    old_users = {run.facts(server).running_user for server in run.cluster.app} - {settings.user}
+    if old_users and settings.app_user:
         yield (
             f"The app runs as {settings.app_user} in {settings.working_directory}, without a "
             "sandbox, and reads its files there. It gets an empty /tmp and /var/tmp of its own at "
             f"each start, and the supplementary group {settings.app_name}."
         )
-    if any(others):
+    if any(old_users):
         yield "The app's user changes, so running slots can't hand sessions over to the new ones."
     if settings.user == "root":
         yield ToDo(

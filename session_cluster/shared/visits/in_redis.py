@@ -36,7 +36,7 @@ class SessionDeletionResult:
     trouble: str | None = None
 
 
-def _as_app(run: Run, script: str, own: Mapping[str, str], seconds: int) -> ScriptResult:
+def _as_app(run: Run, script: str, inputs: Mapping[str, str], seconds: int) -> ScriptResult:
     """Run a script that logs in to the Redis primary as the app's user.
 
     If the script fails, the result has a single line with the error message.
@@ -47,13 +47,13 @@ def _as_app(run: Run, script: str, own: Mapping[str, str], seconds: int) -> Scri
         "client": " ".join(access.client),
         "leading": access.leading,
     }
-    return _on_host(run, access.member, script, {**login, **own}, seconds)
+    return _on_host(run, access.member, script, {**login, **inputs}, seconds)
 
 
 def _on_host(
-    run: Run, member: Member, script: str, own: Mapping[str, str], seconds: int
+    run: Run, member: Member, script: str, inputs: Mapping[str, str], seconds: int
 ) -> ScriptResult:
-    variables = {**own, "busy_timeout": str(seconds)}
+    variables = {**inputs, "busy_timeout": str(seconds)}
     result = change(run, run.host(member), script, variables, timeout=2 * seconds)
     if result.succeeded:
         return result
@@ -102,8 +102,11 @@ def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[Scrip
             continue
         keys = _deletion_variables(f"{store.namespace}{SESSIONS}{session}" for session in sessions)
         if hosts := hosts_of_store(run.cluster, facts, store):
-            own = {**keys, "port": str(facts(hosts[0]).redis_listens)}
-            return [_on_host(run, each, "redis_forget_here", own, FORGET_TIMEOUT) for each in hosts]
+            variables = {**keys, "port": str(facts(hosts[0]).redis_listens)}
+            return [
+                _on_host(run, each, "redis_forget_here", variables, FORGET_TIMEOUT)
+                for each in hosts
+            ]
         login = external_login(store, f"{run.paths.configuration}/{slot.name}.env")
         return [_on_host(run, server, "redis_forget_external", keys | login, FORGET_TIMEOUT)]
     return []

@@ -101,17 +101,17 @@ final class TestOrders {
     private synchronized boolean canTravel(OpenRequests.Open open, StandardSession session) {
         slot.singletons.update();
         AppState appState = AppState.of(slot);
-        boolean[] isFree = {false};
+        boolean[] canMove = {false};
         long deadline = System.nanoTime() + BUSY_SESSION_TIMEOUT.toNanos();
         try {
             while (System.nanoTime() - deadline < 0 && !slot.requests.runIfAlone(open, session, deadline,
-                    () -> isFree[0] = Packing.ofIdle(slot, appState, session, Packing.Limit.NONE).obstacle().isEmpty())) {
+                    () -> canMove[0] = Packing.ofIdle(slot, appState, session, Packing.Limit.NONE).obstacle().isEmpty())) {
                 LockSupport.parkNanos(Inspection.PAUSE.toNanos());
             }
         } catch (Packing.PostponedException changing) {
             return false;
         }
-        return isFree[0];
+        return canMove[0];
     }
 
     /**

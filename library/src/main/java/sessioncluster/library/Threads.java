@@ -49,7 +49,7 @@ final class Threads {
     private final Map<Pattern, Map<StackTraceElement, Boolean>> matches = new HashMap<>();
     private Map<Long, Long> processorTimes = Map.of();
     private List<ThreadInfo> requests = List.of();
-    private int stuckLooks;
+    private int consecutiveStuckDumps;
 
     /** Takes a thread dump, and returns the report lines that library/README.md describes. Call this once a second. */
     String look() {
@@ -59,9 +59,9 @@ final class Threads {
         requests = Arrays.stream(all).filter(thread -> has(thread, IN_REQUEST)).collect(Collectors.toList());
         boolean waitsOutside = Arrays.stream(all).anyMatch(this::waitsOutside)
                 || requestsAndLockOwners(all).stream().anyMatch(this::isAtWork);
-        stuckLooks = hasProgressed || waitsOutside || requests.isEmpty() ? 0 : stuckLooks + 1;
+        consecutiveStuckDumps = hasProgressed || waitsOutside || requests.isEmpty() ? 0 : consecutiveStuckDumps + 1;
         long timed = requests.stream().filter(thread -> thread.getThreadState() == Thread.State.TIMED_WAITING).count();
-        return "deadlocked " + (isDeadlocked() ? 1 : 0) + "\nstuck " + stuckLooks + "\ntimed " + timed + "\n";
+        return "deadlocked " + (isDeadlocked() ? 1 : 0) + "\nstuck " + consecutiveStuckDumps + "\ntimed " + timed + "\n";
     }
 
     private boolean hasProgressed(ThreadInfo[] all) {
