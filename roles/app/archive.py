@@ -20,6 +20,7 @@ UNREADABLE = (
 )
 # The signature that starts each entry of the central directory (the archive's list of files).
 DIRECTORY_ENTRY_SIGNATURE = b"PK\x01\x02"
+# The bit in an entry's flags that marks the entry as encrypted.
 ENCRYPTED = 1
 # A local file header precedes each file's data. HEADER_SIZE is the size of its fixed part. At
 # offset LENGTHS_AT, the header holds the lengths of the file name and of the extra field.
@@ -107,7 +108,10 @@ class Section(RawIOBase):
 
 
 def stored_entry(jar: IO[bytes], entry: ZipInfo) -> Section:
-    """Return an uncompressed entry as a stream with fast seeks, which ZipFile.open lacks."""
+    """Return a stream for an entry that is stored in the JAR without compression.
+
+    The stream reads directly from the JAR, so it seeks faster than a stream from ZipFile.open.
+    """
     lengths = Section(jar, entry.header_offset + LENGTHS_AT, 4).readall().ljust(4, b"\0")
     start = entry.header_offset + HEADER_SIZE + sum(struct.unpack("<HH", lengths))
     return Section(jar, start, entry.file_size)

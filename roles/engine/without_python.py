@@ -1,8 +1,9 @@
-"""Runs the queries of the agent (the kit's Python code on the hosts) for a host without Python.
+"""Runs the agent's read-only queries on the control machine, for a host that lacks Python.
 
-Previous kit versions didn't install Python on the hosts. The `status` command and the planning
-stage of a deploy can't install it either, because they must not change a host. So the query runs on
-the control machine, with one SSH round trip for each file read and each command.
+The agent is the kit's Python code that normally runs on the hosts. A host may lack Python because
+previous kit versions didn't install it. The `status` command and the planning stage of a deploy
+need to query such a host, but must not install anything. So the query's code runs locally, and
+makes one SSH round trip for each file that it reads and each command that it executes.
 """
 
 import shlex

@@ -5,7 +5,7 @@ from roles.site import SitePaths
 
 
 class RedisPaths(SitePaths):
-    """The files of Redis and Sentinel, which all apps share, and the app's password."""
+    """The paths and names of Redis and Sentinel. All apps share them, except for each AppPath."""
 
     # Debian's names for Redis's packages, service, programs and system user.
     redis_server = "redis-server"
@@ -31,8 +31,8 @@ class RedisPaths(SitePaths):
     redis_state = "/var/lib/session-cluster/redis"
     # This file holds the checksum of the settings and the ACL file as Redis last loaded them.
     redis_loaded = "/var/lib/session-cluster/redis/loaded"
-    # The repair script cuts a corrupt end off the append-only file, after it has copied that file
-    # to damaged.aof. The script isn't in /etc/redis, where the Redis process could modify it.
+    # The repair script truncates an append-only file whose end is corrupt. It first saves a copy as
+    # damaged.aof. The script is kept outside /etc/redis so that the Redis process can't modify it.
     redis_repair_script = "/var/lib/session-cluster/redis/repair.sh"
     redis_damaged_file = "/var/lib/redis/damaged.aof"
     # This file holds Redis's eviction count at the last health check. The file is in /run, which is
@@ -61,10 +61,11 @@ class RedisPaths(SitePaths):
     sentinel_users_file = "/etc/redis/sentinel.acl"
     sentinel_password_file = "/etc/redis/sentinel.password"
     sentinel_unit_options_file = "/etc/systemd/system/redis-sentinel.service.d/session-cluster.conf"
-    # Sentinel runs demoted.sh after a failover, and alone.sh when a host becomes unreachable or
-    # reachable again. Redis's systemd unit runs hand-over.sh before Redis stops.
+    # After a failover, Sentinel runs this script to make the former primary a replica at once.
     sentinel_script_file = "/etc/redis/demoted.sh"
+    # This script makes a Sentinel reject the apps while it is cut off from most other Redis hosts.
     alone_script_file = "/etc/redis/alone.sh"
+    # Before systemd stops the primary, it runs this script to make another host the primary.
     handover_script_file = "/etc/redis/hand-over.sh"
 
     # The folder of the TLS settings and certificates, owned by root.
@@ -73,14 +74,16 @@ class RedisPaths(SitePaths):
     redis_tls_settings = "/var/lib/session-cluster/redis/tls/redis.conf"
     # This file closes Redis's plain TCP port. It exists only while Redis accepts nothing but TLS.
     redis_only_tls = "/var/lib/session-cluster/redis/tls/only-tls.conf"
-    # Each of the two certificate files also contains the certificate's private key.
+    # The certificates of Redis and of its CA. Each file also contains the matching private key.
     redis_certificate = "/var/lib/session-cluster/redis/tls/redis.pem"
     redis_ca = "/var/lib/session-cluster/redis/tls/authority.pem"
     redis_renewal = "session-cluster-redis-certificate"
     redis_renewal_script = "/var/lib/session-cluster/redis/tls/renew-certificate.sh"
     redis_renewal_service = "/etc/systemd/system/session-cluster-redis-certificate.service"
     redis_renewal_timer = "/etc/systemd/system/session-cluster-redis-certificate.timer"
-    # The order must match the order in which tls_steps.py computes the checksum of these files.
+    # The files from which the host computes a checksum of its TLS setup. tls_steps.py computes the
+    # expected checksum, and must use the same order. The timer must be last, because
+    # scripts/parts/redis_tls.sh takes the timer's path from the end of this list.
     redis_tls_files = " ".join(
         (redis_tls_settings, redis_renewal_script, redis_renewal_service, redis_renewal_timer)
     )

@@ -10,7 +10,11 @@ LOOPBACK = re.compile(rb"127\.0\.0\.1[]:]|\[::1]")
 
 
 class Traffic:
-    """Monitors each port from the first call of `idle_seconds` for that port until `stop`."""
+    """Measures how long TCP ports have been idle.
+
+    The first call of `idle_seconds` for a port starts an `ss` process that monitors the port.
+    `stop` ends all of these processes.
+    """
 
     def __init__(self, clock: Clock, counts_loopback: bool) -> None:
         self._clock, self._counts_loopback = clock, counts_loopback
@@ -20,8 +24,9 @@ class Traffic:
     def idle_seconds(self, port: int) -> float:
         """Return the seconds since a connection to the port last closed.
 
-        Call this method every few seconds. A closed connection is timestamped when this method
-        reads it from `ss`, so rare calls would underestimate the idle time.
+        Call this method every few seconds. `ss` prints no timestamps, so a connection that closed
+        at any time since the previous call counts as having closed just now. After a long gap
+        between calls, the result can therefore be much too low.
         """
         watcher = self._watchers.get(port)
         if watcher is None or watcher.poll() is not None:

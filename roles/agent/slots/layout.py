@@ -59,7 +59,10 @@ class Layout(NamedTuple):
 
     @property
     def exported_sessions(self) -> str:
-        """The path of a file with sessions exported from Redis, once the JVM's ID is appended."""
+        """The path prefix of the files in which JVMs back up the sessions they export from Redis.
+
+        Append a JVM's ID to get the full path.
+        """
         return f"{self.shared_sessions}/exported-"
 
     @property

@@ -36,8 +36,8 @@ class Node:
     tag: str
     values: dict[str, str] = field(default_factory=dict)
     children: list["Node"] = field(default_factory=list)
-    # Whether the element has a duplicate attribute, or an item that is neither an attribute nor a
-    # child element.
+    # Whether the element has content that this tree can't represent. Examples are a duplicate
+    # attribute, a bare string in a YAML list of changes, and an `--include` line in an SQL file.
     is_malformed: bool = False
 
     def __getitem__(self, name: str) -> str:
@@ -88,12 +88,13 @@ def read_changelog(files: ClassPath, path: str) -> Node:
 
 
 def _parse_xml(content: bytes, allowance: SizeBudget) -> ElementTree.Element:
-    # Reject entities, which can expand a small file into a huge one. Zero bytes are removed so that
-    # the search also works for UTF-16.
+    # Reject entity declarations, which can expand a small file into a huge one. In UTF-16, each
+    # ASCII character comes with a zero byte, so remove the zero bytes before searching.
     if b"<!ENTITY" in content.replace(b"\0", b""):
         raise UnreadableError
     allowance.spend(content.count(b"<"))
-    # Decode the text first, because the XML parser supports no multi-byte encoding except Unicode.
+    # If the file declares an encoding, decode the file before parsing it. The XML parser can't
+    # decode multi-byte encodings such as Shift_JIS itself.
     declared = re.match(rb"<\?xml[^>]*encoding=[\"']([\w-]+)", content)
     return ElementTree.fromstring(content.decode(declared[1].decode()) if declared else content)
 

@@ -1,10 +1,12 @@
 # shellcheck shell=sh
-# Kit versions up to 0.3.0 set net.ipv4.tcp_retries2 = 4 for the whole host. This script removes their sysctl file, and
-# applies the value that a reboot would then set: Linux's default, or the value that the operator has configured.
+# Restores the host's TCP retransmission limit, net.ipv4.tcp_retries2. Kit versions up to 0.3.0 installed a sysctl file
+# that lowered the limit to 4. This script removes that file. It also applies the operator's configured value, or else
+# Linux's default of 15, so that no reboot is needed.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"
-# Empty the file now, but delete it last. If this script is interrupted, the next deploy finds the file and retries.
+# Empty the sysctl file, so that systemd-sysctl below doesn't apply the old value again. The file is deleted only at the
+# end. If this script is interrupted, the next deploy still finds the file and runs the script again.
 : >"$sysctl_of_apps"
 switch=/proc/sys/net/ipv4/tcp_retries2
 # In a container, /proc/sys may be read-only.

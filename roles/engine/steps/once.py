@@ -29,7 +29,7 @@ class Once(Generic[Result]):
 
 
 def once(work: Callable[[Owner], Result]) -> Callable[[Owner], Result]:
-    """Decorate a function so that it runs once per argument, even if greenlets call it at once."""
+    """Cache a function's result per argument. Concurrent callers share a single execution."""
     start = cache(lambda owner: Once(partial(work, owner)))
     return lambda owner: start(owner).get()
 

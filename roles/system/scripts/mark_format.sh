@@ -1,7 +1,10 @@
 # shellcheck shell=sh
-# Stores the format version of the kit's state on this host, so that an older kit refuses to manage the host. Kits from
-# before format 3 don't check the format version, but they begin every change by writing the file `step`. Replacing that
-# file with a folder makes those kits fail before they change anything.
+# Records the format version of the kit's state on this host. A kit version that only supports older formats reads the
+# record and refuses to manage the host.
+#
+# Kit versions from before format 3 don't read the record, so they must be stopped in another way. They begin every
+# change by opening the lock file `step` for writing. This script replaces that file with a folder, so those versions
+# fail before they change anything.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

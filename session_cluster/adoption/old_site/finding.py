@@ -38,10 +38,14 @@ BY_HAND = (
 
 @dataclass(frozen=True)
 class OldSite:
-    """A hand-made site. `routes` has each load balancer's proxy_pass directives for the app.
+    """A site that was set up without the kit, described by nginx's routes to the app.
 
-    `other_ports` holds the routes to other ports of the same JVMs, usually to Actuator. The kit
-    copies the first load balancer's server blocks into the file for the setting `nginx_site`.
+    A route is a proxy_pass directive and the JVMs that it reaches. `routes` has each load
+    balancer's routes to the app's main port. `other_ports` has the routes to other ports of the
+    same JVMs, usually to Actuator.
+
+    `front` is the first load balancer. The kit copies the app's server blocks from `front`, and
+    later deploys the copy to all load balancers (the setting `nginx_site`).
     """
 
     routes: dict[OldNginx, list[ProxyRoute]]
@@ -121,8 +125,9 @@ def _is_at(route: ProxyRoute, old_app: str) -> bool:
 def _by_app(routes: Sequence[ProxyRoute]) -> list[list[ProxyRoute]]:
     """Group the routes by app.
 
-    Two routes belong to the same app if they share a JVM. Each load balancer may also run a local
-    copy of the app, so routes with the same JAR name and loopback port are grouped too.
+    Two routes belong to the same app if they lead to the same JVM. Two routes to a loopback address
+    also belong to the same app if their port and JAR name match. The second rule covers a site
+    where each load balancer proxies to a separate JVM on its own host.
     """
     apps: list[tuple[set[object], list[ProxyRoute]]] = []
     for route in routes:
@@ -192,8 +197,9 @@ def _refuse_app_in_kits_site(
 ) -> None:
     """Raise RefusedError if the app to adopt is proxied by an nginx file that the kit manages.
 
-    Such a file is the `nginx_site` of another app that the kit already deploys. The other app's
-    next deploy would undo any change to that file on the host.
+    Such a file belongs to another app that the kit already deploys (the setting `nginx_site` of
+    that app). To take over the hand-made app, the kit would have to change the file on the host.
+    The other app's next deploy would then overwrite the change.
     """
     for front in fronts:
         for route in front.routes_in_kits_sites():

@@ -1,6 +1,6 @@
 """Backs up a snapshot of the sessions, and the certificates, to a file on this machine.
 
-The command also removes old backups. It needs neither the deploy lock nor the app servers.
+This module also removes old backups. A backup needs neither the deploy lock nor the app servers.
 """
 
 from base64 import b64decode
@@ -40,8 +40,9 @@ from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.settings import Settings
 
 SCRIPT_TIMEOUT = 30
-# A backup fails if its test restore recovers no sessions although Redis had sessions shortly
-# before. The exception is a Redis that had at most this many sessions, which may all have expired.
+# The number of sessions that could plausibly all expire during a backup. Each snapshot is tested by
+# restoring it into a temporary Redis. If the test recovers no sessions although the live Redis had
+# more than this number, the snapshot is considered broken and the backup fails.
 MAY_EXPIRE = 5
 # A glob for the timestamp in a backup's name. A plain * would also match the backups of another app
 # whose name begins with this app's name.
@@ -155,7 +156,8 @@ def back_up(stored: BackupHosts) -> str:
 def _note(stored: BackupHosts, name: str = "", is_untested: bool = False, error: str = "") -> None:
     """Record the backup's result on the hosts, for the `status` command and the metrics.
 
-    An unreachable host is skipped, so that host may later report the backup as overdue.
+    An unreachable host is skipped. That host then has no record of this backup, and may wrongly
+    report that a backup is overdue.
     """
     variables = {"name": name, "untested": "yes" if is_untested else "", "error": error}
     for member in backed_up(stored.cluster):
@@ -190,10 +192,11 @@ def _files_of_app(settings: Settings) -> list[Path]:
 
 
 def backup_files(settings: Settings, all_facts: Iterable[object]) -> list[Path]:
-    """Return the backup files that this site's hosts have recorded, oldest first.
+    """Return this site's backup files on this machine, oldest first.
 
-    The file name alone doesn't identify the site, because another site of the same app, such as
-    staging, may use the same folder and name pattern.
+    Another site of the same app, such as staging, may use the same folder and name pattern. To tell
+    the sites apart, each site records the names of its backups on its hosts. Only files with a
+    recorded name are returned.
     """
     names = {name for each in all_facts if isinstance(each, HostFacts) for name in each.backups}
     return [file for file in _files_of_app(settings) if file.name in names]

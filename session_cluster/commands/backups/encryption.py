@@ -23,10 +23,10 @@ NO_AGE = "Encrypted backups need the program age: install the package `age` on t
 
 @contextmanager
 def written(file: Path, part: Path, public_key: Path | None) -> Iterator[IO[bytes]]:
-    """Yield a stream that writes a file, which appears only when it is complete and on the disk.
+    """Yield a stream for writing `file` atomically, encrypted if there is a `public_key`.
 
-    Until then, the data goes to the temporary file `part`. If the process is killed, the next
-    backup overwrites that temporary file.
+    The data goes to the temporary file `part`, which is synced to disk and renamed to `file` at the
+    end. A killed process leaves `part` behind, and the next backup overwrites it.
     """
     try:
         if not file.parent.exists():
@@ -35,8 +35,8 @@ def written(file: Path, part: Path, public_key: Path | None) -> Iterator[IO[byte
             (file.parent / ".gitignore").write_text("*\n")
         with open(os.open(part, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as output:
             _lock_or_refuse(output, part)
-            # Also delete the temporary file at exit, because an interrupted command exits without
-            # running the `except` block below.
+            # Register an exit handler that deletes the temporary file. The `except` block below
+            # handles errors, but an interrupted command exits without reaching that block.
             remove = partial(part.unlink, missing_ok=True)
             atexit.register(remove)
             try:

@@ -18,8 +18,9 @@ VARIES, HIDDEN = "*", "…"
 URL = re.compile(r"(?:([a-z][a-z0-9+.-]*)://(?:[^/?#]*@)?([^/?#]*))?([^?#]*)(.*)", re.I | re.DOTALL)
 # Tomcat appends the session ID to URLs if the visitor has sent no cookie.
 SESSION_IN_PATH = re.compile(r";jsessionid=[^/;]*", re.IGNORECASE)
-# Matches parameter values that are safe to print. A plain URL, as in redirect_uri, is no secret,
-# and is what a misconfigured proxy typically breaks.
+# Matches a URL with a simple path and no query. The values of query parameters are normally hidden,
+# but a value that matches is printed, because it isn't a secret. The user needs to see such values,
+# since a misconfigured proxy typically produces a wrong URL in a parameter like redirect_uri.
 PLAIN_URL = re.compile(r"https?://[\w.:-]+(/[A-Za-z][A-Za-z._-]{0,23}\d?)*/?", re.ASCII)
 # The parts of a response, by name: "status", "type", and the pieces of the Location header. For
 # example, "https://a.example/login?next=x" gives {"origin": "https://a.example", "/0": "", "/1":
@@ -77,7 +78,8 @@ def parts_of(response: ProbeResponse) -> dict[str, str]:
         parts[f"/{number}"] = segment
     for parameter in filter(None, re.split("[?&#]", query)):
         name, sign, value = parameter.partition("=")
-        # A parameter that isn't name=value may be a token. Treat it as a value, so it gets hidden.
+        # A parameter without a value, as in "?abc123", may be a secret token. Names are printed but
+        # values are hidden, so store the whole parameter as a value without a name.
         key, value = (f"?{name}", value) if sign and value.strip("=") else ("?", parameter)
         parts[key] = f"{parts[key]}&{value}" if key in parts else value
     return parts
@@ -101,8 +103,8 @@ def changed_parts(before: Parts, after: Parts) -> list[str]:
 
 def difference(request: ProbeRequest, before: Parts, after: Parts) -> Difference:
     changed = changed_parts(before, after)
-    # Mask every part that varied before the change. The part may be a secret, and the new responses
-    # may agree on it only by chance.
+    # If a part varied among the old responses, mask it in the new response too. Such a part may be
+    # a secret, even if it happened to be the same in all new responses.
     after = {name: VARIES if before.get(name) == VARIES else part for name, part in after.items()}
     replaced = [name for name in changed if name in before]
     return Difference(described(request), _shown(before), _shown(after, replaced))

@@ -44,9 +44,12 @@ HOST_DEPENDENT_VARIABLES = re.compile(
 class AppSetup:
     """The app's configuration in one revision (a release plus its settings), parsed for comparison.
 
-    `properties` includes the properties that are defined in `files`. `variables`, `properties` and
-    `files` may contain secrets. `service` has the values of IN_UNIT and the readiness check, and is
-    safe to print. `static` is the version of the static files that nginx serves.
+    `variables` is the app's environment. `files` has the content of the extra files that are
+    deployed with the app. `properties` has the Spring properties from the kit's settings and from
+    any Spring configuration in `files`. These three fields may contain secrets.
+
+    `service` has the readiness check and the values that IN_UNIT extracts from the systemd unit. It
+    is safe to print. `static` is the version of the static files that nginx serves.
     """
 
     variables: Mapping[str, str]
@@ -63,7 +66,8 @@ def read_setup(
     variables = parse_lines(environment)
     profiles = variables.get("SPRING_PROFILES_ACTIVE", "")
     documents = configuration_in(files)
-    # Spring treats a property without a value as an empty string.
+    # Include properties that have no value, such as `password:` in YAML. Spring treats such a
+    # property as an empty string, so None is converted to "" below.
     values = {name: None for each in documents for name, value in each.properties if value is None}
     values |= {each.name: each.value for each in active_properties(documents, profiles)}
     # A manual edit on the server may have made the YAML invalid. Treat the file as empty then, so
@@ -154,8 +158,8 @@ class AppChange:
             for name, value in setup.variables.items()
             if canonical(name) not in self.plain_names
             and not PROFILE_DEPENDENT_VARIABLES.match(name)
-            # Also skip the JVM's options, and the variables that only repeat a SERVER_* variable of
-            # the kit under its Spring Boot 2 name.
+            # Also skip the JVM's options and the kit's aliases for Spring Boot 2. An alias is a
+            # variable with a Spring Boot 2 name and a value of the form ${SERVER_...}.
             if name != "JAVA_OPTS" and not value.startswith("${SERVER_")
         }
 
@@ -194,8 +198,8 @@ class AppChange:
             old = live.get(key, "")
             is_secret = name in declared or SECRET_NAME.search(name) or passwords_in_urls(old)
             is_emptied = is_secret and old.strip() and not value.strip()
-            # Ignore the kit's Redis variables: at planning time, the password of a Redis that isn't
-            # set up yet is still empty.
+            # Ignore the Redis variables that the kit sets. If Redis isn't set up yet, the planned
+            # Redis password is still empty, and would wrongly be reported as a lost secret.
             is_the_kits = name not in declared and PROFILE_DEPENDENT_VARIABLES.match(name)
             if (is_emptied or _loses_url_password(old, value)) and not is_the_kits:
                 yield name

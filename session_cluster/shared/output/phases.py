@@ -107,13 +107,13 @@ class Phases(RunCallbacks):
     def _host_ended(self, state: State, host: Host, op_hash: str, succeeded: bool) -> None:
         self._ended[host] = succeeded
         failed = [each.name for each in state.inventory if self._ended.get(each) is False]
-        # pyinfra doesn't call `operation_end` for a failed step, so print when the last host is
-        # done.
+        # Print a failed step as soon as its last host has finished. `operation_end` can't print the
+        # step, because pyinfra doesn't call that method after a failure.
         if failed and self._running <= self._ended.keys():
             title = self._part or on_hosts(step_name(state, op_hash), failed)
-            # If an earlier part of this step has failed, the current part is the recovery from that
-            # failure. The recovery is printed as successful, although the step as a whole has
-            # failed.
+            # Normally, print the title as failed. If `_has_failed` is set, however, `announce` has
+            # already printed the part that failed. A part that began after the failure is the
+            # recovery, such as a rollback, and is printed as successful.
             if self._part or not self._has_failed:
                 self._print(title, succeeded=self._has_failed)
 

@@ -31,7 +31,7 @@ from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.decision import Decision
 from session_cluster.shared.run.hosts import ClusterHosts
 
-# How long `audit` waits for the facts of app servers that haven't been read yet.
+# The timeout for fetching the app servers' facts for the audit log, if they aren't cached yet.
 AUDIT_SECONDS = 20
 
 
@@ -82,7 +82,8 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
     def description(self) -> str:
         """A description of the run, such as "rollback of shop to what ran before".
 
-        The description doesn't use the hosts' facts, because they may still change.
+        The description is stored in the deploy lock, so it is needed before this run holds the
+        lock. It doesn't use the hosts' facts, because another run may still be changing the hosts.
         """
         settings = self.settings
         if self.command.installs_jar:
@@ -96,10 +97,14 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
     def _sets_up_redis(self, is_last: bool) -> bool:
         """Return whether any app server may send CONFIG commands to Redis when the app starts.
 
-        The app's Redis user needs extra rights for these commands. Spring Session may send CONFIG
-        to enable keyspace events, and previous kit versions deployed apps without disabling that
-        behaviour. After the rollout (`is_last`) those apps have been replaced, so the result
-        depends only on the JAR, the settings, and whether the run skipped any server.
+        Spring Session may send CONFIG to enable keyspace events. The app's Redis user then needs
+        extra rights. The kit disables this behaviour by default, but the JAR or the settings can
+        enable it.
+
+        Previous kit versions didn't disable the behaviour, so the JVMs that are already running may
+        need the rights too. `is_last` is true after the rollout, when those JVMs have been replaced
+        and no longer count. If this run skips an app server, the result is always True, because
+        that server keeps its old JVM.
         """
         artifact, servers = self.decision.artifact, self.cluster.app
         if (artifact and artifact.sets_up_redis) or servers != self.cluster.every_app:
@@ -111,9 +116,10 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         return not is_last and any(self.facts(server).sets_up_redis for server in servers)
 
     def needs_update(self, server: Member) -> bool:
-        """Return whether a host is an app server that must still start the desired revision.
+        """Return whether a host is an app server on which the desired revision has to be started.
 
-        A revision is a release plus its settings.
+        A revision is a release plus its settings. When Redis's passwords are rotated, every app
+        server needs the update.
         """
         facts = self.facts(server)
         is_done = facts.active and self.decision.is_desired(server, facts.slot("active"))
@@ -137,8 +143,8 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
     def was_interrupted(self, member: Member) -> bool:
         """Return whether an interrupted run has left its lock or its `moved` marker on a host.
 
-        The marker is a file that exists from the time a run updates an app server until that run
-        ends.
+        A run creates the marker file `moved` on an app server when it updates that server, and
+        deletes the file when it finishes.
         """
         facts = self.facts(member)
         return bool(facts.lock) or facts.moved
@@ -149,7 +155,8 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
             with Timeout(AUDIT_SECONDS, RefusedError):
                 before = {server.name: self._before_run(server) for server in self.cluster.app}
         except RefusedError:
-            # The run may have failed because a host can't be read.
+            # A host is unreadable, which may be why the run has failed. Log the run anyway, without
+            # the previous releases.
             before = {}
         after = {"release": self.decision.release, "profile": self.decision.profile}
         return {"from": before, "to": after}

@@ -22,9 +22,9 @@ AS_TEST = {TEST_HEADER: "1"}
 def trusting(certificate: bytes | None) -> ssl.SSLContext:
     """Return a TLS context that trusts the given PEM certificates, even without their root CA.
 
-    Without a certificate, the context trusts nothing, which is enough for plain HTTP. The system's
-    CA certificates are never loaded, because that would take longer than all of a visitor's
-    requests.
+    If `certificate` is None, the context trusts nothing. Such a context is for clients that don't
+    verify certificates, or that use plain HTTP. The system's CA certificates are never loaded,
+    because loading them takes longer than all of a test visitor's requests together.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     if certificate is not None:
@@ -34,7 +34,10 @@ def trusting(certificate: bytes | None) -> ssl.SSLContext:
 
 
 class LoadBalancer(httpcore.NetworkBackend):
-    """Opens every connection to one load balancer, regardless of the URL's host."""
+    """A network backend that ignores the URL's host and connects to a fixed load balancer.
+
+    `begins_with` is sent first on each connection, and is used for the PROXY protocol header.
+    """
 
     def __init__(self, address: str, port: int, begins_with: bytes = b"") -> None:
         self._address, self._port, self._begins_with = address, port, begins_with
@@ -71,7 +74,7 @@ class SiteTransport(httpx.HTTPTransport):
 
 
 def forwarded_headers(cluster: Cluster) -> dict[str, str]:
-    """Return the headers that a load balancer adds (server.conf.j2 of the nginx site)."""
+    """Return the headers that nginx adds to a proxied request, as configured in server.conf.j2."""
     lb, settings = cluster.lb[0], cluster.settings
     return {
         "X-Real-IP": lb.address,
@@ -99,7 +102,7 @@ def server_client(
 
 
 def nginx_client(cluster: Cluster, transport: Transport, seconds: float) -> httpx.Client:
-    """Return a client that connects to nginx through its load balancer's SSH connection."""
+    """Return a client that reaches nginx through `transport`, an SSH connection to nginx's host."""
     settings, context = cluster.settings, trusting(None)
     # Skip certificate verification: SSH has authenticated the host, and the forwarded connection
     # goes to that host's loopback address.
@@ -129,8 +132,9 @@ def lb_client(
     trusts `certificate` and its chain.
     """
     context = trusting(certificate)
-    # Skip the host name check for a certificate that the operator manages on the hosts, because it
-    # may be for any name. The `verify` command reports a mismatch separately.
+    # Skip the host name check if the operator supplies both the nginx file and a certificate on the
+    # hosts. That certificate may not cover the name that this client requests. The `verify` command
+    # reports such a mismatch separately.
     context.check_hostname = not (settings.nginx_site and settings.has_certificate_on_hosts)
     return httpx.Client(
         base_url=site_url(settings, address),

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Removes the services and secrets of an app's `roles` from this host.
+# Removes an app's services and secrets from this host. The variable `roles` lists the components to remove, such as lb,
+# app and redis. Each role has the functions has_ROLE, print_ROLE and remove_ROLE, mostly in the files sourced below.
 # action=look changes nothing, and prints these lines:
 #   user NAME    the user who runs this script
 #   serves WHAT  evidence that the app is still in use

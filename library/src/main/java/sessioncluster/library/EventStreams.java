@@ -9,9 +9,11 @@ import org.apache.catalina.connector.Response;
 import org.apache.catalina.core.AsyncContextImpl;
 
 /**
- * Ends idle streams of server-sent events when the JVM is about to stop; browsers then reconnect. Otherwise Spring's
- * graceful shutdown would wait for the streams until its timeout, and prolong a restart during which nginx delays all
- * new requests. This class never ends any other kind of request, however slow.
+ * Ends idle streams of server-sent events when the JVM is about to stop. Browsers reconnect automatically. This class
+ * never ends any other kind of request, however slow.
+ *
+ * <p>Spring's graceful shutdown waits for open requests, so an open stream would block the shutdown until its timeout.
+ * During a restart, nginx delays all new requests, so every visitor would have to wait that much longer.
  */
 final class EventStreams {
 
@@ -29,8 +31,9 @@ final class EventStreams {
     }
 
     /**
-     * Tracks every asynchronous GET request, because the content type may not be known yet. Other methods are skipped,
-     * because browsers only reconnect a GET.
+     * Starts tracking a request if it is an asynchronous GET. Whether the request is an event stream is checked later,
+     * because the content type may not be set yet. Other HTTP methods are skipped, because browsers only reconnect a
+     * GET.
      */
     void add(Request request, Response response) {
         AsyncContextImpl async = request.getAsyncContextInternal();
@@ -82,7 +85,10 @@ final class EventStreams {
             return nanoseconds.getAsLong() - writtenAt >= IDLE.toNanos();
         }
 
-        /** Checks the content type, or else the Accept header: Spring may not set the type until the first event. */
+        /**
+         * Returns whether the response is an event stream, based on its content type. Spring may not set the type until
+         * the first event. Until then, the request's Accept header is the fallback.
+         */
         boolean isEventStream() {
             String type = response.getContentType();
             return type == null ? asksForEvents : type.startsWith(EVENTS);

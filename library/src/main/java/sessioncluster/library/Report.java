@@ -27,7 +27,10 @@ final class Report {
         this.file = file;
     }
 
-    /** Sets the supplier of the counts, and starts writing. An empty result leaves the file unchanged. */
+    /**
+     * Sets the supplier of the lines with the session counts, and starts writing the file every second. Whenever the
+     * supplier returns an empty Optional, the file keeps its previous content.
+     */
     synchronized void show(Supplier<Optional<String>> lines) {
         counts = lines;
         keepWriting();

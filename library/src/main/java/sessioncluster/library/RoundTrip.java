@@ -22,9 +22,12 @@ import org.springframework.core.ConfigurableObjectInputStream;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Tests whether session attributes would survive being stored in Redis. A session that can move between JVMs may still
- * fail this test. Spring Session serializes each attribute separately, and tries to serialize any beans that the
- * attribute refers to, whereas the library's SessionOutput writes only the beans' names.
+ * Tests whether session attributes would survive being stored in Redis. The test serializes and deserializes each
+ * attribute separately, as Spring Session does, and compares the copy with the original.
+ *
+ * <p>A session may fail this test even though the kit can move it from one JVM's memory to another's. For example, an
+ * attribute may refer to a Spring bean that isn't serializable. For a move between JVMs, SessionOutput writes only the
+ * bean's name. Spring Session tries to serialize the bean itself, and fails.
  */
 final class RoundTrip {
     /** Serializes a value, and reads it again. */
@@ -70,8 +73,8 @@ final class RoundTrip {
     }
 
     /**
-     * Returns the name of the class that failed. Only a NotSerializableException's message is used, because other
-     * messages may contain session data.
+     * Returns the name of the class to report for a failed copy. A NotSerializableException names the exact class in
+     * its message. The messages of other exceptions may contain session data, so the fallback is the class of `value`.
      */
     private static String culprit(Throwable failure, Object value) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
@@ -95,8 +98,9 @@ final class RoundTrip {
             requireAdvice((Advised) copy, place);
         } else if (original instanceof Map) {
             for (Map.Entry<?, ?> entry : ((Map<?, ?>) original).entrySet()) {
-                // Check that keys survive, because JSON turns them into strings. Only the JDK's Comparable keys are
-                // looked up, because other keys may lack `equals`.
+                // Check that the copy has the same keys. A JSON serializer, for example, turns Long keys into strings.
+                // Only Comparable keys of JDK classes are checked. Other keys may not override `equals`, so the lookup
+                // would fail even in a correct copy.
                 Object key = entry.getKey();
                 if (!(key instanceof Comparable && AppCode.isJdk(key.getClass()))) {
                     continue;
@@ -117,8 +121,8 @@ final class RoundTrip {
     }
 
     /**
-     * Throws if the copy of an AOP proxy has lost its advice. A proxy for an annotation such as @Transactional can be
-     * serialized, but every call to the copy fails.
+     * Throws if the copy of an AOP proxy has lost its advice. For example, the proxy that Spring creates for a bean
+     * with @Transactional can be serialized without an error, but every method call on the deserialized proxy fails.
      */
     private static void requireAdvice(Advised copy, String place) throws Obstacle {
         try {
@@ -155,8 +159,9 @@ final class RoundTrip {
                 return true;
             }
         }
-        // Accept a change between non-JDK classes, because proxies replace themselves when serialized. Reject a change
-        // from or to a JDK class, such as the map that JSON without type information produces.
+        // The two classes may differ if neither belongs to the JDK, because a proxy can be deserialized as another
+        // class. If either is a JDK class, they must be identical. This rule detects JSON without type information,
+        // which turns the app's objects into plain maps.
         return copy != null && (original.getClass() == copy.getClass()
                 || !(AppCode.isJdk(original.getClass()) || AppCode.isJdk(copy.getClass())));
     }
