@@ -131,12 +131,12 @@ def _by_app(routes: Sequence[ProxyRoute]) -> list[list[ProxyRoute]]:
     """
     apps: list[tuple[set[object], list[ProxyRoute]]] = []
     for route in routes:
-        marks: set[object] = {(each.host.name, each.process.id) for each in route.instances}
-        marks |= {(route.jar, each.port) for each in route.instances if each.is_local}
-        joined = [app for app in apps if app[0] & marks]
-        apps = [app for app in apps if not app[0] & marks]
-        marks.update(*(own for own, _ in joined))
-        apps.append((marks, [*(each for _, own in joined for each in own), route]))
+        app_keys: set[object] = {(each.host.name, each.process.id) for each in route.instances}
+        app_keys |= {(route.jar, each.port) for each in route.instances if each.is_local}
+        joined = [app for app in apps if app[0] & app_keys]
+        apps = [app for app in apps if not app[0] & app_keys]
+        app_keys.update(*(own for own, _ in joined))
+        apps.append((app_keys, [*(each for _, own in joined for each in own), route]))
     return [own for _, own in apps]
 
 
@@ -281,9 +281,9 @@ def _unsupported_route_advice(route: ProxyRoute) -> str:
 def _refuse_unsupported_site(site: OldSite) -> None:
     for front, routes in site.routes.items():
         for route in routes:
-            if edit := _unsupported_route_advice(route):
+            if advice := _unsupported_route_advice(route):
                 raise RefusedError(
-                    f"{front.host.name}: {route} {edit}, reload nginx, and run this again."
+                    f"{front.host.name}: {route} {advice}, reload nginx, and run this again."
                 )
         for place in (place for route in routes for place in route.strangers):
             raise RefusedError(

@@ -43,7 +43,7 @@ SCRIPT_TIMEOUT = 30
 # The number of sessions that could plausibly all expire during a backup. Each snapshot is tested by
 # restoring it into a temporary Redis. If the test recovers no sessions although the live Redis had
 # more than this number, the snapshot is considered broken and the backup fails.
-MAY_EXPIRE = 5
+MAX_EXPIRED_SESSIONS = 5
 # A glob for the timestamp in a backup's name. A plain * would also match the backups of another app
 # whose name begins with this app's name.
 TAKEN = f"{'[0-9]' * 8}T{'[0-9]' * 6}Z"
@@ -84,7 +84,7 @@ def _sessions(stored: BackupHosts) -> Iterator[tuple[Snapshot | None, Readable |
             raise RefusedError(f"Can't read the sessions on {source.name}: {reason}.")
         snapshot = read_snapshot(source.name, lines)
         live = stored.facts(source).sessions_in_redis or 0
-        if snapshot.restored == 0 and live > MAY_EXPIRE:
+        if snapshot.restored == 0 and live > MAX_EXPIRED_SESSIONS:
             raise RefusedError(
                 f"{source.name} has {live} sessions, but none could be restored from its snapshot: "
                 "see Redis's log there."
@@ -139,18 +139,18 @@ def back_up(stored: BackupHosts) -> str:
     except RefusedError as error:
         _note(stored, error=str(error))
         raise
-    said = f"{file}: {file.stat().st_size / 2**20:.1f} MB, taken at {moment:%H:%M:%S} UTC."
+    summary = f"{file}: {file.stat().st_size / 2**20:.1f} MB, taken at {moment:%H:%M:%S} UTC."
     is_untested = snapshot is not None and snapshot.restored is None
     _note(stored, file.name, is_untested)
     if snapshot and is_untested:
-        said += f" Only its format was tested: {snapshot.host} lacks the memory for a restore."
+        summary += f" Only its format was tested: {snapshot.host} lacks the memory for a restore."
     elif snapshot:
-        said += f" A test restore recovered {snapshot.restored} sessions."
-    known = map(stored.facts_or_error, stored.members)
+        summary += f" A test restore recovered {snapshot.restored} sessions."
+    all_facts = map(stored.facts_or_error, stored.members)
     try:
-        return " ".join([said, *remove_old(stored.settings, known, file)])
+        return " ".join([summary, *remove_old(stored.settings, all_facts, file)])
     except RefusedError as error:
-        raise RefusedError(f"{said} {error}") from None
+        raise RefusedError(f"{summary} {error}") from None
 
 
 def _note(stored: BackupHosts, name: str = "", is_untested: bool = False, error: str = "") -> None:

@@ -134,11 +134,11 @@ class AppChange:
             yield "The files of static_folder change."
 
     def _listed(self, setup: AppSetup) -> dict[str, str]:
-        is_switch = self.before.profile != self.after.profile
+        changes_profile = self.before.profile != self.after.profile
         return {
             name: value
             for name, value in setup.variables.items()
-            if not (is_switch and PROFILE_DEPENDENT_VARIABLES.match(name))
+            if not (changes_profile and PROFILE_DEPENDENT_VARIABLES.match(name))
             if not (self.is_rollback and HOST_DEPENDENT_VARIABLES.match(name))
         }
 
@@ -190,11 +190,11 @@ class AppChange:
             canonical(name): value
             for name, value in {**before.properties, **before.variables}.items()
         }
-        coming = {
+        desired = {
             canonical(name): (name, value)
             for name, value in {**after.properties, **after.variables}.items()
         }
-        for key, (name, value) in coming.items():
+        for key, (name, value) in desired.items():
             old = live.get(key, "")
             is_secret = name in declared or SECRET_NAME.search(name) or passwords_in_urls(old)
             is_emptied = is_secret and old.strip() and not value.strip()
@@ -208,7 +208,7 @@ class AppChange:
                 yield name
         if settings.app_env_file and not settings.env_file_variables:
             own = self._operators_variables(before)
-            yield from (name for name in own if own[name] and canonical(name) not in coming)
+            yield from (name for name in own if own[name] and canonical(name) not in desired)
 
 
 def _loses_url_password(old: str, new: str) -> bool:
