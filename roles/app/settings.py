@@ -173,8 +173,8 @@ class AppSettings(SiteSettings):
     def env_file_variables(self) -> dict[str, str]:
         """The variables of app_env_file, except any that app_environment also sets.
 
-        app_environment takes precedence because the `check` command uses that setting to replace
-        variables such as the database URL.
+        The `check` command starts the app for a test, and uses app_environment to override
+        variables such as the database URL. The file's values must not undo these overrides.
         """
         replaced = set(map(canonical, self.app_environment))
         found = read_env_file(self.app_env_file).variables

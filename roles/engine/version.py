@@ -16,7 +16,8 @@ HOST_FORMAT = 4
 
 
 def _numbers(version: str) -> list[Decimal]:
-    # Use Decimal, because int() raises ValueError for a string with thousands of digits.
+    # The version may come from the inventory, so it can be any text. int() would raise ValueError
+    # for a number with thousands of digits, whereas Decimal has no such limit.
     return [Decimal(number) for number in re.findall(r"\d+", version)]
 
 

@@ -43,10 +43,10 @@ def read_socket(line: str) -> Socket:
     """
     protocol, state, place, port_range, age, unit, *name = line.split()
     host, _, number = place.rpartition(":")
-    # For a raw socket, ss prints the IP protocol's number in place of the port. The first column
-    # doesn't identify raw sockets: it is "raw" only on kernels without raw_diag, and otherwise
-    # "icmp6", "???", or even "tcp" or "udp". So a "udp" socket counts as raw if its number is 17
-    # (UDP's protocol number), and a "tcp" socket counts as raw unless its state is LISTEN.
+    # Tell sockets with a port from raw sockets, for which ss prints the IP protocol's number in
+    # place of the port. The PROTOCOL column isn't enough, because ss may label a raw socket "raw",
+    # "icmp6", "???", or even "tcp" or "udp". A raw "udp" socket is recognised by the number 17,
+    # which is UDP's protocol number. A raw "tcp" socket has a state other than LISTEN.
     has_port = number != "17" if protocol == "udp" else (protocol, state) == ("tcp", "LISTEN")
     lowest, highest = map(int, port_range.split("-"))
     return Socket(

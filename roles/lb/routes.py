@@ -32,15 +32,15 @@ def routes_to_slots(
     affinity = f"{COOKIE_START}{affinity_cookie}="
     yield from _routes_by_slot_id(in_memory, r"\.")
     if owners := [slot for slot in in_memory if slot.prefixes]:
-        # Yield the routes to slots that use Redis before the routes by prefix. If the site switches
-        # back to Redis, the routes by prefix would otherwise also match the new sessions in Redis,
-        # and send them to slots that keep sessions in memory.
+        # The routes to slots that use Redis must precede the routes by prefix. This matters when
+        # the site switches back to Redis. The ID of a new session in Redis may match a route by
+        # prefix too. That route could select an in-memory slot, which doesn't have the session.
         for slot in in_redis:
             if slot.families:
                 yield CookieRoute(slot.id, rf"\.{_id_in_families(slot)}")
-            # A slot that uses Redis only has `prefixes` if sessions have been moving from Redis
-            # into memory. A visitor with that slot's affinity cookie may then no longer have a
-            # session in Redis, and must be routed by prefix.
+            # An affinity cookie that names this slot normally means that the session is in Redis.
+            # But if the slot has `prefixes`, some of its sessions may have moved into memory. Omit
+            # the route in that case, so that the slot's visitors are routed by prefix.
             if slot.state == "active" and not slot.prefixes:
                 yield CookieRoute(IN_REDIS, f"{affinity}{slot.id}(;|$)")
         yield from _routes_by_prefix(owners + [s for s in in_redis if s.prefixes], cookies)
@@ -83,9 +83,9 @@ def _routes_by_prefix(slots: Sequence[Backend], cookies: SessionCookies) -> Iter
 
 def _encoded_uuid(prefixes: str) -> str:
     """Return a pattern for the UUIDs in base64 that begin with one of these characters."""
-    # The UUID's first character is encoded in the first two Base64 characters. These two also
-    # depend on whether the UUID continues with a digit or a letter, so encode both cases ("0",
-    # "a").
+    # Compute the first two Base64 characters for each prefix. They encode the UUID's first
+    # character and the upper four bits of its second character. These bits have one value for all
+    # digits and another for a to f, so "0" and "a" cover every possible second character.
     starts = (b64encode(f"{first}{second}".encode())[:2] for first in prefixes for second in "0a")
     return f"(?={b'|'.join(starts).decode()}){ENCODED_UUID}"
 

@@ -15,7 +15,10 @@ NO_SECRETS = {"app_password": "", "sentinel_password": "", "others_users": ""}
 
 @step("Follow the Redis primary")
 def follow_redis(redis: RedisRun, member: Member) -> Commands:
-    """Install the service that closes connections to a demoted primary, or remove it."""
+    """Install the service that closes the app's connections to a demoted Redis primary.
+
+    If the site has no Redis replicas, remove the service instead.
+    """
     wanted = follower_sum(redis.group)
     if redis.facts(member).follower == wanted:
         return

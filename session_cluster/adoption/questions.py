@@ -17,9 +17,9 @@ from session_cluster.shared.cluster.settings import Settings
 
 MOST_REQUESTS = 300
 UNKNOWN_HOST = f"{MADE_UP}.invalid"
-# Requests are spaced out to stay within nginx's rate limits (limit_req). The pause is the interval
-# that the limit requires, but at most LONGEST_INTERVAL seconds. It is then multiplied by the safety
-# factor MARGIN. For example, rate=10r/s gives a pause of 0.11 s.
+# The kit pauses between requests to stay within nginx's rate limits (limit_req). The pause is the
+# interval that the limit requires, multiplied by MARGIN: rate=10r/s gives 0.11 s. An interval above
+# LONGEST_INTERVAL seconds is shortened to that value, so nginx may then reject the request.
 LONGEST_INTERVAL, MARGIN = 1, 1.1
 
 
@@ -28,13 +28,13 @@ class ComparisonRequests:
     """The requests for one load balancer, the most important first."""
 
     requests: list[ProbeRequest] = field(default_factory=list)
-    # The requests that a rate limit may reject despite the pause, each with its limit_req_status.
+    # Maps each request that a strict rate limit may reject to the HTTP status of that rejection.
     refusals: dict[ProbeRequest, int] = field(default_factory=dict)
     # The requests that the new server blocks (the setting `nginx_site`) still proxy to the
     # hand-made site's app (the setting `adopt_apps`).
     to_old_app: set[ProbeRequest] = field(default_factory=set)
-    # The locations that aren't tested because a request might have side effects, such as "~
-    # \.php$".
+    # The locations that aren't tested, because a request to them might have side effects.
+    # An example is "~ \.php$".
     left_out: set[str] = field(default_factory=set)
     beyond_limit: int = 0
 
@@ -58,7 +58,7 @@ class Block:
 def comparison_requests_for(
     settings: Settings, facts: LbFacts, addresses: Sequence[str]
 ) -> ComparisonRequests:
-    """Return the requests for a load balancer; `addresses` lists the site's hosts."""
+    """Return the requests for a load balancer; `addresses` has every cluster host's address."""
     return _Chooser(settings, _blocks(settings, facts), addresses).choose()
 
 
@@ -137,9 +137,10 @@ class _Chooser:
         blocks = self.blocks_at.get(request.entrance, [])
         handlers = [(block, block.handler(request.path)) for block in blocks]
         leaving = [h for block, h in handlers if block.configuration.leaves_the_site(h, self.known)]
-        # Skip a request that may run a program or reach a third party, except for GET /. But if the
-        # new site proxies the request to the app, the old backend may only look external. For
-        # example, the old file may use a host name for the app. Such a request is sent.
+        # Skip a request that may run a program or reach a third party. Two kinds of request are
+        # sent anyway: GET /, and any request that the new site proxies to the app. The old
+        # configuration may refer to the app by an unknown host name, which would make the app look
+        # like a third party.
         is_apps = any(self._proxies_to_app(block, handler) for block, handler in handlers)
         is_start_page = (request.method, request.path) == ("GET", "/")
         if leaving and not is_apps and not is_start_page:

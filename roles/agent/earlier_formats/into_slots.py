@@ -1,7 +1,8 @@
-"""Moves the running JVMs of state formats 1 and 2 into slots (the blue and green units).
+"""Moves the JVMs that a previous kit version started into slots, without restarting them.
 
-Formats 1 and 2 come from previous kit versions, which ran the app's JVMs in a single systemd unit.
-These JVMs can't save their sessions, so they must not be restarted.
+A slot is one of the app's two systemd units, blue or green. Kit versions with the state formats 1
+and 2 (see roles/engine/version.py) ran all of the app's JVMs in a single unit instead. These JVMs
+can't save their sessions, so a restart would lose the sessions.
 """
 
 import signal
@@ -35,8 +36,8 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
     jvms = machine.commands.output("pgrep", "-u", layout.app_name, "-f", "--", PORT_OPTION)
     for stray in set(map(int, jvms.split())) - {each.process for each in found}:
         machine.processes.send(stray, signal.SIGKILL)
-    # In format 1 the JVM has a private /tmp, which systemd deletes when the unit stops. The JVM
-    # keeps running, so rename the folder to prevent the deletion.
+    # Rename the unit's private /tmp folder (format 1 only). systemd would otherwise delete the
+    # folder when the unit stops, although the JVM keeps running and still uses the folder.
     for name in files.names("/tmp"):
         if fnmatch(name, f"systemd-private-*-{layout.unit}-*"):
             files.move(f"/tmp/{name}", f"/tmp/{name}.kept")
@@ -53,7 +54,11 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
 
 
 def move_into_slot(machine: Machine, slot: HostSlot, process: int) -> None:
-    """Start the slot's unit with a placeholder, then make the JVM the unit's main process."""
+    """Make a running JVM the main process of the slot's unit.
+
+    The unit must be active before a process can join it. So the unit first starts with `sleep` as a
+    placeholder, which is stopped once systemd has accepted the JVM.
+    """
     systemd, placeholder_command = machine.systemd, "ExecStart=/bin/sleep infinity"
     with _overridden(machine, slot.unit, "ExecStart=", placeholder_command, "NotifyAccess=all"):
         systemd.require_start(slot.unit)

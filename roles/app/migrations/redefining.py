@@ -15,10 +15,10 @@ COMPARABLE = {"CHAR", "DATE", "DATETIME", "DECIMAL", "DOUBLE", "TINYINT", "BOOLE
 
 
 def is_wider_column(old_definition: str, new: exp.ColumnDef) -> bool:
-    """Return whether a column accepts everything after MySQL's MODIFY that it accepted before.
+    """Return whether a column that MySQL's MODIFY redefines still accepts all previous values.
 
-    MODIFY drops every attribute that it doesn't repeat, such as a default, so the attributes are
-    compared as well as the type.
+    The column's attributes, such as DEFAULT, are compared as well as its type. MySQL drops every
+    attribute that the MODIFY statement doesn't repeat.
     """
     tree = parse(f"ALTER TABLE t ADD COLUMN {old_definition}", True)
     old = tree.find(exp.ColumnDef) if tree else None
@@ -52,8 +52,8 @@ def is_wider_view(old_statement: str, new_statement: str, mysql: bool) -> bool:
     old, new = (parse(each, mysql) if each else None for each in (old_statement, new_statement))
     if not (isinstance(old, exp.Create) and isinstance(new, exp.Create)) or old.this != new.this:
         return False
-    # statements.py has replaced each string literal with an empty string, so views that contain
-    # string literals can't be compared.
+    # Return False for a view with string literals. statements.py has already replaced every literal
+    # with '', so a changed literal would go unnoticed.
     if not isinstance(new.expression, exp.Select) or not old.expression or "''" in old_statement:
         return False
     shortened = new.expression.copy()

@@ -22,8 +22,8 @@ def map_entry(configuration: Configuration, prefix: str, key: str) -> str | None
     for name in (f"{prefix}.{key}", f"{prefix}[{key}]"):
         if entry := configuration.entries.get(canonical(name)):
             value = configuration.value(name)
-            # If a non-empty text such as ${DB_USER} resolves to "", assume that it refers to a
-            # variable whose value the kit doesn't know.
+            # A reference such as ${DB_USER} that resolves to "" probably names a variable whose
+            # value the kit doesn't know. Treat the entry as unknown rather than empty.
             return None if entry.text and not value else value
     return None
 
@@ -55,5 +55,6 @@ def placeholders_as_names(script: str) -> str:
     Most placeholders stand for names, such as a table name. If a placeholder stands for a whole
     statement, rules.py doesn't recognise the result, and reports the risk as unknown.
     """
-    # Add underscores, so that ${comment} isn't read as a keyword, or ${loan} as the table loan.
+    # Surround the name with underscores, so that it isn't mistaken for an SQL keyword or a real
+    # table's name. For example, ${comment} becomes _comment_ rather than the keyword COMMENT.
     return PLACEHOLDER.sub(lambda found: re.sub(r"\W", "_", f"_{found[1]}_"), script)

@@ -36,10 +36,12 @@ class Prompts:
         self._answered = set[tuple[object, str]]()
 
     def ask(self, login: object, prompt: str) -> str:
-        """Return the cached answer or prompt the user. Return "" if neither is possible.
+        """Return the answer to a prompt, from the cache or else from the user.
 
-        `login` identifies the connection. If the same connection repeats a prompt, the cached
-        answer was wrong and isn't used again.
+        The result is "" if the cache has no usable answer and the user can't be prompted.
+
+        `login` identifies the connection. If a connection sends the same prompt twice, the first
+        answer must have been wrong, so the cache is bypassed.
         """
         with self._lock:
             if prompt in self.answers and (login, prompt) not in self._answered:

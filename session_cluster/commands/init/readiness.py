@@ -36,9 +36,10 @@ def host_errors(inventory: Path, artifact: Artifact) -> Iterator[str]:
 
 
 def facts_of_hosts(inventory: Path) -> list[HostFacts]:
-    """Return the facts of the hosts on which commands run as root; [] if any SSH login fails.
+    """Return the facts of each host on which the SSH user can run commands as root.
 
-    `host_errors` reports the failures of SSH and sudo.
+    The list is empty if the SSH login fails on any host. This function doesn't report failures of
+    SSH or sudo, because `host_errors` reports them.
     """
     with open_target(str(inventory)) as target:
         members = () if target.connect() else target.cluster.members
@@ -69,8 +70,8 @@ def _obstacles(target: Target, member: Member, artifact: Artifact) -> Iterator[s
 
 def _network_errors(target: Target) -> Iterator[str]:
     cluster, table = target.cluster, target.paths.firewall_table
-    # Skip hosts that already have the kit's firewall for another app. On those hosts, the deploy
-    # opens the ports and then tests them.
+    # Don't test connections to hosts on which the kit has installed its firewall for another app.
+    # That firewall may still block the new site's ports. The deploy will open and test these ports.
     members = [each for each in cluster.members if not target.host(each).file(table).exists]
     for source in cluster.members:
         yield from (each.advice for each in blocked_from(target.ask, cluster, source, members))

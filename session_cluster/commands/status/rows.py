@@ -24,9 +24,11 @@ Found = Mapping[str, HostFacts | RefusedError]
 class SlotRow:
     """The status of a slot, which is one of an app server's two JVM instances (blue or green).
 
-    `sessions_lost` is the number of sessions (or "unknown") that were lost when the host restarted
-    or stopped the slot on its own. `is_shared` is true during a handover (moving in-memory sessions
-    to the new JVM), when both slots count the same sessions.
+    `sessions_lost` is the number of sessions (or "unknown") that were lost when the kit's
+    supervisor service on the host restarted or stopped the slot.
+
+    `is_shared` is true while in-memory sessions are moving from the old JVM to the new JVM. Both
+    slots then count the same sessions.
     """
 
     name: str
@@ -73,7 +75,7 @@ class StatusRow:
     previous_until: str | None = None
     previous_sessions: int | None = None
     slots: Sequence[SlotRow] = ()
-    # Whether this machine fails to connect to the site's port on the host.
+    # True if the machine that runs `status` can't connect to the site's port on the host.
     is_blocked: bool = False
     # "ok", "warning" or "critical", for monitoring (states.py). `problems` lists the reasons.
     state: str = "ok"
@@ -112,8 +114,8 @@ def status_rows(cluster: Cluster, found: Found) -> list[StatusRow]:
 def _virtual_ip_drift(cluster: Cluster, found: Found) -> str | None:
     """Return a warning if no load balancer, or more than one, has the virtual IP.
 
-    A missing IP isn't reported if a load balancer can't be read or is excluded by the setting
-    `without`, because that load balancer may have the IP.
+    The warning that no load balancer has the IP requires the facts of all load balancers. If one of
+    them is unreadable or skipped (the setting `without`), that host may have the IP.
     """
     address = cluster.settings.virtual_ip
     all_facts = {lb.name: found[lb.name] for lb in cluster.lb}

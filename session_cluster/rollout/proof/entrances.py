@@ -60,7 +60,11 @@ def _listens(server: Directive) -> list[Listen]:
 
 
 def _address(listen: Listen) -> str | None:
-    """Return the IP address to connect to; None for a host name, which may be another machine."""
+    """Return the IP address at which the load balancer can reach one of its listening sockets.
+
+    Return None if `listen` has a host name other than localhost, because that name may resolve to
+    another machine.
+    """
     try:
         return url_address(
             str(ip_address(REACHED_AT.get(listen.address, listen.address.strip("[]"))))

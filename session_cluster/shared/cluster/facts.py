@@ -46,9 +46,10 @@ class HostFacts(
     # the load balancer, so that later checks can detect a change (see
     # roles/agent/entrance/start_pages.py).
     start_pages: str = text("")
-    # These three fields describe the hand-started apps that the kit replaces when it takes over a
-    # hand-made site. Each app is identified by its port. The fields hold the running apps, the
-    # draining apps, and the memory in MB that each stopped app used.
+    # The next three fields describe the old apps that the kit replaces when it takes over a
+    # hand-made site. `old_apps` has the running apps by port. `old_draining` lists the ports of the
+    # draining apps. `old_stopped` maps the port of each stopped app to the memory that the app
+    # used, in MB.
     old_apps: dict[int, FoundApp] = facts(found_apps)
     old_draining: tuple[int, ...] = all_of(read=int)
     old_stopped: dict[str, int] = by_name(read=int)
@@ -59,8 +60,8 @@ class HostFacts(
     backup_untested: bool = flag()
     # The file names of this site's backups.
     backups: tuple[str, ...] = all_of("backup")
-    # The inventory that deployed the site: its path within its project, and its full path at that
-    # time.
+    # The inventory file from which the site was deployed. `site_inventory` is the path within the
+    # operator's project. `site_inventory_path` is the full path on the machine that deployed.
     site_inventory: str = fact(_path)
     site_inventory_path: str = fact(_path)
     # The kit overrides some of the app's Spring properties, and a deploy's plan reports each

@@ -1,20 +1,22 @@
 # shellcheck shell=sh disable=SC2154
 # Runs code from a JAR as the app's user, in a sandbox without network, for two minutes at most. The code can write only
 # to a scratch folder, which is deleted afterwards. Inside the sandbox, subfolders of the scratch folder replace the
-# app's state, log and cache folders. Results leave the sandbox only through standard output, so that root never opens a
-# path that the code could have changed.
+# app's state, log and cache folders. Results leave the sandbox only through standard output. If root read a result file
+# instead, the code could replace that file with a symlink to a secret.
 
-# The options of the sandboxed JVM. The heap is small, because the host is serving visitors. As a result, two kinds of
-# apps get no usable class data sharing archive: apps that need more heap to start, and apps whose real heap is 32 GB or
-# more. Such a large heap uses uncompressed pointers, which don't match the archive. The optimizing compiler is off,
-# because it would take CPU time from the live app without speeding up such a short-lived JVM.
+# The options of the sandboxed JVM, which must take little memory and CPU time from the live app. The heap is small, and
+# the optimizing compiler is off because it wouldn't speed up such a short-lived JVM.
+# The small heap limits archive.sh, which uses this JVM to create a class data sharing archive. An app that needs more
+# heap to start gets no archive. An app with a production heap of 32 GB or more can't use its archive, because the
+# archive requires compressed pointers, which such a large heap disables.
 confined_java="-Xmx256m -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1"
 
 # The time limit of a command, in seconds.
 longest=120
 
-# Runs COMMAND in the sandbox, with the same priority as this script. COMMAND runs in a separate systemd unit. PartOf
-# and After make systemd stop that unit first when the background service that runs archive.sh is stopped.
+# Runs COMMAND in the sandbox, with the same priority as this script. The sandbox is a separate systemd unit, so it
+# could outlive the background service that runs archive.sh. To prevent that, PartOf and After make systemd stop the
+# sandbox whenever it stops that service.
 confined() ( # confined COMMAND
     command=$1
     set -f

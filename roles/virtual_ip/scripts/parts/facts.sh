@@ -45,8 +45,9 @@ print_keepalived() {
         number=$(sed -n 's/^ *virtual_router_id //p' "$file")
         echo "virtual_address $address $number$(apps_with "$address")"
     done
-    # The host reverts a change to keepalived unless a deploy confirms the change (see virtual_ip.sh). While a change is
-    # unconfirmed, don't report keepalived as running, so that the next deploy applies the change again.
+    # Report keepalived as running only if its last change is confirmed. The path virtual_ip_trial marks a change that
+    # no deploy has confirmed, and that the host will therefore revert (see virtual_ip.sh). Omitting the fact makes the
+    # next deploy apply the change again.
     if [ ! -e "$virtual_ip_trial" ] && systemctl is-enabled --quiet keepalived 2>/dev/null &&
         systemctl is-active --quiet keepalived; then
         echo "keepalived runs"

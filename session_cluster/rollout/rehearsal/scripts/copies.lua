@@ -1,16 +1,19 @@
--- Makes, examines and deletes copies of sessions inside Redis. The arguments are the namespace, an action, and that
--- action's arguments. Each call does little work, because a running script blocks all other Redis clients.
+-- Makes, examines and deletes copies of live sessions inside Redis. The kit tests a new release on these copies (a
+-- rehearsal). The arguments are Spring Session's key namespace, an action, and that action's arguments. Each call does
+-- little work, because a running script blocks all other Redis clients.
 local namespace = ARGV[1]
 local sessions = namespace .. ':sessions:'
 -- Spring Session's indexed repository has an "expires" key for each session, and notifies the app when that key is
 -- deleted or expires.
 local expires = sessions .. 'expires:'
--- The field MARK identifies a copy, even if the app changes the copy's ID. Spring deserializes every field, so MARK
--- needs a valid value: it holds the value that ACCESSED had when the copy was made.
+-- MARK and ACCESSED are fields of a session's hash. Only copies have MARK, so a copy can be recognised even if the app
+-- changes its ID. Spring deserializes every field, so MARK must hold a valid serialized value. MARK therefore gets the
+-- value that ACCESSED has when the copy is made.
 local MARK, ACCESSED = 'rehearsal', 'lastAccessedTime'
--- Spring Security logs a session with this attribute out at the session's next request.
+-- This attribute marks a session that Spring Security has expired. The visitor is logged out at the next request.
 local ENDED = 'sessionAttr:org.springframework.session.security.SpringSessionBackedSessionInformation.EXPIRED'
--- Substrings of names such as refreshToken and OAuth2RefreshToken. A plain search is much faster than a pattern.
+-- Substrings that reveal an OAuth refresh token. The first letter is omitted, so that both refreshToken and
+-- OAuth2RefreshToken match. A plain substring search is much faster than a Lua pattern.
 local REFRESH_TOKEN = { 'efreshToken', 'efresh_token', 'efresh-token', 'EFRESH_TOKEN' }
 local actions = {}
 
@@ -58,8 +61,9 @@ local function names_refresh_token(text)
   end
 end
 
--- Copies a session to the IDs `trial` and `control`. Attributes with a refresh token are omitted: if the app used the
--- token from a copy, the real visitor's token would become invalid.
+-- Makes two copies of a session. The copy with the ID `trial` is for the new release. The copy with the ID `control` is
+-- for the running release, for comparison. Attributes with a refresh token are omitted. If the app used the token from
+-- a copy, the real visitor's token would become invalid.
 function actions.copy(seconds, id, trial, control)
   local accessed = redis.call('HGET', sessions .. id, ACCESSED)
   if not accessed then return 'ended' end
@@ -78,7 +82,7 @@ function actions.copy(seconds, id, trial, control)
   return table.concat({ 'copied', trial, control, extent }, ' ')
 end
 
--- Returns the first of the classes that a session contains.
+-- Searches a session's serialized values for the given Java class names, and reports the first name that occurs.
 function actions.find(id, ...)
   local values = redis.call('HVALS', sessions .. id)
   for _, class in ipairs({ ... }) do
@@ -89,7 +93,8 @@ function actions.find(id, ...)
   return 'none'
 end
 
--- Deletes copies. Lists each ID, whether the app has used the copy, and whether it may be in an index.
+-- Deletes copies, and returns a line for each: "ID used|unused [indexed]". "used" means that the app has accessed the
+-- copy. "indexed" means that Spring Session's indexes may still list the copy (see actions.unindex).
 function actions.delete(cursor)
   return scan(cursor, sessions, function(key, kind, id)
     if kind ~= 'hash' or not has(key, MARK) then return end
@@ -105,7 +110,8 @@ function actions.delete(cursor)
   end)
 end
 
--- Removes IDs from the indexes of users and of expiry times, whose members are serialized.
+-- Removes the given session IDs from Spring Session's indexes by user and by expiry time. An index entry is a
+-- serialized string that ends with the 36-character ID. With a JSON serializer, a closing quote follows the ID.
 function actions.unindex(cursor, ...)
   local is_copy = set_of(...)
   local function remove(command, key, members)

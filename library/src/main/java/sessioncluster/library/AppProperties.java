@@ -17,8 +17,9 @@ final class AppProperties {
     }
 
     /**
-     * Returns whether sessions may be saved at shutdown. Only the operator can turn saving off: `persistent=false`
-     * inside the JAR is ignored, because it is usually meant for development.
+     * Returns whether sessions may be saved at shutdown. The operator can turn saving off by setting
+     * server.servlet.session.persistent=false outside the JAR. The same value inside the JAR is ignored, because it is
+     * usually meant for development.
      */
     boolean allowsSaving() {
         Origin origin = OriginLookup.getOrigin(environment.getPropertySources().get("configurationProperties"), PERSISTENT);
@@ -27,9 +28,9 @@ final class AppProperties {
     }
 
     /**
-     * Returns whether the app's properties explicitly set Spring Session's save mode to ON_SET_ATTRIBUTE. That mode is
-     * also the default, so reading the mode from the session repository would not show whether the app chose it. The
-     * second property name is the name in Boot 4.
+     * Returns whether the app's properties explicitly set Spring Session's save mode to ON_SET_ATTRIBUTE. The session
+     * repository can't tell an explicit choice from the default, which is the same mode. Two property names are
+     * checked, because Spring Boot 4 renamed the property.
      */
     boolean savesOnlyOnSet() {
         return Stream.of("spring.session.redis.save-mode", "spring.session.data.redis.save-mode")

@@ -60,8 +60,9 @@ final class RedisSessions {
     }
 
     /**
-     * Deletes a session that continues in memory, and returns whether Redis had it. It avoids deleteById, with which
-     * the indexed repository would notify the app that the session has ended.
+     * Deletes a session from Redis because the session is moving into memory. Returns whether Redis had the session.
+     * The keys are deleted directly, because RedisIndexedSessionRepository.deleteById would wrongly notify the app that
+     * the session has ended.
      */
     boolean remove(String id) {
         boolean isIndexed = Types.isA(INDEXED).test(repository);
@@ -103,9 +104,9 @@ final class RedisSessions {
     }
 
     /**
-     * Deletes the `expires` key that the indexed repository keeps for each session. The key is renamed first, because
-     * Redis notifies every server's repository when an `expires` key is deleted. The repositories would then log the
-     * session's ID, which is still valid for the session in memory.
+     * Deletes the `expires` key that the indexed repository keeps for each session. The key is renamed first, so that
+     * no repository notices the deletion. Otherwise Redis would notify the repository on every server, and each
+     * repository would log the session's ID. That ID must stay secret, because the session remains valid in memory.
      */
     private void deleteExpiresKey(String id) {
         Object redis = Types.call(repository, "getSessionRedisOperations");

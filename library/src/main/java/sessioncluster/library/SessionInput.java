@@ -35,8 +35,9 @@ final class SessionInput extends ConfigurableObjectInputStream {
     }
 
     /**
-     * Reads the list of fields whose values serialization has skipped, such as transient fields. A field that referred
-     * to a singleton is set to this JVM's instance. Returns the remaining fields, which the app must restore itself.
+     * Restores fields that Java's serialization skips, such as transient fields. SessionOutput has listed these fields
+     * in the stream. If a field referred to a singleton, this method sets the field to this JVM's instance. Returns the
+     * other listed fields, which the app must restore itself.
      */
     List<SessionOutput.Skipped> readSkipped() throws IOException, ClassNotFoundException {
         List<SessionOutput.Skipped> others = new ArrayList<>();
@@ -71,7 +72,10 @@ final class SessionInput extends ConfigurableObjectInputStream {
         }
     }
 
-    /** Converts a failure to an Obstacle that names only a class. The original message may contain a visitor's data. */
+    /**
+     * Converts a deserialization failure to an Obstacle, the exception that explains why a session can't be moved. The
+     * Obstacle names the class at fault. It omits the original message, which may contain a visitor's data.
+     */
     Obstacle obstacleBehind(Throwable failure) {
         if (failure instanceof Obstacle) {
             return (Obstacle) failure;

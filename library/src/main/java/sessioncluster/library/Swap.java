@@ -14,10 +14,13 @@ import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardManager;
 
 /**
- * Runs a swap (a change between in-memory and Redis sessions) in the JVM with in-memory sessions. It polls the file
- * with the kit's order, the command that names the swap's current phase (see MoveOrder). It also forwards requests
- * whose session is in Redis to the other slot, the server's JVM with Spring Session. MoveGiver moves sessions into
- * Redis, and RedisImport moves them out.
+ * Carries out a swap, which switches the site between in-memory sessions and sessions in Redis. During a swap, a server
+ * runs two JVMs (slots). This class works in the slot with in-memory sessions. The "other slot" uses Spring Session and
+ * Redis.
+ *
+ * <p>The kit controls the swap by writing an order, a file that names the current phase (see MoveOrder). This class
+ * polls that file. It lets MoveGiver move sessions into Redis, and RedisImport move sessions out of Redis. If a
+ * request's session is in Redis, this class forwards the request to the other slot.
  */
 final class Swap {
     private final StandardManager manager;
@@ -38,8 +41,8 @@ final class Swap {
     }
 
     /**
-     * Reads the current order, and registers the shutdown listener. Call this before the port opens, because the JVM
-     * may be restarting in the middle of a swap.
+     * Reads the current order, and registers the shutdown listener. Call this before Tomcat accepts requests. If the
+     * JVM has restarted during a swap, even the first request may have to be forwarded to the other slot.
      */
     void start() throws IOException {
         readOrder();
@@ -57,8 +60,8 @@ final class Swap {
     }
 
     /**
-     * Starts the thread that follows the kit's orders when the first order appears, so an app that never swaps has no
-     * such thread.
+     * Starts the thread that polls the order file, if that file exists and the thread isn't running yet. The thread is
+     * started on demand because it is needed only for a swap.
      */
     void wakeIfOrdered() {
         if (!hasThread.get() && slot.moveOrderFile().orElseThrow().toFile().exists() && !hasThread.getAndSet(true)) {
@@ -66,7 +69,10 @@ final class Swap {
         }
     }
 
-    /** Registers the request as open. Returns null if the request has been forwarded or refused with 503 instead. */
+    /**
+     * Decides whether this JVM serves the request. If so, records the request as in progress, and returns the record.
+     * Otherwise forwards the request to the other slot or responds with status 503, and returns null.
+     */
     OpenRequests.Open admit(Request request) throws IOException {
         RedisImport.Visit visit = order == null ? null : importer.begin(request);
         try {
@@ -75,7 +81,8 @@ final class Swap {
                     request.getResponse().setStatus(HttpURLConnection.HTTP_UNAVAILABLE);
                     return null;
                 }
-                // The session may have been imported while the request was waiting.
+                // Look up the session ID again. importer.begin() waits while the request's session is being imported,
+                // so the session may have arrived in memory only now.
                 SessionIds.resolve(request);
             }
             OpenRequests.Open open = slot.requests.begin(request);
@@ -101,9 +108,9 @@ final class Swap {
     }
 
     private Place placeOfSession(OpenRequests.Open open, MoveOrder current) throws IOException {
-        // A session is in doubt while its save in Redis is unconfirmed. MoveGiver first removes a saved session from
-        // Tomcat, and then clears sessionInDoubt. Reading the two in the opposite sequence ensures that a session that
-        // has just moved is never served from memory.
+        // sessionInDoubt() returns the session whose save Redis has not confirmed yet. Call it before findSession().
+        // With the calls reversed, findSession() could return a session that is being saved. MoveGiver could then
+        // finish the save and clear sessionInDoubt. This method would return HERE for a session that is now in Redis.
         Session doubtful = giver.sessionInDoubt();
         Session own = manager.findSession(open.requestedId);
         if (own != null) {
@@ -115,8 +122,9 @@ final class Swap {
         if (importer.hasTaken(open.request)) {
             return Place.HERE;
         }
-        // If Redis or the other slot is down, wait or fail rather than treat the session as ended. The app would
-        // otherwise create a new session, whose cookie would replace the visitor's valid cookie.
+        // Ask the other slot whether Redis has the session. If the lookup fails and the session may be in Redis, the
+        // request must wait or fail. If this JVM served the request, the app would create a new session, whose cookie
+        // would replace the visitor's valid cookie.
         BooleanSupplier needsAnswer = () -> order != null && !current.phase.equals("try") && mayHaveSessionInRedis(open.request, current);
         String answer = otherSlot.findSession(open.request, current, needsAnswer);
         if (OtherSlot.isFailure(answer) && needsAnswer.getAsBoolean()) {
@@ -126,8 +134,9 @@ final class Swap {
     }
 
     /**
-     * Returns whether the request has a cookie whose session may be in Redis. IDs that this slot has issued don't
-     * count, because their visitors must be able to log in again while Redis is down.
+     * Returns whether the request has a cookie whose session may be in Redis. Such a request is refused while Redis is
+     * down. Session IDs that this slot has issued are ignored. Otherwise a visitor whose in-memory session has expired
+     * would be refused too, and couldn't log in again.
      */
     private boolean mayHaveSessionInRedis(Request request, MoveOrder current) {
         String ownSuffix = "." + slot.ownId();
