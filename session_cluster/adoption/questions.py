@@ -136,15 +136,15 @@ class _Chooser:
     def _add(self, request: ProbeRequest) -> None:
         blocks = self.blocks_at.get(request.entrance, [])
         handlers = [(block, block.handler(request.path)) for block in blocks]
-        leaving = [h for block, h in handlers if block.configuration.leaves_the_site(h, self.known)]
+        unsafe = [h for block, h in handlers if block.configuration.leaves_the_site(h, self.known)]
         # Skip a request that may run a program or reach a third party. Two kinds of request are
         # sent anyway: GET /, and any request that the new site proxies to the app. The old
         # configuration may refer to the app by an unknown host name, which would make the app look
         # like a third party.
-        is_apps = any(self._proxies_to_app(block, handler) for block, handler in handlers)
+        reaches_app = any(self._proxies_to_app(block, handler) for block, handler in handlers)
         is_start_page = (request.method, request.path) == ("GET", "/")
-        if leaving and not is_apps and not is_start_page:
-            self.found.left_out.add(" ".join(leaving[0].values))
+        if unsafe and not reaches_app and not is_start_page:
+            self.found.left_out.add(" ".join(unsafe[0].values))
             return
         limits = self._rate_limits(request)
         interval = max((each.interval for each in limits), default=0)

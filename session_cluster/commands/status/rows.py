@@ -155,8 +155,8 @@ def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> Stat
         health = f"not ready ({facts.answered})"
     if not facts.active:
         health = "does not run"
-    own = FoundServer(f"{member.url_address}:{facts.port}", down=False)
-    is_in_rotation = all(own in lb.upstream for lb in lbs if lb.upstream)
+    upstream_entry = FoundServer(f"{member.url_address}:{facts.port}", down=False)
+    is_in_rotation = all(upstream_entry in lb.upstream for lb in lbs if lb.upstream)
     draining = facts.slot("draining")
     until = draining.until
     return StatusRow(

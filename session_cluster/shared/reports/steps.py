@@ -72,9 +72,9 @@ def write_report(run: Run, outcome: Outcome) -> None:
     lock, failure, changed_or_failed = outcome.lock, outcome.failure, outcome.changed_or_failed
     settings, began = run.settings, datetime.fromisoformat(lock.since)
     measured = measure(run, changed_or_failed, began.timestamp())
-    seconds, numbers = int((datetime.now(UTC) - began).total_seconds()), sentence(run, measured)
+    seconds, summary = int((datetime.now(UTC) - began).total_seconds()), sentence(run, measured)
     if changed_or_failed:
-        logger.info(numbers, extra={MEASURED: True})
+        logger.info(summary, extra={MEASURED: True})
     if not settings.report_folder:
         return
     report = {
@@ -83,7 +83,7 @@ def write_report(run: Run, outcome: Outcome) -> None:
         "began": lock.since,
         "seconds": seconds,
         "outcome": f"failed: {failure}" if failure else "succeeded",
-        "measured": numbers if changed_or_failed else None,
+        "measured": summary if changed_or_failed else None,
         "nothing_to_do": not changed_or_failed,
         "kit_version": VERSION,
     }

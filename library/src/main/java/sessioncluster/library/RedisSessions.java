@@ -28,9 +28,9 @@ final class RedisSessions {
     RedisSessions(Object repository, AppCode code) {
         this.repository = repository;
         Object serializer = Types.call(Types.call(repository, "getSessionRedisOperations"), "getHashValueSerializer");
-        boolean isJavas = Types.isA(SERIALIZER + "JdkSerializationRedisSerializer").test(serializer);
+        boolean usesJdkSerializer = Types.isA(SERIALIZER + "JdkSerializationRedisSerializer").test(serializer);
         roundTrip = new RoundTrip(code, new AttributeSerializer(repository)::copyOf,
-                isJavas ? Obstacle.FOR_JAVA
+                usesJdkSerializer ? Obstacle.FOR_JAVA
                         : "Configure the app's " + serializer.getClass().getSimpleName() + " for that class");
     }
 

@@ -112,9 +112,9 @@ final class Swap {
         // With the calls reversed, findSession() could return a session that is being saved. MoveGiver could then
         // finish the save and clear sessionInDoubt. This method would return HERE for a session that is now in Redis.
         Session doubtful = giver.sessionInDoubt();
-        Session own = manager.findSession(open.requestedId);
-        if (own != null) {
-            return own == doubtful ? Place.UNKNOWN : Place.HERE;
+        Session inMemory = manager.findSession(open.requestedId);
+        if (inMemory != null) {
+            return inMemory == doubtful ? Place.UNKNOWN : Place.HERE;
         }
         if (current.phase.equals("move")) {
             return Place.IN_REDIS;
