@@ -4,18 +4,18 @@ A slot is one of the two JVM instances of an app server. While a slot restarts, 
 each load balancer holds (delays) the slot's requests.
 
 After a deploy, the old slot may drain, serving only its existing visitors. The `linger` setting
-gives the drain time. At the drain deadline, the app server restarts the old slot with the active
-release. The load balancers get no notice of that restart, and rely on their own clocks to hold the
-requests at the same time.
+gives the drain time, whose end is called the drain deadline. At that deadline, the app server
+restarts the old slot with the active release. The app server doesn't notify the load balancers.
+Instead, each load balancer starts to hold requests when its own clock reaches the deadline.
 """
 
 # How long the deploy lock lasts without a renewal, and how often a run (one execution of a kit
 # command) renews it.
 LEASE_SECONDS = 90
 RENEW_SECONDS = 15
-# If a run hasn't renewed the lock for this long (two missed renewals), the hosts consider the run
-# dead and roll back any restart that it left unfinished. The hosts don't wait for the lock to
-# expire, because visitors' requests are being held.
+# The hosts consider a run dead if it hasn't renewed the lock for this long (two missed renewals).
+# They then roll back any restart that the run left unfinished. This time is shorter than
+# LEASE_SECONDS, because visitors' requests are held for as long as the restart is unfinished.
 SILENCE_SECONDS = 40
 # How long a step (a script that changes a host) waits for another run's step to finish. A step can
 # still be running on the host after its run has died.
@@ -23,27 +23,30 @@ BUSY_TIMEOUT = 300
 
 # The minimum drain time, so that all hosts learn the drain deadline before it passes.
 LEAST_LINGER = 15
-# From the drain deadline, load balancers hold a slot's requests this long even if its port is open,
-# so that the app server can stop the JVM. After a run has died, they wait equally long for the app
-# server to stop any new JVM that has not passed its health checks.
+# How long the load balancers give an app server to stop a JVM. During this time, they hold the
+# slot's requests even though its port is still open. This applies in two cases:
+# - The drain deadline has passed, and the old JVM is about to be restarted.
+# - A run has died, and may have left a new JVM that has not passed its health checks.
 STOP_SECONDS = 6
-# The app server may begin the restart only within this range of seconds after the drain deadline.
-# The rest of STOP_SECONDS allows for stopping the JVM and for clock skew.
+# The earliest and latest time at which an app server may begin to restart a draining slot, in
+# seconds after the drain deadline. The JVM must stop while the load balancers still hold its
+# requests. So the second half of STOP_SECONDS is reserved for the stop and for clock skew.
 EARLIEST_RESTART, LATEST_RESTART = 1, STOP_SECONDS // 2
-# A slot without sessions isn't stopped this close to its drain deadline, because the load balancers
-# would mistake the stop for a restart and hold requests.
+# A draining slot is normally stopped once it has no sessions, but not within this time before or
+# after its drain deadline. The load balancers would mistake such a stop for the scheduled restart,
+# and would hold requests for a JVM that never starts.
 NO_STOP_SECONDS = 5 * STOP_SECONDS
-# A JVM may load a file of saved sessions only if the file is younger than this. Requests are never
-# held this long. So if the file is older, its visitors may have been served elsewhere meanwhile,
-# and loading the file could revive sessions that have ended.
+# The maximum age of a file of saved sessions that a starting JVM may load. Requests are never held
+# this long, so another JVM may have served the visitors since an older file was written. Loading
+# that file could revive sessions that have ended.
 SAVED_SESSIONS_SECONDS = 15 * 60
 # The timeout for each phase of a handover, which moves in-memory sessions to the new JVM.
 HANDOVER_SECONDS = 90
 # How long a run waits for sessions to move into or out of Redis. After this timeout, the JVMs
 # continue the move by themselves.
 MOVE_SECONDS = 600
-# How long a slot that is about to stop may take to finish its requests, and to close streams that
-# have been idle for 3 s.
+# How long the kit waits for a JVM's open requests to end, so that their sessions can leave that
+# JVM. This is long enough for the JVM to close idle event streams, which it does after 3 s.
 LET_GO_SECONDS = 5
 # How long the kit waits for a JVM to test whether its sessions can be serialized. The JVM limits
 # the test to 2 s, but can exceed that limit if the app's serialization code blocks.
@@ -51,7 +54,8 @@ INSPECTION_SECONDS = 5
 # The timeout for stopping an app that was started by hand. It equals systemd's default.
 OLD_STOP_SECONDS = 90
 
-# How often the hold service checks the backends: with waiting requests, and without any.
+# The intervals at which the hold service checks the backends. The first applies while requests are
+# being held, and the second at all other times.
 HOLD_POLL_SECONDS, HOLD_IDLE_POLL_SECONDS = 0.05, 0.5
 # How many held requests are released per check. The number is well below the 100 connections that
 # fit into Tomcat's default accept queue.

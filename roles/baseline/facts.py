@@ -7,6 +7,9 @@ from roles.engine.facts import text
 
 @dataclass(frozen=True)
 class BaselineFacts:
-    """The checksum of the hardening files for sshd and the kernel."""
+    """`baseline` is the checksum of the configuration files that harden sshd and the kernel.
+
+    The value is None if the hardening isn't installed for this app.
+    """
 
     baseline: str | None = text()

@@ -22,9 +22,10 @@ from roles.engine.agent import PYTHON, module_file, program
 from roles.engine.folders import PACKAGES
 from roles.engine.without_python import with_query_results
 
-# The maximum number of concurrent scripts per SSH connection. Each script uses one SSH session, and
-# sshd allows ten sessions by default (MaxSessions), or fewer if hardened. The kit could exceed
-# MaxSessions when it updates many app servers at once, and queries one Redis host for each server.
+# The maximum number of concurrent scripts per SSH connection. Each script uses one SSH session. By
+# default, sshd allows ten sessions per connection (MaxSessions), and a hardened sshd may allow
+# fewer. When the kit updates many app servers at once, all these updates query the same Redis host.
+# Without this limit, that host's sshd could reject some of the queries.
 MAX_SSH_SESSIONS = 5
 # Matches a line `. path/file.sh`, which is replaced with that file's text before a script is sent.
 PART = re.compile(r"^\. ([\w/]+\.sh)$", re.MULTILINE)
@@ -60,10 +61,12 @@ class ScriptResult:
 def script_text(script: str, variables: Mapping[str, str]) -> str:
     """Return a script's text: assignments of the variables that it uses, followed by its body.
 
-    Included files are inlined. The shell reads the text from standard input, so a command that also
-    reads standard input could consume the rest of the script. Wrapping the body in a function
-    prevents that. The umask gives new files the usual modes, even if root has a stricter umask on a
-    hardened host.
+    Included files are inlined. The text sets the umask, so that new files get the usual modes even
+    if root has a stricter umask on a hardened host.
+
+    The body is wrapped in a function whose standard input is /dev/null. The shell reads the script
+    itself from standard input. Without the wrapper, a command that reads standard input could
+    consume the rest of the script.
     """
     body = _body(script)
     if entries := _agent_calls(body):
@@ -83,7 +86,8 @@ def _agent_calls(body: str) -> tuple[str, ...]:
 
 @cache
 def _words(body: str) -> frozenset[str]:
-    # Any word may be a variable, because shell arithmetic uses names without $.
+    # Treat every word as a possible variable name. A search for `$name` would miss variables in
+    # shell arithmetic, which need no $.
     return frozenset(re.findall(r"\w+", body))
 
 

@@ -82,7 +82,8 @@ def _certificate(server: Directive) -> dict[str, str]:
 def certificate_error(settings: LbSettings, own: OwnSite) -> str | None:
     """Return an error if the app's server block has HTTPS but no certificate, else None.
 
-    `own` must come from `with_host_files`, because another nginx file may set the certificate.
+    The block may include or inherit its certificate from another nginx file on the host. The caller
+    must therefore add the host's files to `own` first, with `own_site.with_host_files`.
     """
     main = own.app_servers[0]
     if settings.tls_certificate != KNOWN_TO_NGINX or not needs_certificate(main):
@@ -95,7 +96,7 @@ def certificate_error(settings: LbSettings, own: OwnSite) -> str | None:
 
 
 def _mistakes(settings: LbSettings, own: OwnSite) -> Iterator[str]:
-    """Yield an error for each mistake that the kit can't work with, even if nginx accepts it."""
+    """Yield each reason why the kit can't use the file, which may still be valid for nginx."""
     for block in own.tree.below("server", "location", "if"):
         if block.inside and not block.end:
             yield f"{own.place(block)}: this {block.name} block is never closed; a }} is missing."

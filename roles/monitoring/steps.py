@@ -28,7 +28,8 @@ def apply(
 ) -> Commands:
     """Install a timer that runs `script`, or remove the timer if `metrics_folder` is empty."""
     texts = metrics_files(run.settings, script)
-    # Must match how scripts/parts/metrics.sh computes the checksum on the host.
+    # scripts/parts/metrics.sh must compute the checksum of the installed files in the same way.
+    # Otherwise the checksums would never match, and every deploy would install the files again.
     wanted = checksum(*texts.values()) if texts else None
     if run.facts(member).metrics != wanted:
         yield script_step(run, "metrics_timer", {"texts": encoded(texts)})

@@ -19,8 +19,8 @@ from roles.site import SiteSettings
 
 # Separates the parts of a key, by convention.
 SEPARATOR = ":"
-# Matches the allowed passwords for an external Redis. They consist of characters that systemd's
-# EnvironmentFile, Spring and Redis's client all read unchanged.
+# Matches a valid password for an external Redis. Only characters that need no escaping are allowed,
+# because the password passes through systemd's EnvironmentFile, Spring and Redis's client.
 PLAIN = re.compile(r"[!#-\[\]-_a-~]+")
 ACCEPTED_ADDRESS = (
     "only the host name or IP address of an external Redis, without a scheme, login, port or "
@@ -114,9 +114,10 @@ class RedisSettings(SiteSettings):
 
     @property
     def options_without_redis(self) -> str:
-        """The command-line options for a deploy without Redis, as advice in error messages.
+        """The command-line options that error messages suggest for deploying without Redis.
 
-        They also clear `redis_key_prefixes`, which requires Redis even with sticky sessions.
+        The options also clear `redis_key_prefixes`, because an app with such prefixes needs Redis
+        even if its sessions are in memory.
         """
         options = ["--data session_profile=sticky"] if self.session_profile.in_redis else []
         if self.redis_key_prefixes:
@@ -125,9 +126,10 @@ class RedisSettings(SiteSettings):
 
     @property
     def options_without_tls(self) -> str:
-        """The command-line options that turn TLS off, as advice in error messages.
+        """The command-line options that error messages suggest for turning off TLS for Redis.
 
-        They also clear the certificate settings, which the kit rejects without TLS.
+        The options also clear the certificate settings, because the kit rejects these settings when
+        TLS is off.
         """
         files = ("redis_tls_certificate=", "redis_tls_key=") if self.redis_tls_certificate else ()
         return " ".join(f"--data {each}" for each in ("redis_tls=false", *files))

@@ -1,4 +1,4 @@
-"""Settings of every host's system."""
+"""Settings for the operating system, which apply to all hosts."""
 
 from roles.engine.durations import Seconds
 from roles.engine.setting_types import RoleSettings, setting
@@ -6,7 +6,7 @@ from roles.system.paths import SystemPaths
 
 
 class SystemSettings(RoleSettings):
-    """How long a deploy waits for another process to release the locks of apt and dpkg."""
+    """`apt_lock_timeout` is how long a deploy waits while another process locks apt or dpkg."""
 
     apt_lock_timeout: Seconds = setting(example="10min")
 

@@ -14,7 +14,11 @@ ROUTERS = 255
 
 @dataclass(frozen=True)
 class VrrpInterfaces:
-    """Two network interfaces: `own` carries VRRP, and `to_visitors` gets the virtual address."""
+    """The network interfaces that keepalived uses on a load balancer.
+
+    `own` has the host's address from the inventory, and carries the VRRP messages. `to_visitors`
+    gets the virtual address. Both may be the same interface.
+    """
 
     own: str
     to_visitors: str

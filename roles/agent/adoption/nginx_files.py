@@ -45,11 +45,14 @@ def kept_paths(machine: Machine, adopted: str) -> list[str]:
 def restore_original_files(
     machine: Machine, nginx: NginxPaths, revised: Mapping[str, bytes]
 ) -> None:
-    """Restore the old site's nginx files, and disable the file from the `nginx_site` setting.
+    """Restore the old site's nginx files, and disable the site file that replaced them.
 
-    `revised` maps paths to the content to write instead of the original. roles/lb/leaving.py
-    computes that content so that the host's other sites keep working. If nginx rejects the restored
-    files, undo the change and raise FailedError.
+    That site file is the installed copy of the file in the `nginx_site` setting.
+
+    Restoring an original unchanged could break other sites on the host. For such a file, `revised`
+    maps the path to the content to write instead (computed by roles/lb/leaving.py).
+
+    If nginx rejects the restored files, undo the change and raise FailedError.
     """
     files, kept, paths = machine.files, f"{nginx.adopted}/nginx", kept_paths(machine, nginx.adopted)
     missing = [path for path in paths if not files.status(path, follow_link=False)]
@@ -72,8 +75,8 @@ def restore_original_files(
             files.write(path, revised[path], original.mode & 0o777 if original else 0o600)
     tested = machine.commands.run("nginx", "-tq")
     if tested.code and copies:
-        # The kit's site file and upstream file depend on each other, but the original nginx.conf
-        # may include only one of the two. Hide both files, and test again.
+        # Test again without the kit's site file and upstream file. These files depend on each
+        # other, so the first test fails if the restored nginx.conf includes only one of them.
         hidden += _hide(files, nginx.site_link, nginx.upstream_file)
         tested = machine.commands.run("nginx", "-tq")
     if tested.code:

@@ -1,7 +1,7 @@
-"""For each Java process with a dedicated systemd unit, prints the unit and its option names.
+"""Prints the systemd unit of each Java process.
 
-If a process runs inside another program's unit, such as cron.service, only the name of that unit is
-printed.
+If the process has a dedicated unit, also print the names of the unit's options, such as ExecStart.
+If the process runs inside another program's unit, such as cron.service, print only the unit's name.
 """
 
 import re

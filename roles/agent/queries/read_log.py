@@ -27,11 +27,14 @@ MOST_PATHS = 500
 class Part(NamedTuple):
     """The part of the log to read.
 
-    `position` has the form "INODE OFFSET". By default, everything after that position is read.
+    `position` is a place in the log, in the form "INODE OFFSET". `back` is a number of bytes.
+    `since` and `until` are Unix times. A number is 0 if it isn't set. The query reads:
 
-    If `back` isn't 0, that many bytes before `position` are read instead. If the Unix time `until`
-    is also set, these bytes end at that time instead of at `position`. Requests up to the Unix time
-    `since` are always skipped.
+    - by default, everything after `position`;
+    - with `back`, the last `back` bytes before `position`;
+    - with `back` and `until`, the last `back` bytes that were logged before `until`.
+
+    In each case, requests that were logged at or before `since` are skipped.
     """
 
     access_log: str

@@ -13,7 +13,7 @@ SECONDS = 2
 
 
 class Handshake(NamedTuple):
-    """nginx's HTTPS port, and the host name to send with SNI, if any."""
+    """`shown_at` is nginx's HTTPS port. `shown_name` is the host name for SNI, and may be empty."""
 
     shown_at: str
     shown_name: str

@@ -90,7 +90,7 @@ class ClassPath:
         return content
 
     def checksum(self, path: str) -> str:
-        """Return a file's checksum, ignoring line endings. The size limits don't apply."""
+        """Return a file's checksum, ignoring line endings. The file may have any size."""
         try:
             return checksum_of_parts(part.replace("\n", "") for part in self._parts(path))
         except UNREADABLE:
@@ -111,10 +111,11 @@ class ClassPath:
         return text.replace("\r\n", "\n").replace("\r", "\n")
 
     def opaque(self, place: str) -> Migration:
-        """Return a stand-in migration for a file or location that the kit can't read.
+        """Return a placeholder migration for `place`, a file or location that the kit can't read.
 
-        The stand-in's checksum covers every file that `place` might contain or include. If such a
-        file changes, the stand-in is reported as a pending migration.
+        The placeholder's checksum covers every file that `place` might contain or include. If a
+        release changes such a file, the checksum changes too. The kit then reports the placeholder
+        as a pending migration.
         """
         folder = place.partition("{")[0]
         checksums = [

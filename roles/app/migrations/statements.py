@@ -19,11 +19,13 @@ DEFAULT_SCHEMA, UNKNOWN_SCHEMA = "", "?"
 SELECTS_SCHEMA = re.compile(
     r'(?:USE\b|SET (?:SESSION )?"?(?:search_path|SCHEMA)\b"? ?(?:=|TO\b)?)(?P<names>.*)', re.I
 )
-# Matches a schema name given as a string literal. The name must be unquoted first, because
-# `statements` empties all string literals.
+# Matches a schema switch with a quoted name, such as SET SCHEMA 'shop'. The quotes are removed
+# before the script is split. Otherwise the name would be lost, because the function `statements`
+# replaces every string literal with ''.
 SCHEMA_AS_STRING = re.compile(r"(SET\s+(?:SCHEMA|search_path\s*(?:=|TO)))\s*'(\w+)'", re.I)
-# Matches statements after which the schema is unknown. For example, another role has its own search
-# path, and SET LOCAL lasts only until the end of the transaction.
+# Matches statements after which the kit can't tell which schema is selected. For example, SET ROLE
+# may change the search path. SET LOCAL search_path selects a schema, but only until the end of the
+# transaction.
 MAY_CHANGE_SCHEMA = re.compile(
     r'(?:RE)?SET (?:\w+ )?"?(?:\w*search_path|\w*SCHEMA|PATH|CATALOG|DATABASE|ROLE|AUTHORIZATION'
     r"|session_authorization|ALL)\b",
@@ -124,8 +126,9 @@ def split_list(text: str) -> list[str]:
 
 def statements_and_switches(script: str, mysql: bool) -> Iterator[tuple[str, str | None]]:
     """Yield each statement, paired with the schema that it switches to, or with None."""
-    # set_config('search_path', …) also switches the schema. `statements` empties the string
-    # arguments, so search the original script for the name of such a setting.
+    # A call such as set_config('search_path', …) also switches the schema. The call's arguments
+    # aren't visible in the loop below, because `statements` empties all string literals. So if the
+    # script mentions such a setting anywhere, treat every set_config call as a possible switch.
     names_setting = SCHEMA_SETTING.search(script)
     may_be_local = False
     for statement in statements(SCHEMA_AS_STRING.sub(r"\1 \2", script), mysql):

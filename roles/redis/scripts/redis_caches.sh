@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Deletes the app's cache entries, and prints how many it deleted. A key is a cache entry if it starts with a prefix in
-# `caches`, and with no prefix in `others`.
+# Deletes the app's cache entries, and prints how many it deleted. The variable `caches` lists the key prefixes to
+# delete, such as "cache:". The variable `others` lists exceptions that must be kept, such as "cache:locks:".
 . engine/scripts/parts/common.sh
 wait_for_other_runs "$redis_state" "$busy_timeout"
 REDISCLI_AUTH=$redis_password

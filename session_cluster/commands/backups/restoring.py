@@ -1,4 +1,8 @@
-"""Restores a backup without overwriting existing sessions and certificates, which are newer."""
+"""Restores sessions and certificates from a backup.
+
+A session or certificate that already exists on a host is kept, because the host's copy may be newer
+than the backup.
+"""
 
 from base64 import b64encode
 from collections.abc import Mapping
@@ -25,7 +29,8 @@ from session_cluster.commands.backups.encryption import ENCRYPTED
 from session_cluster.commands.backups.stored import BackupHosts, certificate_paths, second_redis
 from session_cluster.shared.cluster.settings import Settings
 
-# What receive_sessions.sh prints before and after it receives the snapshot.
+# receive_sessions.sh prints READY when the upload of the Redis snapshot can begin, and WHOLE when
+# it has received the complete snapshot.
 READY, WHOLE = "ready", "whole"
 COPY_TIMEOUT = 1800
 
@@ -68,7 +73,10 @@ def _file(setting: str, path: str) -> Path:
 
 
 def upload_sessions(host: Host, settings: Settings, backup: Backup) -> dict[str, str]:
-    """Upload the snapshot, and return the variables of restore_sessions.sh; raises RefusedError."""
+    """Upload the backup's Redis snapshot, and return the variables to pass to restore_sessions.sh.
+
+    Raises RefusedError if the upload fails.
+    """
     sessions = backup.manifest.sessions
     assert sessions is not None
     for_redis = second_redis(settings, "restore")

@@ -20,13 +20,14 @@ from session_cluster.shared.visits.walk import StepFailedError
 # (probe/Watcher.java).
 TAG = "X-Probe-Tag"
 RESPONSE_SECONDS = 30
-# How often to repeat the last step. With round robin, each of the two servers gets it twice.
+# How often to repeat the journey's last step. The check runs two instances of the app, so round
+# robin sends two of these requests to each instance.
 LAST_STEP_REPEATS = 4
 TIMED_REPEATS = 20
 
 
 class Browser(Visitor):
-    """A visitor that connects to one local port, whichever host the site's URL names."""
+    """A visitor that sends its requests to a local port, regardless of the host name in `url`."""
 
     def __init__(self, settings: Settings, url: str, port: int) -> None:
         self.settings, self.is_watched = settings, True

@@ -1,9 +1,12 @@
 """Finds requests of one session that overwrite each other's attributes.
 
-With sessions in Redis, each request works on its own copy of the session. The probe (the check's
-Java code in the app) pauses one request, called `held`, after it has loaded the session. The pause
-lasts until a second request, called `overtaking`, has saved a change. The result therefore doesn't
-depend on timing.
+With sessions in Redis, each request works on its own copy of the session, so concurrent requests
+can lose an update. This module forces such a race, so that the result doesn't depend on timing. It
+uses the probe, which is Java code that the `check` command adds to the app:
+
+1. A request, called `held`, loads the session. The probe then pauses that request.
+2. A second request, called `overtaking`, changes the session and saves it.
+3. The probe resumes `held`, which may now overwrite the change with its outdated copy.
 """
 
 from collections.abc import Iterator, Sequence
@@ -25,10 +28,11 @@ SPRING = ("org.springframework.", "SPRING_SECURITY_")
 
 
 def suspects(uses: Sequence[Use]) -> list[tuple[Use, Use]]:
-    """Return the pairs of attribute uses that may cause a lost update.
+    """Return the pairs of requests that may cause a lost update.
 
-    In each pair, the first request reads and saves a session attribute. The second request is the
-    last recorded request that changes the same attribute.
+    A `Use` records what one request did with one session attribute. In each pair, the first request
+    reads and saves an attribute. The second request is the last recorded request that changes the
+    same attribute.
     """
     saved = [use for use in uses if use.saved_by and not use.attribute.startswith(SPRING)]
     changing = {use.attribute: use for use in saved if use.changes}

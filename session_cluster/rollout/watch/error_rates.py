@@ -9,17 +9,21 @@ from operator import attrgetter
 from roles.agent.access_log.pages import SLOW_SHARE, RequestGroup
 from roles.lb.access_log import UNKNOWN_PAGE
 
-# The p-value threshold. It is low because the test is repeated many times after a cutover.
+# A higher error rate counts as significant if its p-value is below this threshold. The comparison
+# is repeated many times after a cutover, and each repetition could raise a false alarm. The
+# threshold is therefore low.
 SIGNIFICANCE = 1e-4
 # The new error rate must exceed both FACTOR times the old error rate, and LEAST_SHARE.
 FACTOR, LEAST_SHARE = 2, 0.01
 # Imaginary errors and requests (a prior) that are added to the previous release's counts. If that
 # release had few requests, its error rate is thus assumed to be about 2 %.
 ASSUMED_ERRORS, ASSUMED_REQUESTS = 2, 100
-# Some pages normally fail more often than the assumed 2 %. So a single page counts as worse only if
-# a second test, without the imaginary counts, gives a p-value below this threshold.
+# The p-value threshold of a second test, which is applied to single pages and uses only real
+# counts. A rarely requested page may always have failed more often than the assumed 2 %. Without
+# the second test, its usual errors would be blamed on the new release.
 PAGE_SIGNIFICANCE = 0.005
-# The fewest errors for a page to count as broken in the previous release. Fewer may be chance.
+# A page counts as broken in the previous release only if it had at least this many errors. Fewer
+# errors could be a coincidence.
 ERRORS_OF_BROKEN_PAGE = 3
 
 
@@ -99,9 +103,11 @@ def _failing_together(errors: Counter[str], new: Tally, old: Tally) -> list[str]
 
 
 def _with_open_requests(new: Tally, old: Tally) -> Tally:
-    """Return `new` with an estimate added for the long polls that are still open.
+    """Return a copy of `new` whose request counts include an estimate of the open long polls.
 
-    nginx logs a request when it ends. Failed polls end sooner, which would inflate the error rate.
+    nginx logs a request only when it ends. Just after a cutover, the log has the polls that failed
+    quickly, but lacks the healthy polls that are still open. The error rate would look too high. So
+    assume that a normally slow page gets at least as many requests per second as before.
     """
     slow = (page for page in new.requests if old.slow[page] > SLOW_SHARE * old.requests[page])
     usual = Counter({page: old.usual(page, new.seconds) for page in slow})
@@ -111,17 +117,20 @@ def _with_open_requests(new: Tally, old: Tally) -> Tally:
 def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list[str]:
     """Return the pages that make the new release clearly worse, sorted by most errors first.
 
-    The client with the most errors is ignored, because anyone can provoke errors. The pages in
-    `untried` are exempt from the PAGE_SIGNIFICANCE test, because the caller can still confirm their
-    errors with test requests to both releases.
+    The errors of the client with the most errors are ignored, because anyone can provoke errors.
+
+    `untried` lists pages that the caller has yet to test by requesting them from both releases.
+    These pages skip the PAGE_SIGNIFICANCE test, because the caller's requests can confirm the
+    errors instead.
     """
     new, clients = _with_open_requests(new, old), Counter[str]()
     for (_, client), count in new.errors.items():
         clients[client] += count
     errors = new.errors_by_page(max(clients, key=clients.__getitem__, default=None))
     old_errors = old.errors_by_page()
-    # Previous kit versions logged nginx's error page instead of the requested page if no server
-    # responded. Such errors could belong to any page, so add them to every page's baseline.
+    # Add the old errors whose page is unknown to the old counts of every page. Such errors come
+    # from the logs of previous kit versions. If no app server responded, these versions logged the
+    # path of nginx's error page instead of the requested path.
     unknown = old_errors[UNKNOWN_PAGE]
     new_total, old_total = new.requests.total(), old.requests.total()
 
@@ -132,7 +141,8 @@ def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list
             old_errors[page] + unknown,
             old.requests[page] + unknown,
         )
-        # A page without earlier requests is new or rare, so compare against all requests instead.
+        # If the previous release got no request for this page, the page has no old error rate. The
+        # second test then relates the page's errors to each release's total number of requests.
         evidence = numbers if old.requests[page] else (errors[page], new_total, unknown, old_total)
         return _is_worse(*numbers) and (page in untried or chance(*evidence) < PAGE_SIGNIFICANCE)
 

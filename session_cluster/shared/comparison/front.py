@@ -12,8 +12,9 @@ from roles.lb.syntax import Directive, parse
 from session_cluster.shared.comparison.app_changes import listed_changes
 
 ANY_NAME = "any name"
-# The directives to compare in the nginx site file that the kit generates. If a directive changes,
-# the deploy's plan prints the label given here, which is usually the name of a setting.
+# Maps each compared directive of the kit's nginx site file to a label, which is usually the name of
+# the setting behind the directive. If the directive changes, the deploy prints the label in its
+# list of planned changes.
 SETTINGS = {
     "client_max_body_size": "upload_limit_mb",
     "proxy_read_timeout": "read_timeout",

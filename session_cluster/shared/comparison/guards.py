@@ -23,9 +23,10 @@ def destruction_error(run: Run) -> str:
 def _decided(run: Run, stage: StateStage) -> Once[str]:
     def decide() -> str:
         if _undoes_adoption(run):
-            # This rollback restores the hand-made site that the kit took over. The old app will run
-            # with its own configuration, which the kit hasn't stored and so can't compare. Assume
-            # that this configuration differs from the deployed configuration.
+            # This rollback restores the hand-made site that the kit took over. The kit hasn't
+            # stored the old app's configuration, so it can't compare that configuration with the
+            # deployed one. Assume that they differ, which makes the check for another inventory's
+            # site stricter.
             return _another_site(run, has_other_configuration=True)
         changes = app_changes(run)
         differs = any(each.has_other_configuration for each in changes)

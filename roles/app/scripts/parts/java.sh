@@ -11,8 +11,8 @@ java_of() { # java_of PACKAGE: prints nothing if the package contains no Java
     done
 }
 
-# Runs a command as the user `nobody`. The app's user is no option, because it may not exist yet. Root would be unsafe,
-# because an ordinary account, such as the one in the setting app_user, may be able to modify the Java executable.
+# Runs a command as the user `nobody`. Running Java as root would be unsafe, because an ordinary account may be able to
+# modify the Java executable. The app's account can't be used either, because it may not exist yet.
 as_nobody() { setpriv --reuid=nobody --regid=nogroup --clear-groups -- "$@"; }
 
 # Succeeds if COMMAND is executable, and is not in a folder that the systemd sandbox hides from the app.
@@ -44,9 +44,11 @@ version_of_java() { # version_of_java COMMAND: prints the major version, such as
     echo "${said%%[!0-9]*}"
 }
 
-# Prints the path of a JDK's libjvm.so, whose modification time identifies the JDK build. A JDK silently ignores a class
-# data sharing archive from another build, for example after a security update. So archive.sh copies that time to the
-# archive, and wants_archive treats an archive with a different time as stale.
+# Prints the path of a JDK's libjvm.so. The kit uses the modification time of that file to identify the JDK build.
+#
+# A class data sharing archive (app.jsa) works only with the build that created it. After a JDK update, the JVM silently
+# ignores the archive. To detect this, archive.sh gives a new archive the modification time of libjvm.so. If the two
+# times later differ, wants_archive reports the archive as stale.
 libjvm_path() { # libjvm_path COMMAND
     leads_to=$(readlink -f "$1")
     echo "${leads_to%/bin/java}/lib/server/libjvm.so"

@@ -20,18 +20,20 @@ await() { # await SECONDS COMMAND...: retries COMMAND until it succeeds, and fai
     done
 }
 
-# This uses tail because, before systemd 254, `journalctl --since ... -n` prints the first lines instead of the last.
-# Stack frames are omitted, since they would displace the exception's message.
+# Prints the last lines that a unit has logged. Java stack frames are omitted, since they would displace the exception's
+# message. tail selects the lines, because `journalctl --since ... -n` prints the first lines instead of the last before
+# systemd 254.
 last_lines() { # last_lines UNIT SINCE: prints the end of the unit's log; SINCE is a Unix time
     journalctl -q -u "$1" --since "@$2" -o cat | grep -v '^[[:space:]]*at ' | tail -n 12
 }
 
-# Waits until no other step (a script that changes the host) is running for this app. For example, a step of an earlier
-# deploy may still be running after its control machine has died. The function then exits the script unless the calling
-# command still holds the deploy lock.
+# Ensures that only one step (a script that changes the host) runs at a time for this app. Two locks are involved.
 #
-# Steps exclude each other with a flock, which is separate from the deploy lock and is held until the script ends. So
-# even a command that takes over the deploy lock in the meantime must wait for this script.
+# First, the function waits for a flock, which the script then holds until it ends. A step can outlive a deploy whose
+# control machine has died. The flock makes the next deploy wait for that step.
+#
+# Second, the function checks the deploy lock, which a kit command holds across all its steps. If the command that sent
+# this script has lost the deploy lock, the script exits.
 wait_for_other_runs() { # wait_for_other_runs STATE_FOLDER SECONDS
     mkdir -p "$1"
     [ -e "$1/step" ] || : >"$1/step"

@@ -10,9 +10,11 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Gives Spring Session's new sessions an ID that nginx routes to this server. While sessions move out of Redis, nginx
- * chooses the server by the first character of the session ID. An ID with another server's prefix would send the
- * visitor to a JVM that may no longer use Redis.
+ * Gives Spring Session's new sessions an ID that nginx routes to this server.
+ *
+ * <p>While sessions move out of Redis into memory, nginx chooses the server by the first character of the session ID,
+ * called the prefix. A random ID could have the prefix of another server, which may already have stopped using Redis.
+ * The visitor's next request would go to that server, which wouldn't find the session.
  */
 final class IdPrefixes {
     // IDs start with a random hex digit. Even if only one of the 16 digits is assigned to this server, the chance that

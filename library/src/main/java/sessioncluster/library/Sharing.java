@@ -19,14 +19,16 @@ import org.apache.catalina.session.StandardSession;
 import org.apache.catalina.util.SessionConfig;
 
 /**
- * Implements the phases of one handover, which moves in-memory sessions between the server's two JVMs. This class works
- * on all sessions in the background. SharedSessions handles single sessions and their turns (locks between the JVMs).
+ * Implements the phases of one handover, which moves in-memory sessions between the server's two JVMs. The JVMs
+ * exchange the sessions as files in a shared folder. Each session has a lock between the JVMs, called its turn.
+ *
+ * <p>This class works on all sessions in the background. SharedSessions handles single sessions and their turns.
  */
 final class Sharing {
 
     private static final String COOKIES = "cookies.txt";
-    // How long `copy` waits for sessions with an open request. A session that is busy for longer stays in this JVM, and
-    // is checked and written when its request ends.
+    // How long the method `copy` waits for open requests to end, so that it can write their sessions. If a request
+    // takes longer, `copy` returns without that session. The session is then checked and written when the request ends.
     private static final Duration BUSY_SESSIONS_TIMEOUT = Duration.ofMillis(500);
 
     final Path path;
@@ -54,8 +56,10 @@ final class Sharing {
     }
 
     /**
-     * Writes all sessions to the folder, and returns the reason if a session can't move. The receiving JVM returns no
-     * reason, because its sessions don't have to move.
+     * Writes this JVM's sessions to the shared folder, and returns the reason if a session can't move.
+     *
+     * <p>Both JVMs call this method. `isReceiver` is true in the JVM that is to take over the sessions. That JVM always
+     * returns an empty result, because its own sessions don't have to move.
      */
     Optional<String> copy(boolean isReceiver) throws IOException {
         Files.writeString(path.resolve(COOKIES), cookie() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
@@ -114,7 +118,10 @@ final class Sharing {
         hasWrittenAll = true;
     }
 
-    /** Returns the result lines for the kit about the sessions that only this JVM can serve right now. */
+    /**
+     * Reports the real visitors' sessions whose turn this JVM holds, and which the other JVM therefore can't serve yet.
+     * The report has the line "staying COUNT", followed by "stays REASON" if one of the sessions can't move.
+     */
     String reportSessionsHeld() throws IOException {
         writePostponed();
         Set<String> ids = new HashSet<>();
@@ -133,7 +140,10 @@ final class Sharing {
         hasWrittenAll = false;
     }
 
-    /** Returns the result lines for the kit about the sessions that the other JVM is using or this JVM can't load. */
+    /**
+     * Tries to load the awaited sessions, and reports the remaining sessions in the format of `reportSessionsHeld`. A
+     * session remains if the other JVM is using it, or if this JVM can't load it.
+     */
     String reportSessionsAwaited() {
         awaited.removeIf(id -> !sessions.turns.isHeldByOtherJvm(id) && pull(id) && !sessions.refused.containsKey(id));
         return staying(awaited, awaited.stream().map(sessions.refused::get).filter(Objects::nonNull).map(refusal -> refusal.reason));
@@ -224,8 +234,9 @@ final class Sharing {
     }
 
     /**
-     * Returns the map's values, except those for sessions that the kit's test visitors have requested to keep. A
-     * problem with such a session must never make the handover fail.
+     * Returns the map's values, except the values for kept test sessions. A kept test session belongs to one of the
+     * kit's scripted visitors, but is moved like a real session. A problem with such a session must never make the
+     * handover fail.
      */
     private <T> Stream<T> withoutKeptTests(Map<String, T> byId) {
         return byId.entrySet().stream().filter(each -> !folder.isKeptTest(each.getKey())).map(Map.Entry::getValue);
@@ -247,7 +258,10 @@ final class Sharing {
         return Tasks.attempt("load a session", () -> sessions.pull(id));
     }
 
-    /** Expires the session if it has timed out. Holding the turn ensures that only one JVM notifies the app. */
+    /**
+     * Expires the session if it has timed out. This JVM holds the session's turn meanwhile. Otherwise both JVMs could
+     * expire the session, and the app's session listeners would be called twice.
+     */
     private void endIfTimedOut(String id) throws IOException {
         Session session = manager.findSession(id);
         long timeout = session == null ? 0 : session.getMaxInactiveInterval() * 1000L;
