@@ -92,9 +92,9 @@ def _words(body: str) -> frozenset[str]:
 
 
 def _body(script: str) -> str:
-    for folder, around in ENTRY_WRAPPERS.items():
+    for folder, wrapper_text in ENTRY_WRAPPERS.items():
         if module_file(f"roles.agent.{folder}.{script}").exists():
-            return _with_parts(around.format(script))
+            return _with_parts(wrapper_text.format(script))
     return _read(script_file(f"{script}.sh"))
 
 

@@ -57,7 +57,7 @@ def supplied_password(variable: str, environment: Mapping[str, str]) -> str:
     return password
 
 
-def _without_port(address: str) -> str:
+def _reject_port(address: str) -> str:
     if ":" in address:
         try:
             IPv6Address(address)
@@ -67,7 +67,7 @@ def _without_port(address: str) -> str:
 
 
 Address = Annotated[
-    str, StringConstraints(pattern=r"^[A-Za-z0-9.:_-]*$"), AfterValidator(_without_port)
+    str, StringConstraints(pattern=r"^[A-Za-z0-9.:_-]*$"), AfterValidator(_reject_port)
 ]
 Milliseconds = Annotated[int, duration_in("ms", "100ms", "60s")]
 

@@ -40,18 +40,18 @@ def find_vrrp_interfaces(
             "in the inventory to one of the host's own addresses, or remove virtual_ip."
         )
     wanted = ip_address(virtual_ip)
-    near = [
+    in_network = [
         each.interface
         for each in facts.addresses
         if wanted in each.network.network and each.network.ip != wanted
     ]
-    if not near:
+    if not in_network:
         networks = ", ".join(str(each.network) for each in facts.addresses)
         return (
             f"virtual_ip {virtual_ip} is in none of its networks ({networks}): choose a free "
             "address in a network that all load balancers share."
         )
-    return VrrpInterfaces(own[0], own[0] if own[0] in near else near[0])
+    return VrrpInterfaces(own[0], own[0] if own[0] in in_network else in_network[0])
 
 
 def has_virtual_ip(facts: VirtualIpFacts, virtual_ip: str) -> bool:
@@ -67,9 +67,9 @@ def virtual_address_error(address: str, member: Member, facts: VirtualIpFacts) -
     """Report why a load balancer can't have the virtual address, and what to do; None if it can."""
     if not address:
         return None
-    links = find_vrrp_interfaces(address, member, facts)
-    if isinstance(links, str):
-        return links
+    interfaces_or_error = find_vrrp_interfaces(address, member, facts)
+    if isinstance(interfaces_or_error, str):
+        return interfaces_or_error
     if facts.keepalived.conf == "others":
         return (
             f"{VirtualIpPaths.keepalived_conf} is not the kit's and is left unchanged: add "
@@ -90,11 +90,13 @@ def address_in_use(address: str, all_facts: Iterable[VirtualIpFacts]) -> str | N
     found = list(all_facts)
     if not address or any(has_virtual_ip(facts, address) for facts in found):
         return None
-    answers = next((facts.keepalived.answers for facts in found if facts.keepalived.answers), "")
-    if not answers:
+    mac_address = next(
+        (facts.keepalived.answers for facts in found if facts.keepalived.answers), ""
+    )
+    if not mac_address:
         return None
     return (
         f"virtual_ip {address} is in use by a host that is not a load balancer in the inventory "
-        f"(hardware address {answers}): choose a free address. If that host is a former load "
+        f"(hardware address {mac_address}): choose a free address. If that host is a former load "
         "balancer, run `systemctl stop keepalived` there."
     )

@@ -22,7 +22,7 @@ from roles.app.migrations.migration import Migration, checksum_of, checksum_of_p
 
 # The signature of a ZIP archive's end record, and the bytes of that record that hold the offset of
 # the central directory (the list of files).
-END_RECORD, POSITION = b"PK\x05\x06", slice(16, 20)
+END_RECORD, DIRECTORY_OFFSET = b"PK\x05\x06", slice(16, 20)
 # The maximum size of the end record, including the archive's comment.
 END_SIZE = 22 + 2**16
 # The extensions of the files that a Liquibase changelog can include. `ClassPath.opaque` puts all
@@ -128,7 +128,7 @@ class ClassPath:
     def _open_libraries(self, prefix: str) -> None:
         wanted = prefix.encode(errors="replace")
         for library in list(self._unopened):
-            files = self._list_of_files(library)
+            files = self._central_directory(library)
             if not files or wanted not in files:
                 continue
             self._unopened.remove(library)
@@ -140,7 +140,7 @@ class ClassPath:
                 if not name.endswith("/"):
                     self._files.setdefault(name, (archive, name))
 
-    def _list_of_files(self, library: ZipInfo) -> bytes:
+    def _central_directory(self, library: ZipInfo) -> bytes:
         """Return a nested JAR's central directory (its list of files), unparsed.
 
         Searching these bytes for a name is much faster than opening the JAR with zipfile.
@@ -151,7 +151,7 @@ class ClassPath:
             if not record:
                 return b""
             size = library.file_size - stream.seek(
-                int.from_bytes((record + fields)[POSITION], "little")
+                int.from_bytes((record + fields)[DIRECTORY_OFFSET], "little")
             )
             check_size(size, LIST_SIZE)
             return bytes(stream.read(max(0, size)))

@@ -129,14 +129,14 @@ def statements_and_switches(script: str, mysql: bool) -> Iterator[tuple[str, str
     # A call such as set_config('search_path', …) also switches the schema. The call's arguments
     # aren't visible in the loop below, because `statements` empties all string literals. So if the
     # script mentions such a setting anywhere, treat every set_config call as a possible switch.
-    names_setting = SCHEMA_SETTING.search(script)
+    mentions_schema_setting = SCHEMA_SETTING.search(script)
     may_be_local = False
     for statement in statements(SCHEMA_AS_STRING.sub(r"\1 \2", script), mysql):
         if found := SELECTS_SCHEMA.match(statement):
             yield statement, _schema(found["names"])
         elif (
             MAY_CHANGE_SCHEMA.match(statement)
-            or (names_setting and SET_CONFIG.search(statement))
+            or (mentions_schema_setting and SET_CONFIG.search(statement))
             or (may_be_local and ENDS_TRANSACTION.match(statement))
         ):
             may_be_local = True

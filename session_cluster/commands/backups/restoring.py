@@ -135,23 +135,23 @@ def _redis(stored: BackupHosts, backup: Backup) -> Member | None:
 
 
 def _plan(stored: BackupHosts, backup: Backup) -> list[str]:
-    manifest, redis, said = backup.manifest, _redis(stored, backup), []
+    manifest, redis, sentences = backup.manifest, _redis(stored, backup), []
     if redis and manifest.sessions:
         taken = f"{manifest.sessions.taken:%Y-%m-%d %H:%M:%S} UTC"
-        said.append(
+        sentences.append(
             f"Restores the sessions of {taken} on {redis.name}, with the time that they had left "
             "then. Existing sessions stay."
         )
     elif manifest.sessions and stored.keeps_sessions:
-        said.append(
+        sentences.append(
             "There is no Redis yet for the sessions: deploy, then run this again to restore them."
         )
     if names := [lb.name for lb in stored.cluster.lb if lb.name in backup.certificates]:
-        said.append(f"Restores missing certificates on {' and '.join(names)}.")
+        sentences.append(f"Restores missing certificates on {' and '.join(names)}.")
     if not redis and not names:
         nothing = "Nothing was changed: the backup has nothing for these hosts."
-        raise RefusedError(" ".join([nothing, *said]))
-    return said
+        raise RefusedError(" ".join([nothing, *sentences]))
+    return sentences
 
 
 @step("Restore missing certificates")
@@ -195,9 +195,9 @@ def apply(stored: BackupHosts, member: Member) -> None:
     """Restore a backup; called once per host. Raises RefusedError if that is impossible."""
     stored.require_root(member)
     backup = _backup_of(stored)
-    said = _plan(stored, backup)
+    sentences = _plan(stored, backup)
     if member == stored.cluster.members[0]:
-        for sentence in said:
+        for sentence in sentences:
             logger.info(f"    {sentence}", extra={PLAN: True})
     restore_certificates(stored, member)
     restore_sessions(stored, member)

@@ -45,14 +45,14 @@ def race_findings(browser: Browser, instances: Sequence[LocalApp]) -> Iterator[F
     sent = {each.request.headers[TAG]: each.request for each in browser.responses}
     uses = read_uses(instances)
     in_order = [use for tag in sent for use in uses if use.tag == tag]
-    for number, (slow, fast) in enumerate(suspects(in_order)):
+    for number, (to_hold, overtaker) in enumerate(suspects(in_order)):
         tags = f"held-{number}", f"overtaking-{number}"
         with ThreadPoolExecutor() as pool:
-            waiting = pool.submit(_repeat, browser, sent[slow.tag], tags[0])
+            waiting = pool.submit(_repeat, browser, sent[to_hold.tag], tags[0])
             _wait_until_held(waiting, instances)
-            _repeat(browser, sent[fast.tag], tags[1])
+            _repeat(browser, sent[overtaker.tag], tags[1])
             was_overtaken = any(each.ask("release") for each in instances)
-        found = {use.tag: use for use in read_uses(instances) if use.attribute == slow.attribute}
+        found = {use.tag: use for use in read_uses(instances) if use.attribute == to_hold.attribute}
         held, overtaking = map(found.get, tags)
         if was_overtaken and held and overtaking and overwrites(held, overtaking):
             yield _finding(held, overtaking)
