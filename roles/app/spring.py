@@ -23,7 +23,8 @@ REDIS_AUTO_CONFIGURATIONS = (
 )
 _REDIS = "for an external Redis, use redis_address, redis_user and redis_password_from"
 _LOCATION = "the app reads spring_properties from a file that the kit creates"
-# Properties that operators can't set, each with the setting to use instead or the reason.
+# The properties that only the kit may set. Each value is a hint for the error message. The hint
+# either names the kit's setting to use instead, or explains why the property is reserved.
 OWNED = {
     "server.address": "the load balancers connect to it",
     "server.port": "use app_port",
@@ -46,7 +47,8 @@ OWNED = {
     "spring.data.redis.password": _REDIS,
     "java.opts": "use app_java_opts",
 }
-# Prefixes of properties that override Redis's host and port in Spring Boot.
+# Spring Boot ignores spring.data.redis.host and spring.data.redis.port if a property with one of
+# these prefixes is set.
 REDIS_OVERRIDES = (
     "spring.data.redis.url",
     "spring.data.redis.sentinel",
@@ -127,7 +129,10 @@ def reserved_property_error(properties: Mapping[str, Any], setting: str) -> str 
 
 
 def configured_values(name: str, *settings: Mapping[str, Any]) -> list[Any]:
-    """Return the values that an operator sets for a property in any spelling; the last one wins."""
+    """Return all values that an operator sets for a property, under any spelling of its name.
+
+    The last value in the list takes precedence.
+    """
     properties = (pair for each in settings for pair in flattened(each))
     return [value for key, value in properties if canonical(key) == canonical(name)]
 
@@ -199,9 +204,9 @@ def boot2_variables(environment: Mapping[str, str], configured: Set[str]) -> dic
     variable, so that a password or address only has to be changed in one place.
     roles/agent/slots/environment.py applies the same naming rule on the hosts.
 
-    `configured` has the canonical names of the operator's properties. If they include a Redis
-    address, the Redis aliases are omitted, so that the app doesn't send the kit's credentials to
-    the operator's Redis.
+    `configured` has the canonical names of the operator's properties. An operator who sets
+    spring.redis.host or spring.redis.url connects the app to a separate Redis. The Redis aliases
+    are then omitted, because they would make the app send the kit's credentials to that Redis.
     """
     has_own_redis = not configured.isdisjoint(
         map(canonical, ("spring.redis.host", "spring.redis.url"))

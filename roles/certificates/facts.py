@@ -32,9 +32,9 @@ class CertificateFacts:
 
     certificate: bytes | None = content()
     shown_certificate: bytes | None = content()
-    # The checksum of the certificate and key files, and the public key derived from the key file.
-    # Both are set only if the operator provides the certificate and the key as two files on the
-    # host.
+    # `certificate_sum` is one checksum over the certificate file and the private key file.
+    # `certificate_key` is the public key, derived from the private key. Both fields are None unless
+    # the operator provides the certificate and the key as two files on the host.
     certificate_sum: str | None = text()
     certificate_key: bytes | None = content()
     # The checksum of the ticket key, and the key's age in seconds.

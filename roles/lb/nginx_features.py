@@ -5,7 +5,8 @@ from dataclasses import dataclass, field
 from roles.lb.facts import LbFacts
 from roles.lb.includes import NginxFiles
 
-# The first nginx version with the `http2` directive. It deprecates the `http2` option of `listen`.
+# The first nginx version with the `http2` directive. From this version on, `listen ... http2` is
+# deprecated.
 HTTP2_DIRECTIVE_SINCE = (1, 25, 1)
 # Connections per megabyte of the host's memory. nginx preallocates half a kilobyte for each
 # possible connection, so 16 connections per megabyte take less than one percent of the memory.

@@ -4,7 +4,7 @@ from roles.engine.paths import EnginePaths
 
 
 class VirtualIpPaths(EnginePaths):
-    """The paths of keepalived.conf, which may be the operator's, and of the kit's files."""
+    """The kit owns all these files except keepalived.conf, which the operator may have written."""
 
     keepalived_conf = "/etc/keepalived/keepalived.conf"
     keepalived_folder = "/etc/keepalived/session-cluster"
@@ -13,8 +13,8 @@ class VirtualIpPaths(EnginePaths):
     # The script that closes the connections to an address that has moved to another host.
     keepalived_let_go = "/etc/keepalived/session-cluster/let-go"
     keepalived_unit_options = "/etc/systemd/system/keepalived.service.d/session-cluster.conf"
-    # The host reverts a change to keepalived unless the deploy confirms the change in time. Until
-    # then, this folder holds the previous files and the script that restores them.
+    # The folder with keepalived's previous files and a script that restores them. After a change to
+    # keepalived, the host runs that script unless the deploy confirms the change in time.
     virtual_ip_trial = "/run/session-cluster/virtual-ip"
 
 

@@ -1,7 +1,8 @@
 """Builds the nginx routing for a rollout step, and loads it on the load balancers that lack it.
 
-Each backend is a slot, one of an app server's two JVM instances. The setting `linger` is how long a
-draining slot may go on serving its existing visitors with the previous release.
+A routing is nginx's list of backends, with the related configuration. Each backend is a slot, one
+of an app server's two JVM instances. The setting `linger` is how long a draining slot may go on
+serving its existing visitors with the previous release.
 """
 
 from collections.abc import Mapping, Sequence
@@ -49,7 +50,7 @@ def linger_after(route: Step, settings: Settings, watches: bool) -> int:
 
 
 def longest_linger(settings: Settings, plan: Plan) -> str:
-    """Return the longest `linger_after` of a plan's reloads, formatted for messages."""
+    """Return the longest time for which a plan lets a slot drain, formatted for messages."""
     routes = (step for step in plan.steps if step.action == "route" and plan.begins_linger(step))
     watches = bool(plan.slots("watch"))
     seconds = max((linger_after(route, settings, watches) for route in routes), default=0)
@@ -58,11 +59,11 @@ def longest_linger(settings: Settings, plan: Plan) -> str:
 
 
 class Router:
-    """Builds the routings (nginx's backends and related configuration) of one rollout.
+    """Builds the routings of one rollout.
 
     A routing is final (`is_final`) if all servers run the desired release and settings. Only a
-    final routing can end maintenance mode. The recovery from a failed rollout never marks a routing
-    as final.
+    final routing can end maintenance mode. `is_recovery` is true while the kit recovers from a
+    failed rollout, and then no routing is final.
     """
 
     def __init__(self, run: Run, is_recovery: bool = False) -> None:
@@ -121,11 +122,12 @@ class Router:
         return CookieNames(configured, {**of_slots, **self.accepted_cookies}, of_profiles)
 
     def _kept_revisions(self, server: AppFacts) -> list[Revision]:
-        """Return a server's revisions (releases with their settings), oldest first.
+        """Return the revisions that a server will keep after this deploy, oldest first.
 
-        Revisions that this deploy will delete are omitted. nginx's configuration depends on this
-        list, so including them would make the next deploy change the configuration again, even with
-        the same release and settings.
+        A revision is a release with its settings. nginx's configuration depends on the session
+        profiles and cookie names of these revisions. If the list included a revision that this
+        deploy deletes, repeating the deploy would produce a shorter list. The repeated deploy could
+        then change nginx's configuration, although it should have nothing to do.
         """
         history, new = list(server.history), self.decision.revision
         if self.decision.artifact and server.revision != new:
@@ -139,9 +141,10 @@ class Router:
         return {name: version for facts in servers for name, version in facts.static_of.items()}
 
     def _static_for(self, revisions: Sequence[str]) -> str:
-        """Return the version of the static files for the active `revisions`; "" for no change.
+        """Return the version of the static files to serve; "" keeps the current version.
 
-        A new front end may need the new API, so it is served only once all servers are updated.
+        `revisions` names the revisions that are active on the app servers. A new front end may need
+        the new API, so nginx serves the older files until all servers are updated.
         """
         decision, lbs = self.decision, [self.facts(each) for each in self.cluster.lb]
         if not (decision.static or any(facts.static for facts in lbs)):
@@ -152,9 +155,9 @@ class Router:
         version = self.static_by_revision().get(older[0], "")
         if all(version in facts.static_versions for facts in lbs):
             return version
-        # Some load balancer lacks the older revision's files, so keep the current version. But if a
-        # load balancer serves no static files yet, use the new version: nginx can't load the user's
-        # server blocks (the setting `nginx_site`) without static files.
+        # Some load balancer lacks the older revision's files. If every load balancer already serves
+        # static files, keep those files. Otherwise use the new version, because nginx needs static
+        # files to load the operator's server blocks (the setting `nginx_site`).
         return "" if all(facts.static for facts in lbs) else decision.static
 
 
@@ -186,16 +189,17 @@ class LoadBalancers:
     def load(self, routing: Routing) -> list[Problem]:
         """Load a routing on all load balancers.
 
-        The load balancers don't reload at the same instant, so a visitor can get a session on a new
-        slot, and then reach a load balancer that doesn't know the slot yet. To get such requests
-        routed correctly, the new routing is first announced, which means that it is sent to the
-        load balancers without a reload.
+        Before any nginx reloads, the routing is announced: the load balancers get a copy of the new
+        upstream file. This is needed because they don't reload at the same instant. A visitor can
+        get a session on a new slot through one load balancer, and then reach another that hasn't
+        reloaded yet. The second load balancer finds the new slot in the copy.
         """
         unaware = self._unaware_of(routing)
         problems = self._announce(unaware, routing) or self._load_with_bridge(routing)
         if problems and len(self._unaware_of(routing)) == len(self.cluster.lb):
-            # No load balancer has loaded the routing, so the new slots have no sessions. Withdraw
-            # the announcement now, because the recovery might not reload nginx.
+            # Withdraw the announcement. No load balancer has loaded the routing, so the new slots
+            # have no sessions. This cleanup can't be left to the recovery from the failure, which
+            # might not update the load balancers at all.
             self._announce(unaware, None)
         return problems
 
@@ -224,8 +228,9 @@ class LoadBalancers:
     def _bridge_to(self, static: str) -> str | None:
         """Return the interim version of the static files to serve before `static`, if any.
 
-        The interim version adds the new assets to the current files. Without it, a new page could
-        request an asset from a load balancer that hasn't reloaded yet.
+        The interim version has the current pages, and both the current and the new assets. Without
+        this version, a browser could get a new page from one load balancer, and then request the
+        page's assets from another that hasn't reloaded yet. Those assets would be missing.
         """
         if len(self._static) != 1:
             return None

@@ -42,14 +42,18 @@ class OutOfRedis:
     progress: Progress
 
     def move(self, step: Step) -> list[Problem]:
-        """Move the draining slots' sessions to the active slots; return failures and refusals."""
+        """Move sessions from Redis into the memory of the active slots.
+
+        Returns a problem for each server that fails or declines to move its share.
+        """
         with self.progress.counting_imports(step.slots):
             return self._move_in_rounds(step)
 
     def restart(self, step: Step, slot: Slot, may_decline: bool) -> Problem | None:
-        """Restart a slot in place as `sticky`, and load its share of the sessions from Redis.
+        """Restart a slot's JVM with the `sticky` profile, and load its sessions from Redis.
 
-        With `may_decline`, the restart fails if it would lose sessions.
+        If sessions would be lost and `may_decline` is true, a problem is returned. If `may_decline`
+        is false, the restart goes ahead despite the loss.
         """
         listed = self.list_sessions()
         if listed.failure and may_decline:
@@ -59,8 +63,9 @@ class OutOfRedis:
         ids = id_lines(listed, slot, step.owners)
         problem = self.slots.act(Actions.start, slot, may_decline, ids)
         if problem and problem.retry_with == "blue-green":
-            # The release can't load the sessions. Drop the suggestion to retry with a second JVM,
-            # because the planner would already have chosen that method if it were possible.
+            # The release can't load the sessions, and the problem suggests retrying with a second
+            # JVM (blue-green). Return a problem without that suggestion. If blue-green were
+            # possible, the rollout's plan would not have used a restart.
             return _declined_restart(slot, "the release can't load them")
         return (
             _declined_restart(slot, problem.reason) if problem and problem.is_refusal else problem
@@ -69,7 +74,8 @@ class OutOfRedis:
     def _move_in_rounds(self, step: Step) -> list[Problem]:
         """Move sessions until Redis has no new session IDs.
 
-        Each round lists the IDs again, because a login gives a session a new ID.
+        A visitor who logs in during a round gets a new session ID, which is missing from that
+        round's list. So each round lists the IDs again.
         """
         problems, moving, known = list[Problem](), list(step.slots), set[str]()
         for number in range(MOST_ROUNDS):
@@ -79,8 +85,8 @@ class OutOfRedis:
             due = [slot for slot in moving if number == 0 or id_lines(listed, slot, step.owners)]
             problems += problems_of(partial(self._move_listed, listed, step), due)
             moving = [slot for slot in moving if all(slot.server != e.host for e in problems)]
-            # Don't wait for Redis to be empty: Spring Session's indexed repository keeps ended
-            # sessions for a while.
+            # Stop once a round finds no new IDs, even if Redis still lists old IDs. Spring
+            # Session's indexed repository keeps the key of a deleted session for a while.
             if not moving or (number > 0 and listed.ids <= known):
                 return problems
             known |= listed.ids
@@ -100,7 +106,8 @@ def id_lines(listed: SessionList, slot: Slot, owners: Sequence[Slot]) -> str:
 
 
 def _declined_restart(slot: Slot, reason: str) -> Problem:
-    # If Redis itself has failed, the Java library and `list_sessions` both give a reason that
+    # Prevent the automatic rollback if Redis itself has failed. `stays` is the reason not to roll
+    # back. The Java library and `list_sessions` both report a Redis failure with a message that
     # begins with "Redis ".
     stays = ROLLBACK_NEEDS_REDIS if reason.startswith("Redis ") else None
     return Problem(slot.server, unfit_for_memory(slot, reason), stays=stays)
@@ -129,8 +136,9 @@ def list_sessions(run: Run) -> SessionList:
 def _calls(run: Run) -> Iterator[tuple[Member, str, dict[str, str]]]:
     """Yield the host, script and variables of each call that may be able to list the sessions.
 
-    Redis is located from the hosts' facts, because the new `sticky` settings may name a different
-    Redis, or no Redis.
+    The calls go to the Redis that the app servers currently use, according to the hosts' facts. The
+    settings being deployed can't be used for this, because they may name a different Redis, or
+    none.
     """
     for server in run.cluster.app:
         slot = slot_with_redis_sessions(run.facts(server))

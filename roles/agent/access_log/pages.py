@@ -26,6 +26,7 @@ SLOW_SHARE = 0.25
 # The p-value below which a page counts as broken. The p-value is the probability that a working
 # page would produce the observed streak of refusals by chance.
 SIGNIFICANCE = 1e-4
+# A page counts as broken only if the streak has at least this many refusals, and lasts this long.
 LEAST_REFUSALS, LEAST_SECONDS = 5, 5
 
 
@@ -33,8 +34,9 @@ LEAST_REFUSALS, LEAST_SECONDS = 5, 5
 class RequestGroup:
     """A group of similar requests within one second.
 
-    To keep the number of groups small, most requests with a status below 400 are recorded with the
-    status 200 and without a client address.
+    To keep the number of groups small, ordinary successful requests may be merged regardless of
+    their exact status and client. Such a group has the status 200, and "-" as its `client` and
+    `example`.
     """
 
     # A Unix time, by the clock of the machine that evaluates the requests.
@@ -88,8 +90,9 @@ class RequestGroup:
 class PageHistory:
     """The statistics of one page's responses.
 
-    `served_at` and `streak_began` are not Unix times. They come from a clock that advances only in
-    seconds in which the site had a request, so periods without traffic don't count.
+    `served_at`, `streak_began` and the parameter `now` are not Unix times. Each is the number of
+    seconds, up to that moment, in which the site had any request. A period without traffic
+    therefore doesn't make a page appear to have failed for longer.
     """
 
     served: int = 0
@@ -124,9 +127,12 @@ class PageHistory:
     def _is_streak_significant(self, now: int) -> bool:
         """Return whether the current streak of refusals is statistically significant.
 
-        A single client can provoke any number of 4xx responses from a working page, so the client
-        with the most refusals is ignored. Two things must then be improbable, given the page's
-        history: the number of consecutive refusals, and the time since the last success.
+        Both of these probabilities must be below SIGNIFICANCE. `by_refusals` is the probability of
+        so many consecutive refusals, given the page's earlier rate of refusals. `by_silence` is the
+        probability of so long a time without a success, given the page's earlier successes.
+
+        The client with the most refusals is left out of the streak, because a single client can
+        provoke any number of 4xx responses from a working page.
         """
         refusals = self.streak.total() - max(self.streak.values())
         earlier = self.refused - self.streak.total()

@@ -16,9 +16,11 @@ MOST_BYTES = 256 * 1024
 # Samples from older parts of the log show which pages used to work. Each sample is FURTHER times as
 # far from the end of the log as the previous sample.
 SAMPLE_BYTES, FURTHER = 64 * 1024, 4
+# Report an outage if at least this number and this share of the recent requests have failed.
 FEWEST_ERRORS, LEAST_SHARE = 3, 0.03
-# An outage counts as over once this many expected errors have not occurred. For example, if half of
-# the requests failed during the outage, it is over after 20 consecutive successes.
+# Decides when an outage is over. The number of successes since the last error, multiplied by the
+# error rate during the outage, must reach this value. For example, an outage in which half of the
+# requests failed is over after 20 consecutive successes.
 MISSING_ERRORS = 10
 # Just after an outage begins, the share of failed requests is still below LEAST_SHARE. So also
 # report BURST errors within the last LAST_REQUESTS requests, or BURST consecutive errors of one
@@ -108,10 +110,11 @@ def _failing_page(requests: Sequence[LoggedRequest]) -> Iterator[str]:
 
 
 def _has_reached_no_server(request: LoggedRequest) -> bool:
-    """Return whether a request failed because no upstream responded, whichever page it was for.
+    """Return whether a request failed because no upstream responded.
 
-    With the log format of previous kit versions, such a request appears under the path of nginx's
-    error page (/_errors/...) instead of the requested path.
+    Such a failure doesn't show that the requested page is broken. Previous kit versions configured
+    nginx to log these requests under the path of the error page (/_errors/...), so that path counts
+    too.
     """
     is_error_page = request.group.startswith("/_errors/")
     is_unanswered = request.was_retried or request.upstream == NOTHING or is_error_page

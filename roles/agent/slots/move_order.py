@@ -1,10 +1,12 @@
 """Writes the "order" file that tells a server's JVMs to move sessions, and reads their responses.
 
 into_redis.py and out_of_redis.py issue the orders when a site switches between sessions in memory
-and sessions in Redis. The server then runs one JVM of each kind. While an order exists, the JVM
-with in-memory sessions forwards a request to the other JVM if the request's session is in Redis.
-The host may reboot during the switch, so the file is stored on disk. library/README.md describes
-the protocol.
+and sessions in Redis. During the switch, one JVM on the server keeps sessions in memory, and the
+other JVM uses Redis. While an order exists, the in-memory JVM forwards the requests of sessions in
+Redis to the other JVM.
+
+The file is stored on disk, so that it survives a reboot during the switch. library/README.md
+describes the protocol.
 """
 
 import os
@@ -22,7 +24,9 @@ from roles.agent.slots.slot import HostSlot, read_other
 class MoveOrder(NamedTuple):
     """An order for the slot (the blue or green JVM) with the ID `slot_id`.
 
-    `secret` authenticates the requests between the two JVMs.
+    `phase` is the action to perform. For example, "move" sends sessions into Redis, "take" fetches
+    sessions from Redis, and "follow" only forwards requests. `attempt` is a unique name that the
+    JVM repeats in its response. `secret` authenticates the requests between the two JVMs.
     """
 
     phase: str
@@ -55,7 +59,7 @@ def give(machine: Machine, phase: str, slot: HostSlot, redis_slot: HostSlot) -> 
         attempt=f"{phase}-{os.urandom(4).hex()}",
         slot_id=slot.record.id,
         redis_slot_port=str(redis_slot.record.port),
-        # Keep the secret, because requests between the JVMs may be in flight.
+        # Reuse the previous order's secret, so that requests in flight between the JVMs stay valid.
         secret=earlier.secret if earlier else os.urandom(16).hex(),
         cookie=machine.files.line(f"{redis_slot.files}/cookie"),
     )
@@ -81,10 +85,13 @@ def adjust_to_active(machine: Machine, active: HostSlot) -> None:
         return
     order = read(files, active.layout)
     is_importing = bool(order and order.phase == "take")
-    # After a move out of Redis has begun, nginx sends a request to the in-memory slot if the
-    # session ID begins with one of that slot's `prefixes`. The random ID of a new session in Redis
-    # may begin with such a character too. The phase "follow" makes the in-memory slot forward that
-    # session's requests to the active slot.
+    # The slot that uses Redis is now active. If a move out of Redis had already begun, tell the
+    # in-memory slot to stop fetching sessions, but to keep forwarding requests.
+    #
+    # Forwarding is needed because nginx routes by the first character of the session ID. It sends
+    # the characters in `prefixes` to the in-memory slot. A new session in Redis has a random ID,
+    # which may begin with one of those characters. That session's requests then reach the in-memory
+    # slot, which doesn't have the session.
     if other.record.profile.saves_sessions and (other.record.prefixes or is_importing):
         give(machine, "follow", other, active)
 

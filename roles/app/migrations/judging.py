@@ -14,7 +14,7 @@ def judge(
     """Rate the risk of one release's pending migrations, in the order in which they run.
 
     `earlier` are the migrations that have already been applied. `repeated` are the pending
-    migrations that have run before with a different text.
+    migrations that were applied before, and will run again because their text has changed.
     """
     if not migrations:
         return []

@@ -1,4 +1,4 @@
-"""Runs a script on a host and streams its input and output, which may not fit into memory."""
+"""Runs a script on a host, and streams input and output that may be too large for memory."""
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

@@ -81,8 +81,9 @@ def _watch_connections(
         # Disable pyinfra's prompts if there is no terminal, or if pyinfra is running one of the
         # kit's scripts. Only the kit's scripts pass `validate`.
         if validate or not can_ask():
-            # Register `stop_run` again. The kit's config.py has registered it once, but without the
-            # -y option, pyinfra has since replaced it with a confirmation prompt.
+            # Stop when a host fails, instead of asking whether to continue. `stop_at_failures` has
+            # already registered `stop_run` for this. But without the -y option, pyinfra overwrites
+            # that handler with its own prompt before it connects.
             on_failed_hosts(state, stop_run)
             replace_password_prompt(refuse_prompt)
         passwords = SudoPasswords(_sudo_passwords(state))
@@ -146,5 +147,8 @@ def keep_unreached_hosts(state: State, validate: Validate) -> None:
 
 
 def skip_unreached_hosts(state: State) -> None:
-    """Prepare the connections for an ad hoc shell command, whose caller reports failed hosts."""
+    """Prepare the SSH connections for an ad hoc shell command.
+
+    Unlike `stop_at_failures`, this function leaves it to the caller to report failed hosts.
+    """
     _watch_connections(state, None)

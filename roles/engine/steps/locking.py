@@ -27,8 +27,9 @@ class DueSteps:
 
     def __init__(self, run: LockedRun) -> None:
         self.run = run
-        # If pyinfra will ask for confirmation (no -y option), always assume that there is work. The
-        # hosts may change while the prompt is open, so they must be read again under the lock.
+        # `should_check_for_changes` is true if pyinfra will ask for confirmation (no -y option). In
+        # that case, never skip the lock and the steps. A host that needs nothing now may change
+        # while the prompt is open, so the run must read the hosts again under the lock.
         self._any_due = run.inventory.state.should_check_for_changes()
         self._checked = set[str]()
 
@@ -46,8 +47,9 @@ class DueSteps:
     def _is_due(self, member: Member) -> bool:
         if self.run.was_interrupted(member):
             return True
-        # Check the steps in reverse order, to save SSH round trips. The last steps update the app
-        # servers, and can tell whether they are needed without querying the host.
+        # Check the last steps first, to save SSH round trips. The last steps update the app
+        # servers, and checking them needs no SSH. If one of them is due, the earlier steps don't
+        # have to be checked.
         steps = reversed(host.state.ops[host].values())
         try:
             return any(step.operation_meta.will_change for step in steps)
@@ -59,8 +61,9 @@ class DueSteps:
 class ReleaseOnFailure(RunCallbacks):
     """Releases the lock of a run that fails.
 
-    pyinfra calls `stop` after a step in which a host failed, but not if all hosts have failed.
-    `operation_host_error` covers that case.
+    If only some hosts fail in a step, pyinfra calls `stop`, which releases the lock. If all hosts
+    fail, pyinfra exits without calling `stop`. So `operation_host_error` releases the lock when the
+    last host fails.
     """
 
     def __init__(self, holding: HeldLocks) -> None:
@@ -150,8 +153,8 @@ def take_lock(run: LockedRun, member: Member) -> Commands:
         return
     result = _lock_acquirer_of(run).take(member)
     if result is None:
-        # `LockAcquirer` locks the run's first host before all others, and has failed to do so. The
-        # first host's step reports the error.
+        # No attempt was made to lock this host, because locking the run's first host has failed.
+        # This step also executes for the first host, and reports the error for that host.
         return
     for line in result.lines:
         lock = read_lock(line.removeprefix(ABANDONED).removeprefix(HELD))

@@ -1,8 +1,9 @@
 # shellcheck shell=sh
-# Installs nginx's files, sets the worker limits and reloads nginx. If anything fails, the previous files are
-# restored, because nginx would otherwise load the faulty files at the next boot. With a drain_timeout, the script
-# waits until the old workers have exited, because they may still send requests to a server that has just been
-# marked down.
+# Installs nginx's files, sets the worker limits and reloads nginx. If anything fails, the previous files are restored,
+# because nginx would otherwise load the faulty files at the next boot.
+#
+# After the reload, the script waits up to drain_timeout seconds for nginx's old workers to exit. Until they exit, they
+# may still send requests to an app server that the new configuration marks as down.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/nginx.sh
@@ -10,7 +11,8 @@
 interval=0.05
 # The time at which this script reloaded or restarted nginx; empty until then.
 told=
-# Set once this script has made systemd reload its unit files, so that go_back reloads them again.
+# "yes" once this script has made systemd load the new unit files. After a failure, go_back must then make systemd load
+# the restored unit files.
 units_read=
 
 # Lists only the children of the service's master process, because the host may run a second nginx.
@@ -37,8 +39,8 @@ give_up() { # give_up ERROR DETAILS
     exit 1
 }
 
-# In an adoption (the takeover of a hand-made site), one reload disables the old site and enables the new site. This
-# function backs up a file of the old site, so that the adoption can be undone.
+# Backs up an nginx file of the old site, so that an adoption can be undone. In an adoption, the kit takes over a
+# hand-made site (the old site), and removes or rewrites that site's files.
 set_aside() { # set_aside PATH
     keep "$1"
     mkdir -p "$adopted/nginx${1%/*}"
@@ -63,8 +65,10 @@ disable_old_site() {
     done <"$work/rewritten_lines"
 }
 
-# Fails if the old site is enabled although no adoption is in progress, so that nginx never gets both sites. This
-# happens if the adopting deploy was unresponsive for so long that the host has restored the old site by itself.
+# Fails if any file of the old site is still enabled. Called only if no adoption is recorded on the host.
+#
+# If a deploy stalls for too long during an adoption, the host cancels the adoption and restores the old site. The
+# deploy may resume afterwards. Without this check, the deploy would then enable the new site next to the old site.
 refuse_next_to_old_site() {
     in_use=$(while read -r path _; do grep -LF "$rewritten_mark" "$path" || true; done <"$work/rewritten_lines")
     for path in $removed_files $in_use; do
@@ -87,9 +91,11 @@ reload_nginx() {
     done
 }
 
-# Undoing an adoption leaves the kit's server block in nginx, with outdated routes. Before a new adoption, this
-# function unloads that block. Otherwise old and new workers would share the block's socket during the reload, and
-# some requests would follow the outdated routes.
+# Removes the kit's server block from nginx, if the block is left over from an adoption that was undone.
+#
+# The leftover block has outdated routes, and listens on the same Unix socket as the block that is about to be
+# installed. If a single reload replaced the block, old and new workers would briefly both accept requests on that
+# socket. The old workers would send their requests along the outdated routes.
 unload_earlier_adoption() {
     [ ! -e "$own_site_link" ] || return 0
     grep -qsF "listen unix:$inner_socket" "$site_link" || return 0
@@ -162,8 +168,8 @@ if [ "$hold_before" != "$(cat "$hold_unit_file" "$hold_script")" ] || ! systemct
     systemctl reload-or-restart "$hold_unit"
 fi
 replace_routing "$routing_before" "$(routing_id "$upstream_file")"
-# Delete the stored checksum of the loaded files, because it is uncertain which files nginx has loaded until the reload
-# has succeeded.
+# Delete the checksum that tells later deploys which files nginx has loaded. The new checksum is written once the reload
+# has succeeded. If the script fails in between, the next deploy finds no checksum, and reloads nginx again.
 rm -f "$state/lb"
 told=$(now)
 if systemctl is-active --quiet nginx; then

@@ -1,4 +1,8 @@
-"""Builds the settings of a check from an inventory, or else from the JAR as `init` would."""
+"""Builds the settings for the `check` command, which tests the app on the local machine.
+
+The settings come from an inventory. Without an inventory, they are derived from the JAR in the same
+way as in the `init` command.
+"""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -66,8 +70,10 @@ def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
 
 
 def checked_site(jar: str | None, inventory: str, data: Sequence[str], allows: bool) -> Cluster:
-    """Return the site with the settings that the app is started with; raises RefusedError.
+    """Return the site with the settings that `check` starts the app with.
 
+    Raises RefusedError if the app could use the deployed site's database. To identify that
+    database, the site is also read without the --data options that can override a database URL.
     `allows` is true if the user passed --allow-database.
     """
     checked, others = _read_site(jar, inventory, data), _without_app_overrides(data)
@@ -83,7 +89,10 @@ def _without_app_overrides(data: Sequence[str]) -> list[str]:
 
 
 def local_cluster(settings: Settings, profile: Profile, redis_port: int) -> Cluster:
-    """Return a site on this machine; its two servers use app_port and second_port."""
+    """Return a site that runs entirely on this machine.
+
+    The first app server listens on app_port, and the second on `second_port_of(app_port)`.
+    """
     # Use HTTPS if the site has TLS, or if the site is behind a proxy (the setting trusted_proxies),
     # because such a proxy usually terminates TLS.
     uses_tls = settings.uses_tls or settings.trusted_proxies

@@ -9,8 +9,8 @@ from roles.engine.member import Member
 from roles.redis.paths import RedisPaths
 from session_cluster.shared.cluster.cluster import Cluster
 
-# Requesting the package nginx is also safe on a host that has a variant such as nginx-full: each
-# variant either depends on nginx or satisfies its dependencies. curl is needed for health checks.
+# Installing the package nginx doesn't replace an installed variant such as nginx-full, because the
+# packages are compatible. curl is needed for health checks.
 LB_PACKAGES = ("nginx", "curl", PYTHON_PACKAGE)
 # openssl creates self-signed certificates for load balancers and Redis.
 CERTIFICATE_PACKAGES = ("openssl",)
@@ -20,7 +20,8 @@ VIRTUAL_IP_PACKAGES = ("keepalived", "nftables")
 ACME_PACKAGES = ("certbot",)
 # systemd-run --wait needs D-Bus.
 APP_PACKAGES = ("curl", "dbus", PYTHON_PACKAGE)
-# ACLs give the app's user access to the folders of the hand-started app that the kit takes over.
+# When the kit takes over a hand-made site, ACLs give the new app's user access to the old app's
+# folders (the setting adopt_folders).
 ACL_PACKAGES = ("acl",)
 # App servers need redis-cli to query an external Redis, or to get the primary from Sentinel.
 REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools,)

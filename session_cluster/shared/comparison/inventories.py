@@ -61,15 +61,19 @@ def is_another_site(
     running = deployed.front or desired
     loses_all_names = not running.shares_a_name(desired)
     if not deployed.name:
-        # The hosts haven't recorded an inventory. Allow a site without host names to get its first
-        # name, unless another inventory in the same folder could own the site.
+        # It is unknown which inventory deployed the site, so compare only the host names. A site
+        # without host names is a special case, because the operator may just be adding its first
+        # name. Assume so, unless the folder has another inventory that could own the site.
         gets_first_name = ANY_NAME in running.names and not inventories_beside(inventory)
         return loses_all_names and not gets_first_name
     if deployed.name == name_of(inventory):
-        # The recorded inventory has the same name, but may be a file in another clone.
+        # The site was deployed from an inventory of the same name. The very same file always owns
+        # the site. A file in another checkout owns the site only if it keeps one of the host names.
         return loses_all_names and _is_another_file(Path(deployed.path), inventory)
     if _is_another_file(_project_of(inventory) / deployed.name, inventory):
-        # The recorded inventory is another file of this project, so apply the strictest rule.
+        # The site was deployed from another inventory that still exists in this repository. Treat
+        # the site as a different site if it would lose any host name, port or HTTPS, or if the
+        # app's configuration would change.
         loses_https = running.has_https and not desired.has_https
         loses_address = not (running.names <= desired.names and running.ports <= desired.ports)
         return loses_address or loses_https or has_other_configuration

@@ -19,8 +19,8 @@ final class Description {
     private String server = "";
     private String store = "";
     private String containerCookie = "";
-    // The session cookie of Spring Session, WebFlux or Shiro, if one of them manages the sessions. The value is "" if
-    // the cookie's name is unknown.
+    // The name of the session cookie, if a framework (Spring Session, WebFlux or Shiro) manages the sessions. The
+    // Optional is empty without such a framework. It contains "" if the framework's cookie name is unknown.
     private Optional<String> libraryCookie = Optional.empty();
     private String actuator = "";
     private boolean isReady;
@@ -41,9 +41,10 @@ final class Description {
     }
 
     /**
-     * Records the name of the servlet container's session cookie, unless a name is already known. With Tomcat, the
-     * first call passes the name from Tomcat's configuration, which is more reliable than the name that a later call
-     * gets from the Servlet API.
+     * Records the name of the servlet container's session cookie. The first name recorded wins.
+     *
+     * <p>With Tomcat, this method is called twice. The first name comes from Tomcat's configuration. The second name
+     * comes from the Servlet API, and is less reliable.
      */
     synchronized void setContainerCookie(String name) {
         if (containerCookie.isEmpty()) {

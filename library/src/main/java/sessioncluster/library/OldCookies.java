@@ -10,12 +10,13 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Lets Spring Session find a session that has moved into Redis by the visitor's old Tomcat cookie. It wraps the app's
- * HttpSessionIdResolver, so it works with the cookie names and formats that the app has configured.
+ * Makes Spring Session accept a visitor's old Tomcat cookie, after the visitor's session has moved from Tomcat's memory
+ * into Redis. This class wraps the app's HttpSessionIdResolver, so the cookie names and formats that the app has
+ * configured still work.
  *
- * <p>The old cookie is deliberately not replaced. The Set-Cookie header would go out with whichever response comes
- * next, and a shared cache that stored that response would give the login to other visitors. Checking the app's
- * Cache-Control header would not be enough, because nginx or a CDN may override it.
+ * <p>The visitor deliberately gets no new cookie. The Set-Cookie header would be added to the visitor's next response,
+ * which might be cacheable. A shared cache could then serve the cookie, and with it the login, to other visitors. The
+ * app's Cache-Control header doesn't show which responses are safe, because nginx or a CDN may override that header.
  */
 final class OldCookies implements InvocationHandler {
     private static final String RESOLVER = "org.springframework.session.web.http.HttpSessionIdResolver";
@@ -35,7 +36,10 @@ final class OldCookies implements InvocationHandler {
                 java.lang.reflect.Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, this));
     }
 
-    /** Stores the IDs from old cookies in a request attribute. Redis is queried only if the app uses the session. */
+    /**
+     * Stores the session IDs from the request's old cookies in a request attribute. `invoke` looks the IDs up later, so
+     * a request that doesn't use its session causes no Redis query.
+     */
     void note(Request request) {
         List<String> ids = movedIds(request);
         if (!ids.isEmpty()) {
@@ -77,10 +81,13 @@ final class OldCookies implements InvocationHandler {
         }
 
         /**
-         * Returns the IDs that Spring Session should look up. `own` has the IDs from Spring Session's cookie. If one of
-         * those sessions exists, `own` is returned, because that session is newer than the moved session. Otherwise
-         * only the moved session's ID is returned, if Redis has that session. Appending the ID to `own` would not work,
-         * because Spring Session may set a new cookie if the first ID in the list isn't the one that it finds.
+         * Returns the IDs that Spring Session should look up. `own` has the IDs from Spring Session's cookie.
+         *
+         * <p>A session in `own` takes precedence, because it is newer than the moved session. So the moved session's ID
+         * is returned only if Redis has the moved session and none of the sessions in `own`.
+         *
+         * <p>The moved ID replaces `own` instead of being appended. If the session that Spring Session finds isn't
+         * first in the list, Spring Session may set a new cookie, which this class must avoid.
          */
         synchronized List<String> idsInPlaceOf(List<String> own) {
             if (chosen == null) {

@@ -3,7 +3,10 @@ package sessioncluster.library;
 import java.util.Optional;
 import org.apache.catalina.session.StandardSession;
 
-/** The part of an inspection that tells whether the app would work with its sessions in Redis. */
+/**
+ * Checks whether a sample of the in-memory sessions could be stored in Redis, and estimates the size of all sessions.
+ * Inspection uses this class before the sessions move into Redis.
+ */
 final class RedisFit {
     private final AppCode code;
     private Optional<Obstacle> obstacle = Optional.empty();
@@ -15,8 +18,10 @@ final class RedisFit {
     }
 
     /**
-     * Adds the session's serialized size to the total, and checks that Redis could store the session intact. No request
-     * may be using the session, and `packing` (the serialized session) must have found no Obstacle.
+     * Adds the session's serialized size to the total, and checks that Redis could store the session intact.
+     *
+     * <p>`packing` is the result of serializing the session. The caller must ensure that this serialization has
+     * succeeded, and that no request is using the session.
      */
     void add(StandardSession session, Packing packing) {
         sessions++;
@@ -29,8 +34,11 @@ final class RedisFit {
     }
 
     /**
-     * Returns the result lines "kilobytes N", extrapolated to `all` sessions, and "unfit REASON" if a session can't
-     * move into Redis. `ofAnyMove` is a reason why a session can't leave this JVM at all, and takes precedence.
+     * Returns the lines for the report. "kilobytes N" is the size of the sample, extrapolated to `all` sessions. "unfit
+     * REASON" follows if a session can't move into Redis.
+     *
+     * <p>`ofAnyMove` is a problem, found by the caller, that prevents a session from leaving this JVM at all. If
+     * present, that problem is reported instead of any problem specific to Redis.
      */
     String lines(int all, Optional<Obstacle> ofAnyMove) {
         return "kilobytes " + (sessions == 0 ? 0 : bytes * all / sessions / 1024) + "\n"

@@ -46,8 +46,10 @@ class SessionOutput extends ObjectOutputStream {
     }
 
     /**
-     * Appends the list of the Skipped fields found since the last call, and returns that list. SessionInput uses the
-     * list to restore references to singletons, and to check that the app has restored the other fields.
+     * Writes the Skipped fields found since the last call to the stream, and returns them.
+     *
+     * <p>If such a field referred to a singleton, SessionInput sets the field again. For any other field, SessionInput
+     * checks that the app's own code has restored a value during deserialization.
      */
     List<Skipped> writeSkipped() throws IOException {
         List<Skipped> written = skipped;
@@ -85,8 +87,8 @@ class SessionOutput extends ObjectOutputStream {
     }
 
     /**
-     * Writes the names of all fields of an app class, so that the release that reads the stream can tell which fields
-     * it has added. Java's class descriptor isn't enough, because it omits transient fields.
+     * Writes the names of all fields of an app class. The next release compares these names with its own version of the
+     * class, to find newly added fields. Java's class descriptor isn't enough, because it omits transient fields.
      */
     @Override
     protected void annotateClass(Class<?> type) throws IOException {

@@ -36,8 +36,9 @@ final class Visitors {
     private final Map<Session, Travel> tests = new ConcurrentHashMap<>();
 
     /**
-     * Marks the request's session as a test session if the request has the test header. Only a new session is marked,
-     * so that the header can't cause a real visitor's session to be dropped.
+     * Marks the request's session as a test session if the session is new and the request has the test header. An
+     * existing session is never marked, because it may belong to a real visitor, and test sessions are dropped at
+     * shutdown.
      */
     void noteIfTest(Request request) {
         Session session = request.getHeader(TEST_HEADER) == null ? null : request.getSessionInternal(false);
@@ -101,7 +102,10 @@ final class Visitors {
         }
     }
 
-    /** Returns the number of real sessions plus open requests. An open request counts because it may be a login. */
+    /**
+     * Returns the number of real sessions plus open requests. Open requests are included because each may be about to
+     * create a session, for example by logging in.
+     */
     long count(Manager manager) {
         return openRequests.sum() + Math.max(0, manager.getActiveSessions() - tests.size());
     }
