@@ -21,7 +21,7 @@ FEWEST_ERRORS, LEAST_SHARE = 3, 0.03
 # Decides when an outage is over. The number of successes since the last error, multiplied by the
 # error rate during the outage, must reach this value. For example, an outage in which half of the
 # requests failed is over after 20 consecutive successes.
-MISSING_ERRORS = 10
+RECOVERY_THRESHOLD = 10
 # Just after an outage begins, the share of failed requests is still below LEAST_SHARE. So also
 # report BURST errors within the last LAST_REQUESTS requests, or BURST consecutive errors of one
 # page.
@@ -90,7 +90,7 @@ def _many_errors(requests: Sequence[LoggedRequest]) -> Iterator[str]:
     failed = [number for number, each in enumerate(requests, 1) if each.status >= ABANDONED]
     if len(failed) < FEWEST_ERRORS:
         return
-    if (total - failed[-1]) * len(failed) / (failed[-1] - failed[0] + 1) >= MISSING_ERRORS:
+    if (total - failed[-1]) * len(failed) / (failed[-1] - failed[0] + 1) >= RECOVERY_THRESHOLD:
         return
     if len(failed) >= LEAST_SHARE * total:
         yield f"errors {len(failed)} {total}"

@@ -112,13 +112,13 @@ def _abandoned_locks(run: LockedRun) -> dict[str, str]:
 
 
 @cache
-def _waiting_of(run: LockedRun) -> LockTimeout:
+def _lock_timeout_of(run: LockedRun) -> LockTimeout:
     return LockTimeout(run.lock_wait)
 
 
 @once
 def _wait_before_plan(run: LockedRun) -> None:
-    wait_until_free(run, _waiting_of(run))
+    wait_until_free(run, _lock_timeout_of(run))
 
 
 @cache
@@ -126,9 +126,12 @@ def _lock_acquirer_of(run: LockedRun) -> LockAcquirer:
     holding = _held_locks_of(run)
     # If the user has confirmed a plan, fail at once instead of waiting for the lock. The run that
     # holds the lock could change the hosts, and so invalidate the confirmed plan.
-    asked = run.inventory.state.should_check_for_changes()
+    was_confirmed = run.inventory.state.should_check_for_changes()
     return LockAcquirer(
-        run, holding, LockTimeout(0) if asked else _waiting_of(run), _abandoned_locks(run)
+        run,
+        holding,
+        LockTimeout(0) if was_confirmed else _lock_timeout_of(run),
+        _abandoned_locks(run),
     )
 
 
@@ -187,7 +190,7 @@ def take(run: LockedRun, member: Member) -> None:
         _wait_before_plan(run)
     found = run.found_lock(member)
     if found.holder:
-        reason = refusal(found.holder, _waiting_of(run).timed_out_after)
+        reason = refusal(found.holder, _lock_timeout_of(run).timed_out_after)
         raise RefusedError(f"{member.name}: {reason}")
     _abandoned_locks(run)[member.name] = found.lock.id if found.lock else ""
     take_lock(run, member)

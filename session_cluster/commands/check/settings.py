@@ -54,18 +54,18 @@ def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
         return build_cluster(read_inventory(inventory, data))
     artifact = _artifact(jar or "")
     profiles = own_profiles(artifact)
-    places = {
+    url_properties = {
         name: value for name, value in packaged_url_properties(artifact).items() if is_fixed(value)
     }
-    own = {
+    host_data = {
         "spring_profiles": profiles if profiles and is_fixed(profiles) else None,
-        "spring_properties": places,
+        "spring_properties": url_properties,
         "tls": "self_signed",
         "server_names": [SITE_NAME],
     }
     with TemporaryDirectory() as folder:
         file = Path(folder, "check.py")
-        file.write_text(f"lb = app = redis = [{('192.0.2.1', own)!r}]\n", encoding="utf-8")
+        file.write_text(f"lb = app = redis = [{('192.0.2.1', host_data)!r}]\n", encoding="utf-8")
         return build_cluster(read_inventory(str(file), data))
 
 
@@ -76,8 +76,8 @@ def checked_site(jar: str | None, inventory: str, data: Sequence[str], allows: b
     database, the site is also read without the --data options that can override a database URL.
     `allows` is true if the user passed --allow-database.
     """
-    checked, others = _read_site(jar, inventory, data), _without_app_overrides(data)
-    site = checked if others == [*data] else _read_site(jar, inventory, others)
+    checked, site_data = _read_site(jar, inventory, data), _without_app_overrides(data)
+    site = checked if site_data == [*data] else _read_site(jar, inventory, site_data)
     safe = safe_settings(site.settings, checked.settings, bool(inventory), allows)
     return replace(checked, settings=safe)
 

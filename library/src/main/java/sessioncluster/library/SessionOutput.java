@@ -105,8 +105,8 @@ class SessionOutput extends ObjectOutputStream {
         Singletons.Name name = singletons.nameOf(value, code.shapeOf(value.getClass()));
         // Record a reference to a singleton in any class, because SessionInput can restore it. Record other values only
         // for the app's classes. Third-party classes are assumed to restore their skipped fields themselves.
-        boolean isApps = Modifier.isTransient(field.getModifiers()) ? code.isOwn(field.getDeclaringClass()) : shape.isOwn;
-        if (name != null || isApps) {
+        boolean isAppField = Modifier.isTransient(field.getModifiers()) ? code.isOwn(field.getDeclaringClass()) : shape.isOwn;
+        if (name != null || isAppField) {
             skipped.add(new Skipped(owner, field, name));
         }
     }
