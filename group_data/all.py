@@ -10,9 +10,9 @@ from roles.engine.ssh.transport import nodelay_transport
 
 # Where sessions are stored. "clustered": round robin, sessions in Redis. "sticky": nginx ip_hash,
 # sessions in each server's memory. "local": round robin with sessions in memory, so visitors lose
-# their sessions. "local" exists only for comparison, and requires allow_session_loss = True. That
-# setting also lets the `drain` command stop JVMs that still have sessions, and lets a command
-# continue if a test visitor loses its session.
+# their sessions. "local" exists only for comparison, and requires allow_session_loss = True. With
+# any profile, allow_session_loss lets the `drain` command stop JVMs that still have sessions. It
+# also lets a command continue if a test visitor loses its session.
 session_profile = "clustered"
 allow_session_loss = False
 
@@ -66,26 +66,29 @@ upload_limit_mb = 10
 
 # The scripted requests with which a test visitor gets a session, in health checks and in
 # `session-cluster verify`. The last step checks that the session still exists, and is repeated on
-# every server. With [], the visitor only requests the start page, and checks that any session
-# cookie stays the same. On the kit's sample app, [] uploads a picture instead. See docs/journey.md
-# for examples with a login and a cart.
+# every server. With [], the visitor only requests the start page. If that page sets a session
+# cookie, the visitor checks that the cookie keeps its value. On the kit's sample app, [] makes the
+# visitor upload a picture instead. See docs/journey.md for examples with a login and a cart.
 journey: list[dict[str, object]] = []
 
-# The name of the session cookie, in case several of the site's cookies could be the session cookie;
-# "" detects the name.
+# The name of the session cookie. With "", the kit detects the name. Set the name if the site has
+# several cookies that look like session cookies.
 session_cookie = ""
 
-# Written by `session-cluster init --adopt` to take over (adopt) a hand-made site: the old app's
-# upstream addresses, such as ["127.0.0.1:8080"], and the nginx files that nginx_site replaces. The
-# first deploy replaces the app and the files, but keeps both for a rollback (docs/moving-in.md).
+# The parts of a hand-made site that the kit takes over (adopts). `session-cluster init --adopt`
+# writes both settings. adopt_apps lists the old app's upstream addresses, such as
+# ["127.0.0.1:8080"]. adopt_nginx lists the old nginx files, which the file in the nginx_site
+# setting replaces. The first deploy replaces the old app and the old files, but keeps both for a
+# rollback (docs/moving-in.md).
 adopt_apps: list[str] = []
 adopt_nginx: list[str] = []
 
-# Only for hand-made sites that a previous kit version took over; otherwise use app_user. Folders of
-# the old app that the new app may use too: {"/home/ubuntu/shop/uploads": "uploads"}. Each folder
-# appears under the given name in the app's working directory. "." makes the folder the working
-# directory, and "" only grants access. The folders keep their owner, and get an ACL for the app's
-# user.
+# Folders of a hand-made site's old app that the new app may use too. This setting is only for sites
+# that a previous kit version took over. For other sites, set app_user to the old app's user. Each
+# key is a folder, and its value is the name under which the folder appears in the app's working
+# directory: {"/home/ubuntu/shop/uploads": "uploads"}. The value "." makes the folder itself the
+# working directory, and "" only grants access. The folders keep their owner, and get an ACL for the
+# app's user.
 adopt_folders: dict[str, str] = {}
 
 # A disposable database that the app uses during `session-cluster check`, and may migrate and fill:
@@ -184,8 +187,9 @@ firewall_open: dict[str, list[str]] = {}
 ssh_allow: list[str] = []
 
 # SSH host keys must be known in advance. Run `session-cluster host-keys INVENTORY` once: it shows
-# each key's fingerprint for you to verify, and adds the keys to ssh_known_hosts_file. If your
-# project isn't a clone of the kit's repository, that setting defaults to "known_hosts".
+# each key's fingerprint for you to verify, and adds the keys to ssh_known_hosts_file. Outside a
+# clone of the kit's repository, the default file is "known_hosts", unless inventory/known_hosts
+# exists.
 ssh_strict_host_key_checking = "yes"
 ssh_known_hosts_file = "inventory/known_hosts"
 

@@ -3,11 +3,12 @@
 These rules of dev-sec's ssh-baseline and linux-baseline are omitted on purpose:
 
 - sshd-01 to 03 (algorithm lists): OpenSSH's defaults are maintained, but fixed lists get outdated.
-- sshd-06 (PermitRootLogin): the rule would weaken hosts that have `no`, and root can't log in with
-  a password anyway.
+- sshd-06 (PermitRootLogin): the rule allows root to log in with a key, which would weaken a host
+  that has `PermitRootLogin no`. The baseline already disables password logins for all users.
 - sshd-07 to 09, 14 (port, addresses, host keys): the values are specific to each host.
-- sshd-19 to 21 (fewer tries, sessions and connections): an SSH agent with three keys already uses
-  two tries, and lower connection limits make it easier to block other users.
+- sshd-19 to 21 (fewer tries, sessions and connections): each key that an SSH agent offers counts as
+  a try, so a user with three keys could be locked out. Lower connection limits also make it easier
+  for an attacker to use up all connections.
 - sshd-35 to 37 (keepalive): the right values depend on the network.
 - sshd-39 (no TCP forwarding): the health checks and bastions use TCP forwarding.
 - sysctl-01, 19 (no IP forwarding): containers need IP forwarding.

@@ -45,7 +45,8 @@ SlotAction = Callable[[Actions], None]
 # undoes a failed deploy.
 RevisionChangeKind = Literal["deploy", "rollback", "restore"]
 # The actions that move sessions or prepare a move. If such an action fails, the slots keep serving
-# as before, so the failure is reported as a refusal (`Problem.is_refusal`).
+# as before. The failure is marked with `Problem.is_refusal`, which tells the rollout that the
+# sessions have not moved but that the server still works.
 REFUSABLE = (
     Actions.offer,
     Actions.share,
@@ -54,8 +55,8 @@ REFUSABLE = (
     Actions.assign,
     Actions.move_out,
 )
-# How many times a JVM reads or writes all its sessions in each action. Each time adds
-# HANDOVER_SECONDS to the action's timeout.
+# The number of phases in each action that transfers sessions. In one phase, a JVM reads or writes
+# all its sessions. The action's timeout grows by HANDOVER_SECONDS per phase.
 HANDOVER_PHASES: dict[SlotAction, int] = {
     Actions.offer: 3,
     Actions.share: 1,
@@ -81,8 +82,10 @@ class SlotController:
     ) -> Problem | None:
         """Run an action on a slot; return a Problem if the action fails.
 
-        With `can_drain`, "start", "accept" and "stop" fail instead of ending sessions. `id_lines`
-        lists the sessions to move out of Redis.
+        `can_drain` means that the rollout has a fallback: the old JVM can keep serving its
+        sessions. The actions "start", "accept" and "stop" then fail rather than lose sessions.
+
+        `id_lines` lists the IDs of the sessions to move out of Redis.
         """
         name, before = action.__name__, self._facts_of(slot)
         result = self._run(action, slot, can_drain=can_drain, id_lines=id_lines)
@@ -194,8 +197,10 @@ class SlotController:
     def _restores_old_redis(self, slot: Slot) -> bool:
         """Return whether a restored revision keeps its sessions outside the configured Redis.
 
-        A `sticky` deploy may name a new Redis for the app's caches. If that deploy fails, the
-        `clustered` revision must be restored with its original Redis address and password.
+        For example, a deploy switches from `clustered` to `sticky`, and also configures a different
+        Redis for the app's caches. The deploy fails, so the `clustered` revision is restored. That
+        revision's sessions are still in the old Redis, so the revision must keep the old address
+        and password.
         """
         if self.how != "restore" or self.decision.profile.in_redis:
             return False
@@ -255,7 +260,8 @@ def described(server: str, store: str, locations: Sequence[str]) -> str:
 
 def surprises(profile: Profile, store: str, unplanned: Sequence[Migration]) -> Iterator[str]:
     """Yield a warning for each way in which the app differs from the plan's assumptions."""
-    # Warn only about "memory": other session stores, such as Shiro's, may also use Redis.
+    # Warn only if the app reports the store "memory". An app with another session store, such as
+    # Apache Shiro's, may keep its sessions in Redis without using Spring Session.
     if profile.in_redis and store == "memory":
         yield (
             "the app keeps its sessions in memory, not in Redis: if visitors have one, add Spring "

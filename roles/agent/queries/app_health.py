@@ -39,9 +39,12 @@ def main(machine: Machine, layout: Layout, pages: HealthUrls) -> None:
 def _has_visitors(files: Files, slot: HostSlot) -> bool:
     if slot.state != "draining":
         return slot.state == "active"
-    # A standby slot gets no requests, because the active slot serves the same sessions from Redis.
-    # A suspended slot is in the middle of a restart. For a draining slot that is no fault, because
-    # the host routinely restarts such a slot when its drain time (the `linger` setting) ends.
+    # Skip a draining slot that is on standby. Such a slot gets no requests, because the active slot
+    # serves the same sessions from Redis.
+    #
+    # Also skip a draining slot that is suspended, which means that it is restarting. The host
+    # routinely restarts a slot at the end of its drain time (the `linger` setting), so a failed
+    # health check would be a false alarm.
     return not is_standby(files, slot) and not is_suspended(files, slot)
 
 

@@ -10,10 +10,11 @@ from roles.agent.machine.files import Files, as_text
 from roles.agent.slots.slot import HostSlot
 
 MOST_BYTES = 8192
-# The capabilities that a JVM can report. "takes" means that the JVM can store another JVM's
-# sessions in Redis. "exports" means that it can pass sessions from Redis to another JVM, and
-# "imports" that it can receive such sessions into its memory. "memoryonly" means that the JAR lacks
-# Spring Session for Redis.
+# The flags that a JVM can report:
+# - "takes": the JVM can store another JVM's sessions in Redis.
+# - "exports": the JVM can pass sessions from Redis to another JVM.
+# - "imports": the JVM can load exported sessions into its memory.
+# - "memoryonly": the app's JAR lacks Spring Session for Redis.
 Flag = Literal["takes", "exports", "imports", "memoryonly"]
 # The accepted names for the session cookie. The name is inserted into nginx's configuration, where
 # other characters could inject syntax.

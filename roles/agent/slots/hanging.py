@@ -23,14 +23,15 @@ WAITING_SECONDS, REST_SECONDS = 3, 3
 # JVM doesn't seem hung just because the hypervisor has paused the whole host. A JVM that still uses
 # the CPU gets PROBES_IF_BUSY probes, to allow for a long garbage collection or heap dump.
 LEAST_PROBES, PROBES_IF_BUSY = 3, 24
-# A JVM counts as stuck if none of its requests has made progress for this long. The longer limit
-# applies if a request's thread is in a wait that will time out, or if a restart could lose
-# sessions.
+# A JVM counts as stuck if none of its requests has made progress for STUCK_SECONDS.
+# LONG_STUCK_SECONDS applies instead if a restart could lose sessions. It also applies if a
+# request's thread is waiting with a timeout, because that wait will end by itself.
 STUCK_SECONDS, LONG_STUCK_SECONDS = 8, 60
 DUMP_SECONDS = 2
-# Don't probe this close to the end of a JVM's drain time (the `linger` setting). At that time the
-# supervisor has only a few seconds to restart the JVM with the active release, and a blocking probe
-# could make the supervisor miss them.
+# The watchdog pauses for this many seconds before and after the end of a JVM's drain time (the
+# `linger` setting). When the drain time ends, the supervisor must restart the draining JVM with the
+# active release within a few seconds. A probe blocks the supervisor, which could then miss that
+# deadline.
 BEFORE_LINGER_SECONDS = 10
 FROZEN = "frozen"
 
@@ -137,8 +138,9 @@ class Watchdog:
         with try_step_lock(machine, self._layout.state) as is_free:
             if machine.systemd.main_process(slot.unit) != process:
                 return
-            # During a deploy, just kill the JVM instead of restarting it with its sessions saved.
-            # The deploy can handle a crash, but doesn't expect the supervisor to restart a JVM.
+            # A restart that saves the sessions is allowed only while no deploy is in progress. A
+            # deploy doesn't expect the supervisor to restart a JVM, but it can handle a crash. So
+            # during a deploy, the JVM is killed instead.
             is_alone = is_free and not has_live_run(machine, self._layout.lock_file)
             if has_sessions and can_save and is_alone:
                 self._supervisor.restart(slot, "it has hung")

@@ -1,8 +1,10 @@
 """Preserves in-memory sessions across the restart of a slot (the blue or green JVM).
 
+The file with the serialized sessions goes through three names:
+
 SESSIONS.ser   written by the JVM at shutdown, and deleted by the next JVM after loading
 saved.ser      SESSIONS.ser renamed, and kept for a rollback until the restart has ended
-next.ser       a hard link to saved.ser, which the unit renames to SESSIONS.ser at the start
+next.ser       a hard link to saved.ser, which systemd renames to SESSIONS.ser for the next JVM
 
 The app can write to the folder of these files. So this code, which runs as root, only renames,
 links and deletes them, and never follows a symbolic link.
@@ -38,8 +40,9 @@ def stop_and_save(machine: Machine, slot: HostSlot) -> None:
     if count := numbers_in(read_report(files, f"{folder}/SESSIONS.count")):
         saved, damaged = count.get("saved", 0), count.get("damaged", 0)
     elif before.real is not None:
-        # The JVM wrote no count, so estimate it. The JVM was killed, has saving turned off, or was
-        # started by a previous kit version.
+        # SESSIONS.count is missing, so estimate the numbers from the sessions counted before the
+        # stop and from the JVM's log. The file is missing if the JVM was killed, had session saving
+        # turned off, or was started by a previous kit version.
         dropped = re.findall(DROPPED, "\n".join(machine.systemd.log(slot.unit, began)))
         saved, damaged = before.real, max(before.unsaveable or 0, len(set(dropped)))
     else:
@@ -48,7 +51,10 @@ def stop_and_save(machine: Machine, slot: HostSlot) -> None:
 
 
 def offer_saved(machine: Machine, slot: HostSlot, are_own: bool) -> None:
-    """Let the next JVM load the saved sessions, if they are recent and meant for it (`are_own`)."""
+    """Let the next JVM load the saved sessions, unless they are too old.
+
+    `are_own` tells whether the sessions were saved for that JVM. If not, the JVM gets no sessions.
+    """
     _delete(machine.files, slot, "next.ser")
     saved = f"{slot.sessions_folder}/saved.ser"
     status = machine.files.status(saved, follow_link=False)

@@ -1,4 +1,4 @@
-"""Rates the risk of each kind of SQL statement in a migration to the running release.
+"""Rates the risk that a migration's SQL statements break the running release.
 
 Statements are classified by their first words, because sqlglot can't parse many statements that
 migrations use. sqlglot is used only where the details of a statement matter.
@@ -43,8 +43,9 @@ ALTER_TABLE = _pattern(rf"ALTER (?:IGNORE |ONLINE )?TABLE {TARGET} ?(?P<actions>
 UNIQUE_INDEX = _pattern(rf"CREATE UNIQUE INDEX .*?\bON {TARGET} ?(?:USING \w+ ?)?(?P<columns>\(.*)")
 RENAME = _pattern(rf"(?:RENAME TABLES? )?(?P<name>{NAME}) TO (?P<new>{NAME})")
 TRUNCATE = _pattern(r"TRUNCATE (?:TABLE )?(?P<names>.+)")
-# Each rule is a pattern, a risk and a reason. The first matching rule applies. Its risk is ignored
-# if the pattern's `name` group is an object that the pending migrations have created.
+# Each rule is a pattern, a risk and a reason. The first matching rule applies. The pattern's `name`
+# group captures the affected object. If a pending migration has created that object, the risk is
+# ignored, because the running release can't be using the object.
 RULES: tuple[tuple[str, Risk, str], ...] = (
     (rf"INSERT (?:IGNORE )?(?:INTO )?{TARGET}.*\b(?:DO|KEY) UPDATE\b", "unknown", ROWS),
     (rf"(?:REPLACE|MERGE|INSERT OR REPLACE|INSERT OVERWRITE) (?:INTO )?{TARGET}", "unknown", ROWS),
@@ -106,16 +107,18 @@ def apply_script(batch: Batch, migration: Migration) -> None:
     script = migration.text
     mysql, batch.last_query = is_mysql(script, migration.vendor), ""
     if PLACEHOLDER.search(script):
-        # An unresolved ${placeholder} could name any existing object. So stop assuming that an
-        # object is new just because no applied migration mentions its name.
+        # The analysis normally assumes that an object doesn't exist if no applied migration
+        # mentions its name. Turn that assumption off, because an unresolved ${placeholder} could
+        # stand for the name of any existing object.
         batch.history.distrust()
     if "\\'" in script and CHANGES_ESCAPES.search(script):
         batch.report("unknown", "changes how strings are read")
     has_switched = False
     for statement, switch in statements_and_switches(placeholders_as_names(script), mysql):
         if migration.has_own_schema or batch.history.schema != DEFAULT_SCHEMA:
-            # Outside the default schema, public.loan and loan are different tables, but `plain`
-            # would normalise both to loan. Double the prefix, so that one "public." remains.
+            # The current schema is not `public`, so "public.loan" and "loan" are different tables.
+            # `plain` later strips one "public." from each name, which would make the two names
+            # equal. Double the prefix to keep them distinct.
             statement = PUBLIC.sub("public.public.", statement)
         _apply(batch, statement, mysql)
         if switch is not None:
@@ -123,7 +126,8 @@ def apply_script(batch: Batch, migration: Migration) -> None:
             batch.switch_schema(UNKNOWN_SCHEMA if leaves_own_schema else switch)
             has_switched = True
     if has_switched and batch.history.schema != DEFAULT_SCHEMA:
-        # Whether the next migration inherits the schema depends on the tool and the database.
+        # The migration ends outside the default schema. The next migration may or may not inherit
+        # that schema, depending on the tool and the database. So treat the schema as unknown.
         batch.switch_schema(UNKNOWN_SCHEMA)
 
 
@@ -166,8 +170,10 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
 def _identity(name: str, kind: str) -> str:
     """Return the key under which the batch tracks an object.
 
-    Routines and views get a prefix, so that they aren't mistaken for new tables. A new routine may
-    have the name of an existing table, and writing to a new view changes an existing table's rows.
+    The batch ignores risks to newly created objects. The keys of routines and views get a prefix,
+    so that two kinds of risk are still reported. First, a statement may change an existing table
+    that has the same name as a new routine. Second, a statement may write to a new view, and so
+    change the rows of an existing table.
     """
     if kind.upper() in ROUTINES:
         return f"routine {name}"
@@ -181,8 +187,9 @@ def _drop_or_empty(batch: Batch, found: re.Match[str], verb: str) -> None:
         name = plain(target["name"]) if target else "something"
         if found.groupdict().get("perhaps") and _is_absent(batch, name, kind):
             batch.cleared.add(name)
-        # The pending migrations may have created only a new overload of a routine. A DROP with a
-        # parameter list may then target an older overload, which the running release uses.
+        # Dropping an object that a pending migration has created is normally harmless. But a new
+        # routine may be an overload of an old routine, and the DROP's parameter list may select the
+        # old routine. An empty `about` makes the batch report the risk in any case.
         is_overloaded = kind in ROUTINES and "(" in part and batch.history.mentions(name)
         about = "" if is_overloaded or kind in CONTAINERS else _identity(name, kind)
         batch.report("breaking", f"{'drops' if verb == 'DROP' else 'empties'} {name}", about)
@@ -191,9 +198,9 @@ def _drop_or_empty(batch: Batch, found: re.Match[str], verb: str) -> None:
 
 
 def _is_absent(batch: Batch, name: str, kind: str) -> bool:
-    # An object of these kinds is assumed not to exist if no applied migration names it. That would
-    # be wrong for other kinds: schemas, extensions and the sequences of serial columns can exist
-    # although no migration names them.
+    # An object of the following kinds is assumed not to exist if no applied migration mentions its
+    # name. Other kinds of object can exist without being mentioned. Examples are schemas,
+    # extensions and the sequences of serial columns.
     is_named = kind.upper() in (
         "TABLE",
         "VIEW",
@@ -208,8 +215,8 @@ def _is_absent(batch: Batch, name: str, kind: str) -> bool:
 def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
     name, kind = plain(found["name"]), found["kind"].upper()
     if kind in CONTAINERS:
-        # Don't record the name as new, which would hide risks to an existing table of the same
-        # name.
+        # Don't record a schema, database or extension as new. The batch ignores risks to new names,
+        # so it would also ignore risks to an existing table with the same name.
         return
     identity = _identity(name, kind)
     if TEMPORARY.match(found.string) and not batch.history.lacks(name):

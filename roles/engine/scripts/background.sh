@@ -10,5 +10,6 @@ replace_service() {
 }
 
 wait_for_other_runs "$state" "$busy_timeout"
-# Retry, because systemd reserves the name of a stopped service as long as other units refer to it.
+# Retry, because systemd-run fails while the name of the service is still in use. systemd keeps the stopped service
+# loaded under that name as long as other units refer to the service.
 await 20 replace_service || { cat "$work/error" >&2 && exit 1; }

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Installs keepalived's files (`file_lines`) and removes the addresses in `left`. The host reverts the change unless
-# the deploy confirms it within trial_seconds.
+# Installs keepalived's files (`file_lines`), and removes the configuration of the virtual IPs that no site uses any
+# more (`left`). The host reverts the change unless the deploy confirms it within trial_seconds.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . virtual_ip/scripts/parts/keepalived.sh

@@ -27,15 +27,17 @@ class ProxyTarget:
 def target_of(proxy_pass: Directive) -> ProxyTarget | None:
     """Return the destination of a proxy_pass.
 
-    Returns None if the destination depends on the request, or can't be written without variables.
+    Variables with a constant value are expanded. Returns None if the host depends on the request,
+    or if nginx would treat the expanded URL differently from the original URL.
     """
     url = proxy_pass.value
     for _ in range(DEEPEST_VARIABLE):
         if (found := URL.fullmatch(url)) and not found[2].endswith((":", ".", "-", "_")):
             target = ProxyTarget(*found.groups())
-            # `proxy_pass http://$backend/shop/` replaces the whole request path with /shop/. With a
-            # literal host, nginx would replace only the location's prefix. So such a URL can't be
-            # written without the variable.
+            # Reject a URL such as http://$backend/shop/, which has a variable host and a fixed
+            # path. Because of the variable, nginx replaces the whole request path with /shop/. With
+            # the variable expanded, nginx would replace only the location's prefix, so the app
+            # would get different paths.
             has_fixed_path = url != proxy_pass.value and target.rest and "$" not in target.rest
             return None if has_fixed_path else target
         url = VARIABLE.sub(lambda name: _constant(proxy_pass, name), url, count=1)

@@ -1,7 +1,8 @@
 """Calls the firewall role with the connections that each host's roles need.
 
-`allow_new_hosts` allows new connections before the rollout, and `block_other_hosts` blocks all
-other connections afterwards.
+The firewall changes in two steps. Before the rollout, `allow_new_hosts` adds rules for the
+connections that the new configuration needs. After the rollout, `block_other_hosts` blocks every
+connection that the new configuration doesn't need.
 """
 
 from contextlib import suppress
@@ -42,10 +43,11 @@ def block_other_hosts(run: Run, member: Member) -> None:
 
 
 def _still_needs_second_port(run: Run, member: Member) -> bool:
-    """Return whether a draining JVM is still running, although the setting restarts is "in_place".
+    """Return whether a draining JVM keeps the firewall from closing the second app port.
 
-    With "in_place", the firewall closes the second app port. But an earlier blue-green deploy may
-    have left two JVMs running, which need both ports.
+    With the setting restarts = "in_place", a server runs one JVM, so the firewall normally closes
+    the second app port. But a JVM from an earlier blue-green deploy may still be draining. Both
+    ports must remain open until that JVM stops.
     """
 
     def is_draining() -> bool:
@@ -60,10 +62,11 @@ def _still_needs_second_port(run: Run, member: Member) -> bool:
 
 
 def _draining_slot_needs_redis(run: Run, member: Member) -> bool:
-    """Return whether only a draining JVM still needs the Redis on this host.
+    """Return whether a draining JVM uses this host's Redis, which the settings no longer need.
 
-    This happens after a change to `sticky`, while old JVMs still have sessions in Redis. The host
-    may even have left the inventory group `redis`, and remain in another group.
+    This happens after a change to the `sticky` profile, while old JVMs still have sessions in
+    Redis. The check also covers a host that has been removed from the inventory group `redis` but
+    is still in another group.
     """
 
     def has_such_slot(server: Member) -> bool:

@@ -98,7 +98,8 @@ def write_files(site: NewSite, inventory: Path) -> None:
 def write_draft(site: NewSite, inventory: Path) -> Path:
     """Write the files with placeholder addresses, and return the inventory's path.
 
-    The hosts' real addresses aren't known yet. Nothing connects to the placeholders.
+    The draft lets `init` load and validate the inventory before the hosts' real addresses are
+    known. Nothing connects to the placeholder addresses.
     """
     placeholders = {name: f"2001:db8::{number}" for number, name in enumerate(site.hosts, 1)}
     write_files(site.with_addresses(placeholders), inventory)

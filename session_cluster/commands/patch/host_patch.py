@@ -1,4 +1,7 @@
-"""Patches one host. Other hosts take over a service's traffic only if that service must restart."""
+"""Installs package updates on one host, and restarts its services or reboots it as needed.
+
+Before a service restarts, its traffic fails over to other hosts where possible.
+"""
 
 from collections.abc import Collection, Iterable
 from contextlib import suppress
@@ -72,8 +75,9 @@ class HostPatch:
             service = archive_service(run, facts.release, run.decision.java(member))
             required(run, member, "background", service)
             self.host.log("makes a new class archive in the background")
-        # Check what is still pending. Don't refresh apt's package lists unless the first search
-        # failed, because an update published meanwhile would look like a failed installation.
+        # Check which updates are still pending. Reuse apt's package lists from before the patch.
+        # Fresh lists could contain a newly published update, which would look like a failed
+        # installation. Refresh the lists only if the search before the patch was incomplete.
         after = find_updates(run, member, refreshes=not self.updates.complete)
         after = replace(after, source_errors=after.source_errors or self.updates.source_errors)
         # After an interrupted patch, half-installed packages may have kept apt from listing any
@@ -174,7 +178,8 @@ class HostPatch:
                 return False
             # Reconnect to the other hosts too, because the rebooted host may be their SSH bastion.
             Group().map(lambda each: responds(each) or reconnect(run.host(each)), run.members)
-            # The deploy lock may have expired during a long reboot. Wait for its renewal.
+            # This command's deploy lock is renewed in the background, and may have expired during a
+            # long reboot. Keep retrying until the command holds the lock again.
             return run.lease.lost_on is None
 
         limit = stop_after_delay(seconds)

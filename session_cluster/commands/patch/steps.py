@@ -73,8 +73,9 @@ def _patch_member(state: State, host: Host, run: Run, member: Member) -> bool:
     try:
         if closed := run.settings.window_error(datetime.now(UTC)):
             raise RefusedError(closed)
-        # Cache the revision (the release plus its settings) now, because the audit log needs it
-        # even if this host doesn't come back up.
+        # Read the revision (the release plus its settings) now, so that the value is cached. The
+        # audit log needs the revision at the end of the command, when this host may be unreachable
+        # after a failed reboot.
         _ = run.decision.revision
         after = HostPatch(run, member, plan[member]).patch()
     except RefusedError as error:

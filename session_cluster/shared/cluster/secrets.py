@@ -30,8 +30,9 @@ MIN_MASKED_LENGTH = 8
 # characters.
 NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
 PRIVATE = ("app_env_file", "nginx_site", "tls_key", "redis_tls_key", "backup_private_key")
-# The files in the app_files setting count as private, except for these file types. The app and the
-# browser may both need such a file, so it may also be in static_folder.
+# The file types that may be both in the app_files setting and in static_folder. The app and the
+# browser may both need such a file, for example a logo. All other files in app_files count as
+# private.
 MAY_BE_PUBLIC = re.compile(
     r"(?i)\.(png|jpe?g|gif|svg|webp|ico|pdf|css|html|[ot]tf|woff2?|crt|pub)$"
 )

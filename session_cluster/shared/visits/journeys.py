@@ -34,8 +34,8 @@ class Journeys:
     def of(self, member: Member, revision: str) -> list[list[JourneyStep]]:
         """Return the journeys to try for a revision, with the preferred journey first.
 
-        A second journey is a fallback, for when the first gets an unexpected response other than a
-        5xx.
+        The second journey, if any, is a fallback. The caller tries the fallback if the first
+        journey gets an unexpected response that is not a 5xx error.
         """
         if revision in self._settled:
             return [self._settled[revision]]
@@ -51,10 +51,13 @@ class Journeys:
     def may_have_wrong_journey(self, member: Member, revision: str) -> bool:
         """Return whether the revision is tested first with a journey that may not fit it.
 
-        The configured journey may have been written for a newer release. It is still tried first if
-        the revision has no usable stored journey, or if only the configured journey can detect a
-        lost session. The second case is common, because users often write a journey only after
-        their first deploy.
+        The revision's stored journey is normally tried first, because the configured journey may
+        have been written for a newer release. In two cases, the configured journey comes first, and
+        this method returns True.
+
+        In the first case, the revision has no usable stored journey. In the second case, the
+        configured journey can detect a lost session but the stored journey can't. The second case
+        is common, because users often write a journey only after their first deploy.
         """
         own = self._own_journey(member, revision)
         return own is None or (proves_sessions(self.today) and not proves_sessions(own))
@@ -113,9 +116,10 @@ class Journeys:
 
     def _usable(self, text: str) -> list[JourneyStep]:
         journey = restored(text, self.today)
-        # Allow only the {env:NAME} placeholders that the configured journey also uses. Otherwise a
-        # compromised host could edit its stored journey, so that the test requests send it any
-        # environment variable of the control machine.
+        # Allow only the {env:NAME} placeholders that the configured journey also uses. The
+        # placeholders are filled in from the control machine's environment. A compromised host
+        # could otherwise add a placeholder for any secret to its stored journey, and would then
+        # receive that secret in a test request.
         allowed = variables(self.today)
         if others := [name for name in variables(journey) if name not in allowed]:
             raise UnusableJourneyError(

@@ -33,8 +33,9 @@ record Beans(ConfigurableApplicationContext context) {
     }
 
     /**
-     * Returns a row (name, checksum) for each field of the app's classes. The checksum covers only values that all
-     * visitors share: the value of a static field, or the field's values in singleton beans.
+     * Returns a row (name, checksum) for each field of the app's classes. The `check` command compares the checksums
+     * from two calls to find the fields that have changed. A checksum covers only values that all visitors share: the
+     * value of a static field, or the field's values in singleton beans.
      */
     List<String> fields() {
         Set<Object> beans = singletons();

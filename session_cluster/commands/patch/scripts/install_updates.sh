@@ -27,7 +27,8 @@ apt_get() {
         -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"
 }
 
-# The cached lists of an unreachable source still offer its packages. --fix-missing skips them instead of failing.
+# --fix-missing makes apt skip packages that it cannot download, instead of failing. This happens when a package source
+# is unreachable but its packages are still in the cached package lists.
 # shellcheck disable=SC2086
 update() { apt_get $with_phased $updating --fix-missing $1; }
 

@@ -13,9 +13,9 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Wraps the Redis repository in Spring Session's filter, so that the filter gets each session in a SessionProxy.
  *
- * <p>If a probe (a one-off test request from the kit) creates a session, that session is not saved in Redis. Saving and
- * then deleting it would not do, because the kit counts the sessions in Redis at the same time, and would count it as a
- * visitor. If a probe uses an existing session, that session is read and saved as usual.
+ * <p>This proxy also keeps probes (one-off test requests from the kit) from creating sessions in Redis. The kit may be
+ * counting the sessions in Redis during a probe. It could mistake the probe's session for a visitor's, even if that
+ * session were deleted right afterwards. If a probe uses an existing session, that session is read and saved as usual.
  */
 final class RepositoryProxy implements InvocationHandler {
     // The value of the Session-Cluster-Test header that marks a probe.
@@ -32,8 +32,9 @@ final class RepositoryProxy implements InvocationHandler {
 
     private final Object repository;
     private final IdPrefixes prefixes;
-    // The serializer for detecting changed attributes; null if the app has set Spring Session's `save-mode` itself.
-    // Don't rename this field: session_cluster/commands/check/probe/Store.java reads it by reflection.
+    // Serializes attributes, to detect those that the app has modified without calling setAttribute. The field is null
+    // if the app has set Spring Session's `save-mode` itself, which turns the detection off. Don't rename this field:
+    // session_cluster/commands/check/probe/Store.java reads it by reflection.
     private final AttributeSerializer serializer;
     private final ThreadLocal<WeakReference<Object>> lastSaved = ThreadLocal.withInitial(() -> new WeakReference<>(null));
     // The class of a probe's session. The Redis repositories use other classes, so this class identifies a probe.
@@ -105,8 +106,10 @@ final class RepositoryProxy implements InvocationHandler {
     }
 
     /**
-     * Returns the session with this ID, or null. After a save, the filter reads the session again only to compare its
-     * ID with the cookie, so that call gets the saved session without a query to Redis.
+     * Returns the session with this ID, or null.
+     *
+     * <p>Right after saving a session, Spring Session's filter looks the session up again, only to compare its ID with
+     * the cookie. For that lookup, this method returns the session that was just saved, which avoids a query to Redis.
      */
     private Object findSession(String id) {
         Object saved = lastSaved.get().get();
@@ -138,9 +141,10 @@ final class RepositoryProxy implements InvocationHandler {
         try {
             ReflectionUtils.invokeMethod(save, repository, session);
         } catch (IllegalStateException failure) {
-            // Ignore the failure if the session has ended. Spring Session saves once more after sending the response,
-            // and the visitor may have logged out by then. An exception would make Tomcat close the keep-alive
-            // connection from nginx, and the next request on that connection would get status 502.
+            // Ignore the failure if the session has been invalidated. Spring Session saves the session once more after
+            // sending the response. By then, another request may have logged the visitor out, so the save fails. If the
+            // exception reached Tomcat, Tomcat would close the keep-alive connection from nginx. The next request on
+            // that connection would get status 502.
             if (!INVALIDATED_MESSAGE.equals(failure.getMessage())) {
                 throw failure;
             }
