@@ -50,14 +50,14 @@ def _pieces(jar: Path, kept: Collection[str]) -> Iterator[tuple[int, int, str | 
 
     The SHA-256 is None for a piece that must be uploaded.
     """
-    sent = 0
+    offset = 0
     libraries = _libraries(jar) if kept else ()
     for start, end, checksum in libraries:
         if checksum in kept:
-            yield sent, start, None
+            yield offset, start, None
             yield start, end, checksum
-            sent = end
-    yield sent, jar.stat().st_size, None
+            offset = end
+    yield offset, jar.stat().st_size, None
 
 
 @cache

@@ -161,7 +161,7 @@ class SlotController:
             self._new_revision(action, member),
             CurrentRedisAccess("", "")
             if self._restores_old_redis(slot)
-            else self._current_redis_login(),
+            else self._current_redis_access(),
         )
         stop = stop_seconds(*settings.given_properties)
         timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
@@ -207,7 +207,7 @@ class SlotController:
         store = self.facts(self.cluster.member(slot.server)).session_store_of.get(slot.revision)
         return store is not None and not is_configured_redis(self.cluster, store)
 
-    def _current_redis_login(self) -> CurrentRedisAccess:
+    def _current_redis_access(self) -> CurrentRedisAccess:
         """Return the current Redis password and address, for starting a stored revision."""
         cluster, password, place = self.cluster, self.decision.redis_password(), ""
         if cluster.redis and password is not None and not cluster.settings.redis_address:

@@ -17,8 +17,8 @@ from roles.agent.slots.slot import HostSlot, is_suspended, read_slots
 from roles.agent.slots.supervising import Supervisor
 
 # When a visitor's request has waited WAITING_SECONDS, the watchdog sends the JVM a probe, an HTTP
-# request with a timeout of 4 s. The watchdog checks for waiting requests every REST_SECONDS.
-WAITING_SECONDS, REST_SECONDS = 3, 3
+# request with a timeout of 4 s. The watchdog checks for waiting requests every POLL_SECONDS.
+WAITING_SECONDS, POLL_SECONDS = 3, 3
 # How many probes must fail before a restart. The limit counts probes rather than seconds, so that a
 # JVM doesn't seem hung just because the hypervisor has paused the whole host. A JVM that still uses
 # the CPU gets PROBES_IF_BUSY probes, to allow for a long garbage collection or heap dump.
@@ -59,8 +59,8 @@ def cause_of(silences: list[FailedProbe], has_sessions: bool) -> str:
         return "stopped"
     if threads.get("deadlocked"):
         return "deadlocked"
-    is_patient = has_sessions or threads.get("timed")
-    if threads.get("stuck", 0) >= (LONG_STUCK_SECONDS if is_patient else STUCK_SECONDS):
+    needs_long_limit = has_sessions or threads.get("timed")
+    if threads.get("stuck", 0) >= (LONG_STUCK_SECONDS if needs_long_limit else STUCK_SECONDS):
         return "stuck"
     unchanged = sum(each.threads == threads for each in silences)
     needed = LEAST_PROBES if recent[0].ticks == recent[-1].ticks else PROBES_IF_BUSY
@@ -77,14 +77,14 @@ class Watchdog:
 
     def look(self) -> None:
         files, now = self._machine.files, self._machine.clock.now()
-        if not self._failed_probes and abs(now - self._last_look) < REST_SECONDS:
+        if not self._failed_probes and abs(now - self._last_look) < POLL_SECONDS:
             return
         self._last_look, slots = now, read_slots(files, self._layout)
         if any(abs(slot.record.until - now) < BEFORE_LINGER_SECONDS for slot in slots):
             return
         for slot in slots:
-            is_silent = slot.state != "empty" and self._is_unresponsive(slot)
-            if not is_silent or self._examine(slot):
+            is_unresponsive = slot.state != "empty" and self._is_unresponsive(slot)
+            if not is_unresponsive or self._examine(slot):
                 self._failed_probes.pop(slot.name, None)
                 files.remove(slot.runtime(".suspect"))
 
@@ -141,8 +141,8 @@ class Watchdog:
             # A restart that saves the sessions is allowed only while no deploy is in progress. A
             # deploy doesn't expect the supervisor to restart a JVM, but it can handle a crash. So
             # during a deploy, the JVM is killed instead.
-            is_alone = is_free and not has_live_run(machine, self._layout.lock_file)
-            if has_sessions and can_save and is_alone:
+            no_deploy_is_running = is_free and not has_live_run(machine, self._layout.lock_file)
+            if has_sessions and can_save and no_deploy_is_running:
                 self._supervisor.restart(slot, "it has hung")
                 return
             lost = count_sessions(machine, slot).real if has_sessions else 0

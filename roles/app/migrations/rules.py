@@ -201,7 +201,7 @@ def _is_absent(batch: Batch, name: str, kind: str) -> bool:
     # An object of the following kinds is assumed not to exist if no applied migration mentions its
     # name. Other kinds of object can exist without being mentioned. Examples are schemas,
     # extensions and the sequences of serial columns.
-    is_named = kind.upper() in (
+    is_created_explicitly = kind.upper() in (
         "TABLE",
         "VIEW",
         "MATERIALIZED VIEW",
@@ -209,7 +209,7 @@ def _is_absent(batch: Batch, name: str, kind: str) -> bool:
         "PROCEDURE",
         "TYPE",
     )
-    return is_named and "." not in name and batch.history.lacks(name)
+    return is_created_explicitly and "." not in name and batch.history.lacks(name)
 
 
 def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:

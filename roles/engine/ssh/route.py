@@ -104,12 +104,12 @@ class SshRoute:
 
 def read_route(name: str, data: Mapping[str, Any]) -> SshRoute:
     """Return the route to an inventory's host; raises RefusedError for a broken configuration."""
-    own = data.get("ssh_config_file")
-    file = str(BASE / own) if own else ""
-    if own and not isfile(file):
+    configured_file = data.get("ssh_config_file")
+    file = str(BASE / configured_file) if configured_file else ""
+    if configured_file and not isfile(file):
         raise RefusedError(
-            f"The ssh_config_file of {name}, {own}, is not a file on this machine: correct its "
-            "path."
+            f"The ssh_config_file of {name}, {configured_file}, is not a file on this machine: "
+            "correct its path."
         )
     hostname = str(data.get("ssh_hostname") or name)
     user, port = str(data.get("ssh_user") or ""), str(data.get("ssh_port") or "")
@@ -126,7 +126,7 @@ def _options(name: str, file: str, user: str, port: str) -> Found:
     given = [word for flag, value in flags.items() if value for word in (flag, value)]
     try:
         # No timeout, as in ssh itself, because a `Match exec` may wait for the user to sign in.
-        ended = subprocess.run(
+        result = subprocess.run(
             ["ssh", "-G", *given, "--", name],
             stdin=subprocess.DEVNULL,
             capture_output=True,
@@ -135,13 +135,13 @@ def _options(name: str, file: str, user: str, port: str) -> Found:
     except FileNotFoundError:
         # ssh is not installed. paramiko can still connect to hosts that need no jump host.
         return {"user": [user], "port": [port]}
-    if ended.returncode:
-        error = " ".join(ended.stderr.decode(errors="replace").split())
+    if result.returncode:
+        error = " ".join(result.stderr.decode(errors="replace").split())
         raise RefusedError(
             f"ssh's configuration {file or USER_CONFIGURATION} can't be read for {name} ({error}): "
             f"fix it, then test it with ssh -G {name}."
         )
-    return facts_in(ended.stdout.decode(errors="replace").splitlines())
+    return facts_in(result.stdout.decode(errors="replace").splitlines())
 
 
 def _refuse_jump_cycle(route: SshRoute) -> None:

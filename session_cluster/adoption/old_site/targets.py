@@ -9,7 +9,7 @@ from roles.lb.syntax import Directive
 URL = re.compile(r"(https?)://([^/$]+)(.*)", re.DOTALL)
 VARIABLE = re.compile(r"\$\{(\w+)\}|\$(\w+)")
 # The limit on expansions, because a variable's value may contain further variables.
-DEEPEST_VARIABLE = 5
+MAX_EXPANSIONS = 5
 
 
 @dataclass(frozen=True)
@@ -31,7 +31,7 @@ def target_of(proxy_pass: Directive) -> ProxyTarget | None:
     or if nginx would treat the expanded URL differently from the original URL.
     """
     url = proxy_pass.value
-    for _ in range(DEEPEST_VARIABLE):
+    for _ in range(MAX_EXPANSIONS):
         if (found := URL.fullmatch(url)) and not found[2].endswith((":", ".", "-", "_")):
             target = ProxyTarget(*found.groups())
             # Reject a URL such as http://$backend/shop/, which has a variable host and a fixed
@@ -71,7 +71,7 @@ def possible_urls(proxy_pass: Directive, url: str = "", depth: int = 0) -> Itera
     """
     url = url or proxy_pass.value
     yield url
-    if depth < DEEPEST_VARIABLE and (variable := VARIABLE.search(url)):
+    if depth < MAX_EXPANSIONS and (variable := VARIABLE.search(url)):
         for each in _definitions(proxy_pass, variable[1] or variable[2]):
             for entry in each.children or [each]:
                 filled = url[: variable.start()] + "".join(entry.words[-1:]) + url[variable.end() :]

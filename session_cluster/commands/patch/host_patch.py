@@ -92,11 +92,11 @@ class HostPatch:
         create_test_sessions(run)
         command(run, member, f"touch {run.paths.state}/patching")
         self._update(self.updates)
-        has_app_left = "app" in self._left or ("app" in self.roles and is_resumed)
-        if has_app_left:
+        is_app_out_of_service = "app" in self._left or ("app" in self.roles and is_resumed)
+        if is_app_out_of_service:
             self._runner().revert_unfinished()
         self._require_health([member], "is not healthy again")
-        if has_app_left:
+        if is_app_out_of_service:
             self._carry_out(self._runner(resumes=member.name), "stays out of rotation")
         if self._left:
             self._require_health(peers(run, member), "has affected other hosts")
@@ -126,19 +126,19 @@ class HostPatch:
         Observer(self.run).read_again()
         return runner_of(self.run, replace(goal_of(self.run), suspends=suspends, resumes=resumes))
 
-    def _carry_out(self, runner: Runner, otherwise: str) -> None:
+    def _carry_out(self, runner: Runner, failure_text: str) -> None:
         if runner.plan.refusal:
             raise RefusedError(runner.plan.refusal)
         try:
             runner.roll_out()
         except StepError as error:
             found = "; ".join(f"{each.host}: {each.reason}" for each in error.problems)
-            raise RefusedError(f"{self.member.name} {otherwise} ({found}).") from None
+            raise RefusedError(f"{self.member.name} {failure_text} ({found}).") from None
 
-    def _require_health(self, members: Collection[Member], otherwise: str) -> None:
+    def _require_health(self, members: Collection[Member], failure_text: str) -> None:
         if found := lasting_problems(self.run, members):
             raise RefusedError(
-                f"{self.member.name} {otherwise} ({'; '.join(found)}). The run has waited "
+                f"{self.member.name} {failure_text} ({'; '.join(found)}). The run has waited "
                 f"{self.run.settings.readiness_timeout} s (readiness_timeout)."
             )
 

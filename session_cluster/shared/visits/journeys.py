@@ -29,7 +29,7 @@ class Journeys:
         self._run, self.today = run, run.settings.journey
         self._own: dict[tuple[Member, str], list[JourneyStep] | None] = {}
         self._settled: dict[str, list[JourneyStep]] = {}
-        self._said: set[tuple[Member, str]] = set()
+        self._logged_lines: set[tuple[Member, str]] = set()
 
     def of(self, member: Member, revision: str) -> list[list[JourneyStep]]:
         """Return the journeys to try for a revision, with the preferred journey first.
@@ -79,8 +79,8 @@ class Journeys:
         self._settled[revision] = self._own_journey(member, revision) or [start_page]
 
     def say_once(self, member: Member, line: str) -> None:
-        if (member, line) not in self._said:
-            self._said.add((member, line))
+        if (member, line) not in self._logged_lines:
+            self._logged_lines.add((member, line))
             self._run.host(member).log(line)
 
     def _own_journey(self, member: Member, revision: str) -> list[JourneyStep] | None:
