@@ -1,5 +1,7 @@
 """The roles: one package for each service or feature that the kit can install on a host.
 
+The packages and modules cover these topics:
+
 lb, app, redis          nginx, the Spring Boot app, and Redis with Sentinel and TLS
 certificates            self-signed, supplied by the operator, or from an ACME CA
 firewall, virtual_ip, baseline (hardening), monitoring
@@ -7,8 +9,9 @@ system                  every host's packages, resources and addresses
 site.py                 the settings that several roles share
 engine                  scripts, steps, the deploy lock and SSH, independent of any role
 
-The roles share a layout: settings, facts (what hosts report), paths, plan (decisions), files
-(rendered files), steps (operations) and scripts/. No role imports the workflows in
+The roles use the same module names: `settings`, `facts` (what hosts report), `paths`, `plan`
+(decisions), `files` (rendered files) and `steps` (pyinfra operations). A role's folder scripts/
+contains the scripts that run on the hosts. No role imports the workflows in
 session_cluster/; see docs/architecture.md.
 """
 

@@ -30,9 +30,9 @@ FORM_SIZE = "server.tomcat.max-http-form-post-size"
 SERVER_TIMEOUTS = ("server.servlet.session.timeout", "server.reactive.session.timeout")
 TIMEOUTS = ("spring.session.timeout", *SERVER_TIMEOUTS)
 NAMESPACES = ("spring.session.data.redis.namespace", "spring.session.redis.namespace")
-# The kit has defaults for these properties. `init` preserves the app's values by copying them into
-# the setting spring_properties. It doesn't do that for other properties, whose values must match
-# the kit's nginx, Redis and health checks.
+# The properties whose values `init` copies from the app into the setting spring_properties, so that
+# the kit's defaults don't replace them. The other properties that the kit sets aren't copied,
+# because their values must match the kit's nginx, Redis and health checks.
 COPIED = (
     FILE_SIZE,
     REQUEST_SIZE,
@@ -49,11 +49,11 @@ COPIED = (
 # Properties that are never reported as overridden. The kit only adds to the app's list of excluded
 # auto-configurations, and spring.profiles.active has a separate warning.
 NOT_COMPARED = (EXCLUDE, "spring.profiles.active")
-# When `init --adopt` takes over a hand-made site, it derives settings from the old app's values of
-# these properties.
+# The properties that `init --adopt` converts into settings of the kit. That command takes over a
+# hand-made site, and reads the values from the app that already runs on the server.
 ADOPTED = (
-    # The hand-made app keeps its port while the kit starts the new JVM, so the setting app_port
-    # differs from this property on purpose.
+    # The resulting setting, app_port, deliberately differs from server.port. The hand-made app
+    # still listens on server.port when the kit starts the new JVM.
     "server.port",
     *TIMEOUTS,
     *NAMESPACES,
@@ -65,7 +65,8 @@ ADOPTED = (
 )
 SIZE = re.compile(r"(-?\d{1,18}) *([KMGT]?B)?")
 BYTES = {None: 1, "B": 1, "KB": 2**10, "MB": 2**20, "GB": 2**30, "TB": 2**40}
-# The maximum size of a request if upload_limit_mb has its default value.
+# The kit's default size limit for a request: 10 MB for an upload (the setting upload_limit_mb),
+# plus 1 MB for the rest of the form.
 DEFAULT_REQUEST_MB = 11
 MOST_UPLOAD_MB, YEAR = 1024, 365 * 86_400
 
@@ -81,7 +82,7 @@ class Override:
 
     @property
     def mark(self) -> str:
-        """A checksum of the override. Hosts store it, so that the warning is shown only once."""
+        """A checksum of the override, which hosts store so that later deploys don't warn again."""
         return checksum(canonical(self.name), self._change)[:12]
 
     @property
@@ -118,15 +119,14 @@ def overrides(
     """
     operators = {*settings.app_environment, *settings.app_secrets, *settings.env_file_variables}
     names = {canonical(name) for name in environment.keys() - operators}
-    # Also compare the values that `init` has copied into spring_properties, because such a copy
-    # would silently override a later change in the JAR.
+    # Also compare the properties that `init` has copied into spring_properties. If a later JAR
+    # changes such a property, the old copy still takes precedence, so the operator needs a warning.
     names |= configured_names([settings.spring_properties]).intersection(map(canonical, COPIED))
     names -= set(map(canonical, NOT_COMPARED))
     if settings.app_user:
-        # The setting app_user indicates an app that the kit has taken over with `init --adopt`.
-        # That command derived the ADOPTED properties and spring_properties from the server, whose
-        # configuration files may override the JAR. So don't report differences from the JAR for
-        # them.
+        # A value for app_user indicates that the kit took the app over with `init --adopt`. For
+        # such an app, don't report the properties in ADOPTED or in spring_properties. Their values
+        # came from the old server, whose configuration files may already have overridden the JAR.
         names -= {*map(canonical, ADOPTED), *configured_names([settings.spring_properties])}
     documents = artifact.documents + settings.file_documents
     packaged = active_properties(documents, settings.active_profiles, *settings.given_properties)
@@ -189,9 +189,9 @@ def settings_for(properties: Mapping[str, str]) -> dict[str, Any]:
         # A negative size means unlimited. nginx must allow the largest request that the app
         # accepts.
         largest = MOST_UPLOAD_MB if min(sizes) < 0 else ceil(max(sizes) / BYTES["MB"])
-        # Only ever raise upload_limit_mb above its default, because it limits all requests. A
-        # smaller limit in the app applies to only one kind of request, such as forms, and is
-        # preserved in spring_properties instead.
+        # Set upload_limit_mb only if the app needs more than the default. A lower value would
+        # restrict all requests, although the app's limit applies to only one kind, such as forms.
+        # `init` preserves such a lower limit in spring_properties instead.
         if largest > DEFAULT_REQUEST_MB:
             found["upload_limit_mb"] = min(largest, MOST_UPLOAD_MB)
     for port in given("server.port"):

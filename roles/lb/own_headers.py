@@ -12,14 +12,15 @@ from roles.lb.syntax import Directive
 # Matches the variables for incoming forwarded headers, which a visitor can forge.
 INCOMING_FORWARDED_HEADER = re.compile(r"(?i)\$\{?(http_(x_forwarded_\w+|x_real_ip|forwarded))\}?")
 APPENDS_FORWARDED_FOR = re.compile(r"\$\{?proxy_add_x_forwarded_for\b")
-# Matches the usual header values, such as $host, $scheme or $http_host, which only describe the
-# request as nginx received it. The kit prefers its own nginx variables to these values. The kit's
-# variables are also correct behind a proxy that is listed in the setting trusted_proxies.
+# Matches the usual values of `proxy_set_header`, such as $host, $scheme or $http_host. These values
+# describe the request as nginx received it. If another proxy is in front of nginx, that request may
+# differ from the visitor's request. So the kit prefers its own nginx variables, which take the
+# proxies in the setting trusted_proxies into account.
 USUAL = re.compile(r"(?i)\$(host(:\$server_port)?|scheme|server_port|proxy_host)|.*\$\{?http_.*")
 
 
 def stated_headers(location: Directive) -> dict[str, str]:
-    """Return a location's `proxy_set_header` values, own or inherited, by lower-case name."""
+    """Map lower-case header names to the `proxy_set_header` values that apply in a location."""
     headers = location.inherited("proxy_set_header")
     return {header.value.lower(): "".join(header.values[1:2]) for header in headers}
 

@@ -11,7 +11,9 @@ from functools import cache, partial
 from roles.lb.own_site import AppProxyPass, OwnSite
 from roles.lb.syntax import Directive
 
-# The usual ways to strip a prefix with `rewrite`, such as ^/api/(.*)$ /$1 and ^/api(/.*) $1.
+# These patterns match the two arguments of a `rewrite` that strips or replaces a path prefix, such
+# as `rewrite ^/api/(.*)$ /v1/$1`. The first captures the public prefix (/api/), and the second
+# captures the prefix that the app receives (/v1/).
 STRIPPED = re.compile(r"\^?(/[\w/.-]*?)\??\(/?\.[*+]\)\$?")
 REPLACED = re.compile(r"([\w/.-]*)\$1")
 

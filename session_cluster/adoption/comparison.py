@@ -20,14 +20,16 @@ from session_cluster.rollout.proof.differences import (
 )
 from session_cluster.shared.cluster.settings import Settings
 
-# Each pair is the timeout of one request and of one round of all requests, in seconds. The new site
-# gets more time, because its JVM hasn't warmed up yet.
+# The requests are sent in several rounds. The first number is the timeout of one request, and the
+# second is the time limit of a whole round, both in seconds. The new site gets more time, because
+# its JVM hasn't warmed up yet.
 OLD_SITE_TIMEOUTS, NEW_SITE_TIMEOUTS = ProbeTimeouts(4, 30), ProbeTimeouts(15, 60)
-# The pause before each round of requests, in seconds. The pauses let transient errors clear. They
-# also let a timestamp in a redirect's URL change, so that it is recognised as a varying part.
+# The pause before each round, in seconds. The pauses let transient errors clear. They also ensure
+# that a timestamp in a redirect's URL differs between rounds. The comparison then ignores the
+# timestamp, instead of reporting it as a difference between the two sites.
 PAUSES_OF_OLD, PAUSES_OF_NEW = (0, 1), (0, 1, 2)
-# If the old site responds with one of these statuses, its normal response is unknown, so the
-# request is not compared.
+# The statuses of temporary failures. A request that gets such a status from the old site is not
+# compared, because the normal response to that request is unknown.
 UNANSWERED = (TIMED_OUT, 429, 502, 503, 504)
 MOST_NAMED = 5
 

@@ -27,7 +27,8 @@ from roles.engine.ssh.login import write_login
 from roles.engine.ssh.prompts import ssh_folder
 from roles.engine.ssh.route import SshRoute
 
-# A host presents its key before authentication, so no login is needed.
+# The ssh options for fetching a host's key without logging in. A host presents its key before
+# authentication, so ssh records the key even though authentication then fails.
 KEY_ONLY_OPTIONS = {
     "StrictHostKeyChecking": "accept-new",
     "GlobalKnownHostsFile": "/dev/null",
@@ -54,7 +55,7 @@ class KeyStatus(StrEnum):
 
 @dataclass(frozen=True)
 class HostKey:
-    """The key that a host presents; `error` tells why there is no `key`."""
+    """The key that a host presents. If fetching it failed, `key` is None and `error` says why."""
 
     name: str
     route: SshRoute

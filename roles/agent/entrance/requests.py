@@ -64,9 +64,10 @@ def request_from(fields: Sequence[Any]) -> ProbeRequest:
 def responses(
     machine: Machine, requests: Sequence[ProbeRequest], patience: ProbeTimeouts
 ) -> Iterator[tuple[int, ProbeResponse]]:
-    """Send the requests, and yield each index and response until `round_seconds` have passed.
+    """Send the requests in order, and yield (index in `requests`, response) for each.
 
-    Requests to an address that this host doesn't have are skipped.
+    No more requests are sent after `round_seconds`. A request is skipped if its target IP address
+    doesn't belong to this host.
     """
     end = machine.clock.now() + patience.round_seconds
     addresses = {each.entrance.address for each in requests}

@@ -7,8 +7,9 @@ from urllib.parse import urljoin
 
 from roles.agent.machine.commands import Commands
 
-# The HTTP header that marks the kit's own requests. Sessions created by these requests don't count
-# as visitors' sessions, so they don't prevent a deploy from replacing a JVM.
+# The HTTP header that marks the kit's own requests. A session that such a request creates counts as
+# a test session. A deploy must preserve visitors' sessions, but may stop a JVM that has only test
+# sessions.
 TEST_HEADER = "Session-Cluster-Test"
 # TEST_HEADER's value for a client that keeps no cookies. If such a request creates a session, the
 # kit's Java library doesn't save that session in Redis.
@@ -31,13 +32,18 @@ CURL = (
 HEADER = re.compile(r"^([\w-]+):[ \t]*([^\r\n]*)", re.MULTILINE)
 # Pretends that the client uses TLS, so that the app doesn't just redirect to https.
 BEHIND_TLS = ("-H", "X-Forwarded-Proto: https")
-# Without this header, Spring Security would create a session to resume the request after a login.
+# Marks the request as an XMLHttpRequest, so that a protected page creates no session. Spring
+# Security would otherwise save the request in a new session, to resume it after the login.
 NO_SESSION = ("-H", "X-Requested-With: XMLHttpRequest")
 Side = Literal["server", "client"]
 
 
 class ProbeResponse(NamedTuple):
-    """An HTTP response. `location` is absolute and may contain secrets. Cookies are name=value."""
+    """The status and selected headers of an HTTP response.
+
+    `location` is the absolute URL of a redirect, and may contain secrets. `cookies` lists the
+    cookies that the response sets, each as "name=value".
+    """
 
     status: int
     location: str = ""
@@ -101,7 +107,7 @@ class Network:
         return self._ask_app(url, 2)
 
     def ask_from_loopback(self, url: str, method: str = "GET") -> ProbeResponse:
-        """Send a request from the loopback address.
+        """Send a request from the loopback address, so that it doesn't count as visitor activity.
 
         The kit ignores connections from that address when it measures how long a JVM has been idle.
         """
@@ -135,7 +141,8 @@ def waiting_requests(commands: Commands, side: Side, ports: Iterable[int]) -> li
     sockets = commands.output("ss", "-HOtin", *states, f"( {matches} )")
     waits = []
     for line in sockets.splitlines():
-        # ss omits counters that are 0.
+        # data_segs_in and data_segs_out count the TCP segments with data. lastrcv and lastsnd are
+        # the milliseconds since data was last received or sent. ss omits values that are 0.
         found = {name: int(value) for name, value in re.findall(r" (\w+):(\d+)\b", line)}
         received = found.get("data_segs_in", 0), found.get("lastrcv", 0)
         sent = found.get("data_segs_out", 0), found.get("lastsnd", 0)

@@ -20,8 +20,8 @@ CHALLENGES = ".well-known/acme-challenge"
 PORT = 80
 SECONDS = 5
 REDIRECTS = (301, 302, 303, 307, 308)
-# These errors mean that this host has no route to an address, for example without IPv6. Such an
-# address is skipped, because the CA may still reach it.
+# These errors mean that this host has no route to an address, such as an IPv6 address when the host
+# has only IPv4. The check skips that address, because the CA may still reach it.
 NO_ROUTE = (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 FIX_DNS = "point its DNS record to the load balancers only, or remove the name"
 FIX_ACCESS = (
@@ -85,7 +85,7 @@ def _follow(location: str) -> tuple[int, bytes]:
     # Like a CA, accept any certificate after a redirect: a valid certificate may not exist yet.
     context = ssl.create_default_context()
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    # Ignore this host's proxy settings: a proxy would send the request from elsewhere.
+    # Ignore this host's proxy settings, so that the redirect's target is requested directly.
     opener = build_opener(ProxyHandler({}), HTTPSHandler(context=context))
     with opener.open(location, timeout=SECONDS) as answer:
         return answer.status, answer.read(4096)

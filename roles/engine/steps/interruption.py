@@ -15,8 +15,8 @@ from roles.engine.steps.joining import join_within
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 # The failure reason that the audit log records.
 INTERRUPTED = "interrupted"
-# The timeout for all cleanups. CI systems and container engines kill a process about ten seconds
-# after the first signal.
+# The total time that the cleanups may take. They must finish before a CI system or container engine
+# kills the process, which happens about ten seconds after the first signal.
 CLEANUP_SECONDS = 5
 _cleanups: list[Callable[[], object]] = []
 
@@ -64,8 +64,9 @@ def handle_interruptions(state: State, advice: str = "") -> None:
         hub, end = gevent.get_hub(), SystemExit(128 + number)
         if hub.parent is None or gevent.getcurrent() in (hub, hub.parent):
             raise end
-        # The signal has interrupted a host's greenlet, so throw SystemExit into the main greenlet.
-        # If raised in the host's greenlet, the exception could get stuck in a blocking cleanup.
+        # The handler is running inside a greenlet that works on one host. Raise SystemExit in the
+        # main greenlet instead. An exception in the host's greenlet would first run that greenlet's
+        # cleanup code, which may block and keep the process from exiting.
         hub.loop.run_callback(hub.parent.throw, end)
 
     before_disconnecting(lambda: _clean_up() if received else None)

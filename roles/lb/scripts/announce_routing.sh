@@ -1,12 +1,14 @@
 # shellcheck shell=sh
-# Stores a copy of the next upstream file before any load balancer reloads. Load balancers don't reload at the same
-# moment. Another load balancer may reload first, and create sessions in a JVM that this host's nginx doesn't know yet.
+# Tells this load balancer about the next routes (the rules that map session cookies to JVMs) before any load balancer
+# reloads nginx. Load balancers don't reload at the same moment. Another load balancer may reload first, and send
+# visitors to a new JVM. This host's nginx would then not know where the sessions of those visitors are.
 #
-# The script also marks the routes that nginx has loaded as outdated (see parts/routings.sh). nginx then asks the hold
-# service (the kit's helper process next to nginx) where to send such sessions, and that service reads the copy. The
-# balancing of new visitors doesn't change.
+# The script stores a copy of the next upstream file, whose content is in the variable `upstream`. It also creates a
+# marker file, which tells nginx that the loaded routes are outdated (see parts/routings.sh). nginx then queries the
+# hold service (the kit's helper process next to nginx) for each session that it can't route. That service looks up the
+# JVM in the copy. The balancing of new visitors doesn't change.
 #
-# If the variable `upstream` is empty, the script removes the copy and the marker instead.
+# If `upstream` is empty, the script removes the copy and the marker file instead.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/routings.sh

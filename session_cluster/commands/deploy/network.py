@@ -37,7 +37,8 @@ def _route(run: Run, member: Member) -> SshRoute:
 def check_connections(run: Run, member: Member) -> Commands:
     """Test the connections from and to each host that is getting a new role.
 
-    The test is skipped during planning, because the kit's firewall hasn't opened the ports yet.
+    The test runs only in pyinfra's execution stage. During planning it could fail needlessly,
+    because the deploy hasn't yet opened the ports in the kit's firewall.
     """
     if run.stage != StateStage.Execute:
         return

@@ -1,4 +1,4 @@
-"""Runs test visitors during a drill, and counts their failed requests and lost sessions.
+"""Counts the failed requests and lost sessions of test visitors while a drill causes failures.
 
 Each visitor completes the journey (a script of requests), then keeps repeating its last step.
 """
@@ -28,8 +28,9 @@ from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 
 VISITORS = 10
-# Requests per app server when checking that a session still exists. A single pass of round robin
-# may miss a server, because other visitors' requests also advance the rotation.
+# To check a session on every app server, a visitor sends ROUNDS times as many requests as there are
+# servers. One request per server could miss a server, because other visitors' requests also advance
+# nginx's round robin.
 ROUNDS = 3
 PAUSE_SECONDS, RESPONSE_SECONDS = 0.2, 15
 
@@ -80,10 +81,12 @@ def visitors_with_sessions(run: Run) -> Iterator[list[Visitor]]:
 
 
 def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
-    """Run the journey, and return the visitors who keep a session; raises StepFailedError.
+    """Run the journey for each visitor, and return the visitors who still have a session.
 
-    If the journey has a login, some visitors may be left without a session. An app that limits a
-    user's sessions either refuses further logins or ends the older sessions.
+    If the journey has a login, all visitors log in as the same test user. An app that limits the
+    sessions per user then refuses the later logins or ends the older sessions. The affected
+    visitors are left out of the result. Raises StepFailedError if the journey fails for another
+    reason.
     """
     arrived: list[Visitor] = []
     for visitor in visitors:
@@ -102,8 +105,9 @@ def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
     staying = [last]
     for visitor in earlier:
         with suppress(StepFailedError):
-            # Check the session on every server. A later login may have ended the session, and
-            # possibly only the server that handled that login rejects the session.
+            # Check whether another visitor's later login has ended this session. Only the server
+            # that handled that login may know about it, so send enough requests to reach every
+            # server.
             for _ in range(ROUNDS * servers if visitor.walk.login_url else 1):
                 visitor.look()
             staying.append(visitor)

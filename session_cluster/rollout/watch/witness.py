@@ -1,6 +1,7 @@
-"""Probes the new and the previous release, to tell a faulty release from an outage.
+"""Probes the new and the previous release, to find out whether the new release causes errors.
 
-It queries the state of their slots (JVM instances) on the hosts, and sends test requests.
+If both releases fail, the likely cause is an outage, such as of the database. The module queries
+the state of each release's slot (JVM instance) on the hosts, and sends test requests.
 """
 
 import re
@@ -44,7 +45,12 @@ class Watched:
 
 @dataclass(frozen=True)
 class SlotSnapshot:
-    """The output of the query `look_at_slot`. `process` is None if the host doesn't respond."""
+    """The state of a slot, as reported by the query `look_at_slot`.
+
+    `process` is the JVM's PID, or None if the host doesn't respond. `sessions` counts the sessions
+    that a crash would lose. Only a query with `is_thorough` reports `crashes` (the number of recent
+    crashes) and `health` (the HTTP status of Actuator's health endpoint).
+    """
 
     process: int | None = number()
     sessions: int | None = number()
@@ -69,12 +75,16 @@ def _is_refusal(answer: ProbeResponse) -> bool:
 
 
 class SlotWitness:
-    """Implements `Witness` by probing slots of the new and of the previous release."""
+    """Probes the slots of both releases. `Witness` in verdict.py documents the methods.
+
+    The methods that take a path return a pair of results: (new release, previous release).
+    """
 
     def __init__(self, run: Run, new: Sequence[Watched], previous: Sequence[Watched]) -> None:
         self.run, self.new = run, new
-        # After restarts in place, no previous release runs. Only the new release's Actuator can
-        # then report an outage of the database or Redis.
+        # An instance of the previous release to compare with. It is None if the deploy restarted
+        # the JVMs in place instead of starting new JVMs beside them. `outage` then relies on the
+        # health endpoint of the new release.
         self.old = previous[0] if previous else None
         self.at_first = look_at(run, self.old or new[0], is_thorough=True)
 
@@ -83,7 +93,8 @@ class SlotWitness:
             return f"the previous release fails its journey too ({error})"
         instance = self.old or self.new[0]
         health = look_at(self.run, instance, is_thorough=True).health
-        # Count only a change to 503, because some apps always report a component as down.
+        # Report an outage only if the status wasn't already 503 when monitoring began. Some apps
+        # always report a component as down.
         if health == UNAVAILABLE and self.at_first.health != UNAVAILABLE:
             return f"Actuator on {instance} reports an outage, such as of the database or Redis"
         return None
@@ -94,8 +105,9 @@ class SlotWitness:
 
     def refuses(self, path: str) -> tuple[bool, bool]:
         new, old = self._try(path, _is_refusal)
-        # The test request has no session and no query string. If the page needs either, the
-        # response doesn't show what real visitors get.
+        # Report no refusal if the test is inconclusive. Unlike a real visitor's request, the test
+        # request has no session and no query string. If even the previous release demands a login
+        # or responds with 400, the page probably needs a session or a query string.
         if not old or _needs_login(old) or old.status == 400 or not old.is_from_app:
             return False, False
         return new, _is_refusal(old)

@@ -113,7 +113,10 @@ class JourneyStep(BaseModel):
 
     @property
     def finds_login(self) -> bool:
-        """Return whether the step searches for the login page, and then posts that page's form."""
+        """Return whether the step is a GET with `login`, which must first find the login form.
+
+        Such a step searches the site for the form, starting at `path`, and then posts the form.
+        """
         return self.method == "GET" and bool(self.login)
 
     @property
@@ -188,7 +191,11 @@ def proves_sessions(steps: Iterable[JourneyStep]) -> bool:
 
 
 def may_have_session(steps: Sequence[JourneyStep]) -> bool:
-    """Return whether the steps may create a session that a deploy must then preserve."""
+    """Return whether the journey may create a session that the kit can check later.
+
+    A configured journey counts only if its last step can detect a lost session. The default journey
+    always counts, because the start page may set a session cookie.
+    """
     return isinstance(steps[-1], StartPageStep) or proves_sessions(steps)
 
 
@@ -218,9 +225,10 @@ def _steps(supplied: Any) -> Any:
 
 
 def size_error(supplied: Any) -> str | None:
-    """Return an error message if a journey exceeds the size limits.
+    """Return an error message if a journey exceeds the size limits; otherwise return None.
 
-    Call this function before any other code traverses the unvalidated journey.
+    Call this function before parsing the journey. The limits protect the parser from a journey that
+    is huge or too deeply nested.
     """
     steps = _steps(supplied)
     if isinstance(steps, list | tuple) and len(steps) > MOST_STEPS:

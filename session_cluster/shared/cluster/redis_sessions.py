@@ -15,8 +15,9 @@ from session_cluster.shared.cluster.facts import FactsOf
 def slot_with_redis_sessions(facts: AppFacts) -> SlotFacts | None:
     """Return the server's slot that serves sessions from Redis, even if that slot is down.
 
-    If both slots use Redis, the active slot is returned, because the draining slot then gets no
-    visitors. Returns None if neither slot stores its sessions in Redis.
+    That slot is either the active slot, which gets new visitors, or the draining slot, which was
+    active before. If both use Redis, the active slot serves all sessions and is returned. Returns
+    None if neither slot uses Redis.
     """
     slots = (facts.slot("active"), facts.slot("draining"))
     return next((slot for slot in slots if slot.session_store), None)
@@ -48,8 +49,8 @@ def configured_store(cluster: Cluster) -> SessionStore:
 def is_configured_redis(cluster: Cluster, store: SessionStore) -> bool:
     """Return whether a slot's session store is the Redis that the settings and inventory describe.
 
-    The store still counts as the same if one Redis host becomes several, if several become one, or
-    if only some hosts are replaced, because the sessions survive those changes.
+    For a Redis that the kit manages, one host in common is enough. The sessions survive if the
+    operator adds, removes or replaces the other Redis hosts.
     """
     settings, configured = cluster.settings, configured_store(cluster)
     if store.uses_sentinel:

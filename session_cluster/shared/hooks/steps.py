@@ -1,7 +1,8 @@
 """Runs the operator's hooks, before_roll and after_deploy, on the control machine.
 
 Both hooks are settings that hold a shell command. before_roll runs before the first app server
-changes. after_deploy runs at the end of a command that changed something or failed.
+changes. after_deploy runs at the end of a kit command, such as `deploy`, if that command changed
+something or failed.
 """
 
 import os
@@ -101,10 +102,14 @@ def _stop(state: State, host: Host, reason: str) -> bool:
 
 @step("Run before_roll on this machine")
 def run_command_before_roll(run: Run, member: Member) -> Commands:
-    """Run before_roll once if app servers will restart; stop the run if it fails."""
+    """Run the before_roll hook if app servers will restart; abort the rollout if the hook fails.
+
+    The step calls the hook directly instead of yielding it, because pyinfra would count a yielded
+    command as a change to the host.
+    """
     executes = host.state.current_stage == StateStage.Execute
-    # Run the hook directly instead of yielding it, because pyinfra would count a yielded command as
-    # a change to the host.
+    # pyinfra calls this step for every host, and also during planning. The hook must run only once,
+    # so it runs only for the first host, and only in the execution stage.
     if member != run.cluster.members[0] or not executes or not _is_due(run):
         return
     lost_on = run.lease.lost_on

@@ -30,10 +30,10 @@ UNCONFIRMED = (
     "Nothing was changed: the run needs a confirmation, but there is no terminal. Add -y, or --dry "
     "for a dry run."
 )
-# The errors that the current command line would cause for a deploy, such as the use of --serial.
-# `refuse_unsafe_inclusion` reports them if a user's own pyinfra script calls the kit's deploy. The
-# errors are saved at start-up, because click's options are no longer available while that script
-# runs.
+# The reasons why a deploy must not run with the current command line, such as the use of --serial.
+# A user's own pyinfra script may later call the kit's deploy, and `refuse_unsafe_inclusion` then
+# reports the first reason. The list is filled at start-up, because click's parsed options are no
+# longer available while that script runs.
 _errors_of_a_deploy: list[str] = []
 _inventory = ["INVENTORY"]
 
@@ -113,10 +113,11 @@ def _calls_deploy_site() -> bool:
 
 
 def is_quiet() -> bool:
-    """Return whether the kit's output replaces pyinfra's output.
+    """Return whether to hide pyinfra's output and print the kit's output instead.
 
-    With --json, a deploy prints pyinfra's JSON, but a read-only command such as `status` keeps the
-    kit's output.
+    That is the default for the kit's commands. A flag such as -v, --debug or --json restores
+    pyinfra's output. The exception is --json with a read-only command such as `status`, which still
+    prints the kit's output.
     """
     parameters = click.get_current_context().params
     requested = {name for name in DETAILS if parameters[name]}
@@ -147,7 +148,8 @@ def must_ask() -> bool:
 def refuse_unsafe_invocation() -> None:
     """Raise RefusedError for a command line that is invalid or would break the rollout.
 
-    For such a command line, pyinfra itself would print a traceback, or continue and exit with 0.
+    Without this check, pyinfra would either crash with a traceback, or accept the command line and
+    report success.
     """
     parameters = click.get_current_context().params
     _refuse(list(_option_errors(parameters)))

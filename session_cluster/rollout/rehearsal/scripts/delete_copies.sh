@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Deletes the copies of live sessions on which a new release was tested, and prints how many of them the app has used.
-# Also cancels the background clean-up (delete_copies_later.sh).
+# Deletes the copies of live sessions on which a new release was tested, and prints how many copies the app has used.
+# Then stops the background job delete_copies_later.sh, which is the fallback in case this script never runs.
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 

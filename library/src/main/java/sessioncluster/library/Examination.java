@@ -4,14 +4,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Writes a report on the JVM's threads every second while the file `question` exists. The kit creates that file when it
- * suspects that the JVM hangs. The counter `looks` grows with each report, and so shows that the JVM still runs.
+ * Reports on the JVM's threads when the kit suspects that the JVM hangs. The kit requests reports by creating the file
+ * `question`. While that file exists, this class writes a report to the file `answer` every second. Each report begins
+ * with the counter `looks`. A growing counter shows the kit that the JVM isn't completely frozen.
  */
 final class Examination {
 
     private static final String TASK = "look at the threads";
 
-    // Whether the app has started. Threads aren't analysed earlier, because start-up tasks may block requests.
+    // Whether the app has finished starting. Until then, a report contains only the counter. Requests may have to wait
+    // for the app's start-up tasks, and the thread analysis could mistake that wait for a hang.
     volatile boolean isReady;
 
     private Threads threads;

@@ -9,11 +9,12 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Raises the limit of Tomcat's thread pool by one while a request is forwarded to another JVM. A forwarded stream or
- * long poll blocks its thread until it ends, so a few hundred of them would otherwise leave no thread for the app.
+ * long poll blocks a thread for its whole duration. Without the higher limit, a few hundred such requests would leave
+ * no thread for the app.
  *
- * <p>Tomcat's asynchronous mode would avoid blocking a thread. But the app's request listeners would then be notified
- * of the end of a request that they have never seen, and Tomcat could reuse the response while another thread still
- * writes to it.
+ * <p>Forwarding in Tomcat's asynchronous mode would block no thread, but has two problems. First, Tomcat would notify
+ * the app's request listeners when a forwarded request ends, although they never saw it begin. Second, Tomcat could
+ * reuse the response object while another thread still writes to it.
  */
 final class ExtraThread {
 

@@ -16,8 +16,9 @@ import org.apache.catalina.core.AsyncContextImpl;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Tracks open requests, so that the library can serialize a session while no request uses it. Serializing takes the
- * locks of the app's objects, and would deadlock with a request that takes them in another order.
+ * Tracks open requests, so that the library (the kit's Java code inside the app) can serialize a session while no
+ * request uses that session. Serialization may lock the objects in the session. A concurrent request could lock the
+ * same objects in a different order, and the two threads would deadlock.
  */
 final class OpenRequests {
 
@@ -26,7 +27,8 @@ final class OpenRequests {
     }
 
     private final Set<Open> open = ConcurrentHashMap.newKeySet();
-    // The sessions that the library is working on, each with the nanoTime until which its new requests wait.
+    // Maps each session that the library is working on to a deadline, as a System.nanoTime() value. New requests for
+    // such a reserved session wait until the entry is removed or the deadline passes.
     private final Map<Object, Long> reserved = new ConcurrentHashMap<>();
     private volatile Manager manager;
 
@@ -43,8 +45,9 @@ final class OpenRequests {
     /** Registers a request as open, and waits while the request's session is reserved. */
     Open begin(Request request) throws IOException {
         Open begun = new Open(request, manager.findSession(request.getRequestedSessionId()));
-        // A request registers before it checks `reserved`, and `runUnless` reserves before it checks `open`. So in a
-        // race, at least one of the two sees the other.
+        // Add the request to `open` before checking `reserved`. `runUnless` does the reverse: it adds the session to
+        // `reserved` before checking `open`. So even if both methods run at once, this request waits or `runUnless`
+        // skips its work.
         open.add(begun);
         while (begun.session != null && isReserved(begun.session)) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
@@ -61,8 +64,8 @@ final class OpenRequests {
     }
 
     /**
-     * Like `runIfIdle`, but called from the request `own`, which is ignored. Only requests that are known to use the
-     * session prevent the work.
+     * A variant of `runIfIdle` for work that is done during the request `own`. Skips the work if another request is
+     * known to use the session. Unlike `runIfIdle`, it ignores requests that merely might have created the session.
      */
     <E extends Exception> boolean runIfAlone(Open own, StandardSession session, long deadline, Work<E> work) throws E {
         return runUnless(each -> each != own && each.session == session, session, deadline, work);
@@ -72,7 +75,10 @@ final class OpenRequests {
         return open.stream().filter(each -> each.mayUse(session)).collect(Collectors.toList());
     }
 
-    /** Unregisters completed asynchronous requests. Tomcat notifies only the app of their completion. */
+    /**
+     * Unregisters completed asynchronous requests. This class has to poll for them, because Tomcat notifies only the
+     * app when such a request completes.
+     */
     void endFinished() {
         open.stream().filter(Open::isFinished).forEach(Open::end);
     }
@@ -104,7 +110,8 @@ final class OpenRequests {
 
         private final long began = System.currentTimeMillis();
         private volatile Session session;
-        // The async context while no Tomcat thread is processing the request; otherwise null.
+        // Tomcat's context of an asynchronous request, which `isFinished` uses to detect completion. The field is null
+        // for a synchronous request, and whenever a Tomcat thread is processing the request.
         private volatile AsyncContextImpl async;
         private SharedRequest shared;
         private boolean hasEnded;
@@ -116,8 +123,9 @@ final class OpenRequests {
         }
 
         /**
-         * Returns the request's state in a handover (a move of the sessions to another JVM), or null if the request has
-         * ended. The state is created on demand, because the handover may have begun while the request was open.
+         * Returns the object that tracks this request during a handover (a move of the sessions to another JVM).
+         * Returns null if the request has ended. The object is created on first use, because a handover may begin after
+         * the request has arrived.
          */
         synchronized SharedRequest in(SharedSessions sessions) {
             if (!hasEnded && (shared == null || shared.sessions != sessions)) {
@@ -171,16 +179,17 @@ final class OpenRequests {
         }
 
         /**
-         * Returns whether the response is a stream of server-sent events. Such a stream never ends, so the library
-         * treats it like the app's background work and doesn't wait for it.
+         * Returns whether the response is a stream of server-sent events. `runUnless` ignores such a request. The
+         * stream may stay open indefinitely, so its session could otherwise never be serialized.
          */
         private boolean isEventStream() {
             return async != null && String.valueOf(request.getResponse().getContentType()).startsWith(EventStreams.EVENTS);
         }
 
         /**
-         * Returns whether this request uses the session or may have created it. Tomcat marks a session as new until the
-         * request that created it ends.
+         * Returns whether this request uses the session `other` or may have created it. The request may be the creator
+         * if the session is younger than the request and is still marked as new. Tomcat clears that mark when the
+         * creating request ends.
          */
         private boolean mayUse(StandardSession other) {
             try {
