@@ -117,8 +117,12 @@ def overrides(
 
     `environment` is the app's complete environment, including the operator's variables.
     """
-    operators = {*settings.app_environment, *settings.app_secrets, *settings.env_file_variables}
-    names = {canonical(name) for name in environment.keys() - operators}
+    operator_variables = {
+        *settings.app_environment,
+        *settings.app_secrets,
+        *settings.env_file_variables,
+    }
+    names = {canonical(name) for name in environment.keys() - operator_variables}
     # Also compare the properties that `init` has copied into spring_properties. If a later JAR
     # changes such a property, the old copy still takes precedence, so the operator needs a warning.
     names |= configured_names([settings.spring_properties]).intersection(map(canonical, COPIED))

@@ -54,32 +54,33 @@ def forwarded_headers(
     stated: Mapping[str, str], variable: str, has_proxies: bool
 ) -> dict[str, str]:
     """Return the values of Host and the forwarded headers; nginx omits a header that is ""."""
-    asked = origin(stated, variable)
-    kits = {
-        "Host": asked["Host"],
+    requested = origin(stated, variable)
+    defaults = {
+        "Host": requested["Host"],
         "X-Real-IP": "$remote_addr",
         "X-Forwarded-For": "$remote_addr",
-        "X-Forwarded-Host": asked["Host"],
-        "X-Forwarded-Port": asked["Port"],
-        "X-Forwarded-Proto": asked["Scheme"],
+        "X-Forwarded-Host": requested["Host"],
+        "X-Forwarded-Port": requested["Port"],
+        "X-Forwarded-Proto": requested["Scheme"],
         "X-Forwarded-Prefix": "",
         "X-Forwarded-Ssl": "",
         "Forwarded": "",
     }
     headers = {
-        name: _value(stated.get(name.lower()), value, has_proxies) for name, value in kits.items()
+        name: _value(stated.get(name.lower()), value, has_proxies)
+        for name, value in defaults.items()
     }
     # Replace $http_host with the kit's host variable. A request's Host header may be missing, or
     # may name a different site from the server block that nginx has selected.
     headers |= {name: f"{variable}_host" for name in headers if headers[name] == "$http_host"}
-    return headers | {"Host": headers["Host"] or kits["Host"]}
+    return headers | {"Host": headers["Host"] or defaults["Host"]}
 
 
-def _value(stated: str | None, kits: str, has_proxies: bool) -> str:
+def _value(stated: str | None, default: str, has_proxies: bool) -> str:
     if stated is None or "$proxy_host" in stated or (has_proxies and USUAL.fullmatch(stated)):
-        return kits
+        return default
     if INCOMING_FORWARDED_HEADER.fullmatch(stated):
         return ""
     if INCOMING_FORWARDED_HEADER.search(stated) or APPENDS_FORWARDED_FOR.search(stated):
-        return kits
+        return default
     return stated

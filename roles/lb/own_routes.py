@@ -23,9 +23,12 @@ def visitors_path(own: OwnSite, path: str) -> str | None:
     server = own.app_servers[0]
     location_of = cache(partial(location_for, server))
     for each in (each for each in own.passes if each.server is server):
-        for outer, inner in _prefixes(each):
-            public = outer + path.removeprefix(inner)
-            if path.startswith(inner) and location_of(public.partition("?")[0]) is each.location:
+        for public_prefix, app_prefix in _prefixes(each):
+            public = public_prefix + path.removeprefix(app_prefix)
+            if (
+                path.startswith(app_prefix)
+                and location_of(public.partition("?")[0]) is each.location
+            ):
                 return public
     return None
 
@@ -35,9 +38,9 @@ def moved_prefix(each: AppProxyPass) -> tuple[str, str] | None:
 
     For example, `location /api/` with `proxy_pass http://shop/v1/` gives ("/api/", "/v1/").
     """
-    outer = "".join(each.location.values[-1:])
-    is_moved = outer.startswith("/") and each.path.startswith("/") and "$" not in each.path
-    return (outer, each.path) if is_moved and outer != each.path else None
+    public_prefix = "".join(each.location.values[-1:])
+    is_moved = public_prefix.startswith("/") and each.path.startswith("/") and "$" not in each.path
+    return (public_prefix, each.path) if is_moved and public_prefix != each.path else None
 
 
 def _prefixes(each: AppProxyPass) -> Iterator[tuple[str, str]]:
@@ -45,8 +48,10 @@ def _prefixes(each: AppProxyPass) -> Iterator[tuple[str, str]]:
     for pattern, replacement, *_ in (
         r.values for r in each.location.named("rewrite") if r.words[2:]
     ):
-        if (outer := STRIPPED.fullmatch(pattern)) and (inner := REPLACED.fullmatch(replacement)):
-            yield outer[1], inner[1]
+        if (public_prefix := STRIPPED.fullmatch(pattern)) and (
+            app_prefix := REPLACED.fullmatch(replacement)
+        ):
+            yield public_prefix[1], app_prefix[1]
             return
     yield moved_prefix(each) or ("", "")
 

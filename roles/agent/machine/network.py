@@ -146,9 +146,9 @@ def waiting_requests(commands: Commands, side: Side, ports: Iterable[int]) -> li
         found = {name: int(value) for name, value in re.findall(r" (\w+):(\d+)\b", line)}
         received = found.get("data_segs_in", 0), found.get("lastrcv", 0)
         sent = found.get("data_segs_out", 0), found.get("lastsnd", 0)
-        (requests, asked), (responses, answered) = (
+        (requests, request_age_ms), (responses, response_age_ms) = (
             (received, sent) if side == "server" else (sent, received)
         )
-        if requests and (not responses or answered > asked):
-            waits.append(asked / 1000)
+        if requests and (not responses or response_age_ms > request_age_ms):
+            waits.append(request_age_ms / 1000)
     return waits

@@ -53,8 +53,8 @@ class VisitorImpact:
 def _new_visitors(run: Run) -> list[Visitor]:
     settings, lbs = run.settings, run.cluster.lb
     trusted = b"".join(run.facts(lb).certificate or b"" for lb in lbs) or None
-    names = (read_route(lb.name, run.host(lb).data.dict()).address for lb in lbs)
-    addresses = [settings.virtual_ip] if settings.virtual_ip else list(names)
+    lb_addresses = (read_route(lb.name, run.host(lb).data.dict()).address for lb in lbs)
+    addresses = [settings.virtual_ip] if settings.virtual_ip else list(lb_addresses)
     secrets = journey_secrets(settings.journey)
     clients = (
         lb_client(settings, url_address(address), None, RESPONSE_SECONDS, trusted)
@@ -102,7 +102,7 @@ def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
         arrived.append(visitor)
     *earlier, last = arrived
     last.look()
-    staying = [last]
+    with_session = [last]
     for visitor in earlier:
         with suppress(StepFailedError):
             # Check whether another visitor's later login has ended this session. Only the server
@@ -110,20 +110,20 @@ def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
             # server.
             for _ in range(ROUNDS * servers if visitor.walk.login_url else 1):
                 visitor.look()
-            staying.append(visitor)
-    return staying
+            with_session.append(visitor)
+    return with_session
 
 
 @contextmanager
 def watching(settings: Settings, visitors: list[Visitor]) -> Iterator[VisitorImpact]:
     """Make the visitors reload their last page during the block, then wait for them to recover."""
-    noticed, is_over = VisitorImpact(), Event()
-    jobs = [spawn(_keep_reloading, settings, each, noticed, is_over) for each in visitors]
+    impact, is_over = VisitorImpact(), Event()
+    jobs = [spawn(_keep_reloading, settings, each, impact, is_over) for each in visitors]
     try:
-        yield noticed
+        yield impact
     finally:
         is_over.set()
-        noticed.recovered = join_within(jobs, settings.readiness_timeout)
+        impact.recovered = join_within(jobs, settings.readiness_timeout)
         killall(jobs)
 
 
@@ -138,12 +138,12 @@ def _reload_page(visitor: Visitor) -> None:
 
 
 def _keep_reloading(
-    settings: Settings, visitor: Visitor, noticed: VisitorImpact, is_over: Event
+    settings: Settings, visitor: Visitor, impact: VisitorImpact, is_over: Event
 ) -> None:
-    session, since = session_cookies(settings, visitor.cookies), None
+    session, waiting_since = session_cookies(settings, visitor.cookies), None
     while True:
-        is_last, since = is_over.is_set(), since or monotonic()
-        noticed.requests += 1
+        is_last, waiting_since = is_over.is_set(), waiting_since or monotonic()
+        impact.requests += 1
         try:
             _reload_page(visitor)
             # The default journey only requests the start page, which loads even after the session
@@ -153,12 +153,12 @@ def _keep_reloading(
         except StepFailedError as error:
             has_failed, is_lost = error.is_retryable, not error.is_retryable
         if has_failed:
-            noticed.failed += 1
+            impact.failed += 1
         if is_lost:
-            noticed.sessions_lost += 1
-        waited = round(monotonic() - since, 1)
-        noticed.longest_wait_seconds = max(noticed.longest_wait_seconds, waited)
+            impact.sessions_lost += 1
+        waited = round(monotonic() - waiting_since, 1)
+        impact.longest_wait_seconds = max(impact.longest_wait_seconds, waited)
         if is_lost or (is_last and not has_failed):
             return
-        since = since if has_failed else None
+        waiting_since = waiting_since if has_failed else None
         sleep(PAUSE_SECONDS)

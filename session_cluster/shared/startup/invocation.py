@@ -34,7 +34,7 @@ UNCONFIRMED = (
 # A user's own pyinfra script may later call the kit's deploy, and `refuse_unsafe_inclusion` then
 # reports the first reason. The list is filled at start-up, because click's parsed options are no
 # longer available while that script runs.
-_errors_of_a_deploy: list[str] = []
+_saved_deploy_errors: list[str] = []
 _inventory = ["INVENTORY"]
 
 # Flags that request pyinfra's own output.
@@ -163,12 +163,12 @@ def refuse_unsafe_invocation() -> None:
     if any(each.changes_hosts for each in commands):
         _refuse(unconfirmed)
     _inventory[:] = [parameters["inventory"]]
-    _errors_of_a_deploy[:] = [*deploy_errors, *unconfirmed]
+    _saved_deploy_errors[:] = [*deploy_errors, *unconfirmed]
 
 
 def refuse_unsafe_inclusion() -> None:
     """Raise RefusedError if a user's deploy file was started with options that break a rollout."""
-    _refuse(_errors_of_a_deploy)
+    _refuse(_saved_deploy_errors)
 
 
 def _refuse(errors: Sequence[str]) -> None:
