@@ -1,8 +1,8 @@
-"""Checks the deploy lock, and takes the locks that serialize steps and nginx changes on a host.
+"""Checks a host's deploy lock, and takes the host's step lock and nginx lock.
 
 A run (one execution of a kit command) holds the deploy lock throughout, and renews it regularly.
-
-A step is one script with which a run changes the host.
+The step lock serializes steps, the scripts with which a run changes the host. The nginx lock
+serializes the changes that different apps' runs make to nginx.
 """
 
 from collections.abc import Iterator

@@ -35,8 +35,7 @@ FORWARDING = "SERVER_FORWARDHEADERSSTRATEGY"
 EXCLUDE = "SPRING_AUTOCONFIGURE_EXCLUDE"
 # The kit sets these properties, but must not print their values, which may contain secrets.
 SECRET = {"spring.data.redis.password", "spring.data.redis.url", "java.opts"}
-# The kit sets these properties if there are several Redis hosts. Operators can't set any
-# spring.data.redis.sentinel property.
+# The kit sets these properties if there are several Redis hosts.
 SENTINEL = {f"spring.data.redis.sentinel.{name}" for name in ("master", "nodes", "username")}
 # The kit sets these properties if the Redis that it manages uses TLS.
 SSL_BUNDLE = {
@@ -100,9 +99,10 @@ def app_environment(
     secrets = secrets or {}
     defaults = _defaults(settings, peers.uses_tls)
     of_profile = parse_lines(_render_profile(settings, peers.redis, artifact, secrets))
-    # The template's value for EXCLUDE combines the kit's exclusions with the operator's. The
-    # setting app_environment may have the same variable with only the operator's exclusions. So set
-    # the combined value aside, and merge it after that setting at the end of this function.
+    # Set the template's value for EXCLUDE aside, so that the return statement can give it the
+    # highest precedence. That value lists both the kit's and the operator's exclusions. Otherwise,
+    # the same variable in `settings.app_environment` or `secrets` would overwrite the value, and
+    # the kit's exclusions would be lost.
     excluded = {EXCLUDE: of_profile.pop(EXCLUDE)} if EXCLUDE in of_profile else {}
     # Tomcat must also trust the app server's own address, because the health checks connect from
     # that address and send the same X-Forwarded headers as a load balancer.
@@ -131,9 +131,9 @@ def app_environment(
     ):
         defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = settings.session_timeout
     names = configured_names(settings.given_properties)
-    # The operator may override FORWARDING like any default. The variable isn't in `defaults`,
-    # because moving it would reorder the lines of the environment file, which would restart every
-    # deployed app.
+    # Drop FORWARDING if the operator sets the same property. The variable is only a default, but
+    # don't move it into `defaults`. Moving it would reorder the lines of the environment file. The
+    # next deploy of every existing site would then see a changed file, and restart the app.
     if canonical(FORWARDING) in names:
         del environment[FORWARDING]
     if artifact and boot_is_before(artifact, 3):
@@ -235,7 +235,8 @@ def packaged_exclusions(artifact: Artifact, settings: AppSettings) -> list[str]:
 def _exclusions(settings: AppSettings, secrets: Mapping[str, str]) -> list[str]:
     """Return the auto-configurations that the operator's settings exclude.
 
-    The kit's SPRING_AUTOCONFIGURE_EXCLUDE replaces the operator's list, and so must repeat it.
+    The kit adds these names to its own value of SPRING_AUTOCONFIGURE_EXCLUDE. Spring doesn't merge
+    lists, so the kit's variable would otherwise override the operator's exclusions.
     """
     return [
         str(name).strip()

@@ -14,7 +14,10 @@ INCLUDE, GROUP = canonical("spring.profiles.include"), canonical("spring.profile
 
 @dataclass(frozen=True)
 class Property:
-    """A property in the JAR, and the document that sets it."""
+    """A property in the JAR, and the document that sets it.
+
+    A document is a configuration file, or one part of a multi-document file.
+    """
 
     name: str
     value: Any

@@ -1,4 +1,4 @@
-"""Finds the classes of an app that need Redis, whatever the setting session_profile is."""
+"""Finds the app's classes that need Redis even if session_profile selects in-memory sessions."""
 
 import re
 from collections.abc import Collection

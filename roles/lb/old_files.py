@@ -38,8 +38,9 @@ def keeps_debians_site(settings: LbSettings, facts: LbFacts) -> bool:
 
 
 def must_exist(path: str, files: NginxFiles) -> bool:
-    # `REWRITTEN` marks a file that an adoption has already edited. The app from that adoption may
-    # still use the file's maps and zones.
+    # Keep a file that contains the marker `REWRITTEN`. An earlier adoption, possibly of another
+    # app, has edited that file. The app that was adopted then may still use the maps and zones that
+    # the file defines.
     is_shared = REWRITTEN in dict(files).get(path, "")
     return path == LbPaths.nginx_conf or path in http_includes(files) or is_shared
 
@@ -96,9 +97,9 @@ def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
     }
     if not settings.nginx_site:
         del needed[paths.own_site_link]
-    # The session-cluster-*.conf files only add support for long host names, and default servers for
-    # unknown host names. They alone don't justify a change to nginx.conf, so their pattern is
-    # returned only if one of the app's files also lacks an `include`.
+    # Return patterns only if nginx wouldn't read one of the app's files (`own`). A missing
+    # `include` for session-cluster-*.conf alone doesn't justify a change to nginx.conf. Those
+    # shared files only add support for long host names, and default servers for unknown host names.
     unread = [
         path
         for path in needed
@@ -127,9 +128,12 @@ def _edits(
 ) -> list[Edit]:
     edits: list[Edit] = []
     if is_adopted and path not in removed_files(settings, facts):
-        # `known` and `blocks` are the file's server blocks, parsed twice. `known` can be compared
-        # with `others`, but only `blocks` has the right offsets for editing `text`, which was
-        # decoded as Latin-1. The two lists are paired by position.
+        # Delete the app's server blocks from the file, and keep the blocks of other sites.
+        #
+        # The file's server blocks are parsed twice, and the two lists are paired by position.
+        # `known` comes from the same parsed configuration as `others`, so comparing the two shows
+        # which blocks to keep. `blocks` is parsed from `text`, which was decoded as Latin-1, so
+        # only `blocks` has the right offsets for editing `text`.
         known = [each for each in http_block(_files(facts)).named("server") if each.file == path]
         others, blocks = staying_servers(settings, facts), servers_in(text)
         staying = [block for block, same in zip(blocks, known, strict=False) if same in others]
@@ -137,7 +141,8 @@ def _edits(
         edits += explicit_default_edits(staying, _files(facts))
     if path == LbPaths.nginx_conf and (patterns := missing_include_patterns(settings, facts)):
         includes = "".join(f"{INDENT}include {pattern};\n" for pattern in patterns)
-        # Add the includes at the end of the http block, so that the implicit default servers don't
-        # change, and the included files can use every `log_format`.
+        # Add the includes at the end of the http block. nginx uses a port's first server block as
+        # the implicit default server, so an earlier include could change that default. Also, an
+        # included file can only use a `log_format` that is defined above the include.
         edits += (Edit(each.end - 1, each.end - 1, includes) for each in parse(text).named("http"))
     return edits

@@ -23,12 +23,14 @@ class LbPaths(CertificatePaths):
     # roles/agent/adoption/old_apps.py describes the files.
     adopted = AppPath("/var/lib/session-cluster/{app}/adopted")
     upstream_file = AppPath("/etc/nginx/conf.d/{app}-upstream.conf")
-    # A folder of marker files, which tell running nginx workers that their routes from cookies to
-    # JVMs are outdated. Each marker is named by the ID of an outdated set of routes.
+    # A folder of marker files, each named after the ID of an outdated routing (a set of rules that
+    # map cookies to JVMs). On each request, an nginx worker checks whether its own routing has a
+    # marker. If so, the worker lets the hold service (see below) route sessions of unknown JVMs.
     outdated_routings = AppPath("/usr/share/{app}/session-cluster-outdated")
-    # A copy of the next upstream file, written before any load balancer reloads. Another load
-    # balancer may reload first, and create sessions in a new JVM. The copy lets this load balancer
-    # route these sessions too, and is removed when the new upstream file is installed.
+    # A copy of the next upstream file, which a deploy writes before any load balancer reloads.
+    # Another load balancer may reload first, and send visitors to a new JVM that this host's nginx
+    # doesn't know yet. The hold service reads the copy to route these visitors to that JVM. The
+    # copy is removed when the new upstream file is installed.
     announced_file = AppPath("/usr/share/{app}/session-cluster-announced.conf")
     error_pages = AppPath("/usr/share/{app}/errors")
     # The hold service, which delays requests while their JVM restarts.
@@ -43,8 +45,8 @@ class LbPaths(CertificatePaths):
     log_limit_file = AppPath("/usr/share/{app}/session-cluster-logrotate.conf")
     log_limit_service = AppPath("/etc/systemd/system/session-cluster-{app}-logs.service")
     log_limit_timer = AppPath("/etc/systemd/system/session-cluster-{app}-logs.timer")
-    # The host name for health checks of nginx. It is short to fit into nginx's default hash bucket
-    # for server names, which has 64 bytes including overhead.
+    # The host name for health checks of nginx. Keep the name short, because nginx rejects a server
+    # name that doesn't fit into a hash bucket (by default 64 bytes, including overhead).
     check_name = AppPath("{app}.invalid")
 
     nginx_conf = "/etc/nginx/nginx.conf"

@@ -15,8 +15,9 @@ from roles.lb.inherited import map_sizes
 from roles.lb.routes import route_by_address, routes_to_redis, routes_to_slots
 from roles.lb.settings import LbSettings
 
-# These templates form one file, so that nginx and the hold service (which delays requests during a
-# restart) never read a partly updated configuration.
+# These templates are rendered into a single file, which can be replaced atomically. With several
+# files, nginx or the hold service (which delays requests during a restart) could read a partly
+# updated configuration.
 TEMPLATES = (
     "nginx/conf.d/upstream/header.conf.j2",
     "nginx/conf.d/upstream.conf.j2",
@@ -60,9 +61,11 @@ def variable_name(settings: LbSettings) -> str:
 
 
 def _oldest(backends: Sequence[Backend], server: Backend) -> Backend:
-    """Return the slot of a server that should get the sessions whose IDs contain no slot ID.
+    """Return the oldest slot with in-memory sessions on the host of `server`, or else `server`.
 
-    The server's oldest slot is the most likely to have such sessions.
+    A session ID normally contains the ID of its slot, by which nginx routes the request. For a
+    session ID without a slot ID, nginx picks a host by the client's address. nginx then uses that
+    host's oldest slot, which is the most likely to have the session.
     """
     slots = [each for each in backends if each.host == server.host and each.profile.pins_visitors]
     own = [each for each in slots if each == server or each.state == "draining"]
@@ -74,8 +77,9 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     adopted = [each for each in backends if each.state == ADOPTED]
     with_assets = [e for e in backends if e.state not in ("out", "removed") and not e.held_by]
     cookies = SessionCookies(backends, app.cookies, settings.session_cookie)
-    # `first` decides the default route for new visitors. If any server is in rotation, they are
-    # load-balanced. Otherwise their requests wait for a restarting server, if there is one.
+    # `first` determines where new visitors go. It is preferably a server in rotation, and new
+    # visitors are then load-balanced. The second choice is a restarting server (`held_by` is set),
+    # and the requests of new visitors then wait for that server.
     first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
     in_memory = [each for each in backends if each.profile.pins_visitors and each.state != STANDBY]
     in_redis = [each for each in backends if each.profile.in_redis and each.state != "out"]
@@ -89,9 +93,10 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     render_part = partial(
         render,
         app_name=settings.app_name,
-        # With nginx_site, the kit rewrites each `proxy_pass http://<app_name>` to go through the
-        # kit's server block. The upstream gets another name, so that a `proxy_pass` which the kit
-        # has missed can't bypass that block and reach the app directly.
+        # `pool` is the name of the main upstream. The name differs from app_name if the operator
+        # supplies server blocks (nginx_site). In those blocks, the kit rewrites each `proxy_pass
+        # http://<app_name>` to go through the kit's server block. If the upstream were named
+        # app_name, a `proxy_pass` that the kit has missed would reach the app directly.
         pool=f"{settings.app_name}-servers" if settings.nginx_site else settings.app_name,
         variable=variable_name(settings),
         v=f"${variable_name(settings)}",

@@ -166,10 +166,10 @@ def is_tls_current(
     """Return whether a host's TLS configuration (`found`) needs no change.
 
     `protocols` are the desired protocols, and `files` is the desired checksum of the TLS files.
+    `supplied` is the operator's certificate, which the host must have.
 
-    If the operator has `supplied` a certificate, the host must have exactly that certificate. A
-    certificate that the host has generated must not be close to expiry. That check is a fallback,
-    because a systemd timer on the host normally renews the certificate much earlier.
+    If `supplied` is empty, the host generates its own certificate, and a systemd timer renews it.
+    In case the timer has failed, a generated certificate that expires soon counts as outdated.
     """
     certificate = found_redis_certificate(found)
     if found is None or certificate is None:

@@ -24,6 +24,7 @@ from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
 
+# The plan's phrase for where sessions are lost if the setting adopt_apps is empty.
 UNSEEN = "in the old app, which adopt_apps doesn't name"
 
 
@@ -31,8 +32,8 @@ UNSEEN = "in the old app, which adopt_apps doesn't name"
 class OldApps:
     """The running JVMs of the hand-made site. `apps` maps each JVM to its name in messages.
 
-    `backends` are nginx's upstream entries for these JVMs. The list is empty unless the JVMs keep
-    serving their in-memory sessions after the switch.
+    `backends` are nginx's upstream entries for these JVMs. With these entries, the JVMs keep
+    serving their in-memory sessions after the switch. The list is empty if no JVM does so.
     """
 
     apps: Mapping[OldAppEndpoint, str]

@@ -81,8 +81,8 @@ def _is_logger_or_idle(machine: Machine, other: int, process: int) -> bool:
     source = link(f"/proc/{other}/fd/0")
     if source.startswith("pipe:") and source in (link(f"/proc/{process}/fd/{n}") for n in (1, 2)):
         return True
-    # An app that ignores SIGHUP was probably started with nohup, to outlive its start script. A
-    # `sleep` may then mean that the script is waiting for its next job, so the unit doesn't count
-    # as dedicated to the app.
+    # Accept a `sleep` or `tail` only if the app doesn't ignore SIGHUP. An app that ignores SIGHUP
+    # was probably started with nohup, by a script that doesn't wait for the app. That script could
+    # be a CI agent that sleeps between jobs, and stopping the unit would stop the CI agent too.
     is_idle = machine.files.line(f"/proc/{other}/comm") in IDLE
     return is_idle and not machine.processes.ignores(process, SIGHUP)

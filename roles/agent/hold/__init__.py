@@ -1,5 +1,5 @@
 """The logic of services/hold.py, which holds (delays) requests while their JVM restarts.
 
-The service tells nginx when and where to send each held request. holds.py and choosing.py make the
-decisions, and receive the time and the network probes as arguments.
+The service tells nginx when and where to send each held request. holds.py and choosing.py make
+these decisions. Their callers pass in the current time and the functions that probe the network.
 """

@@ -63,13 +63,15 @@ def _watch_connections(machine: Machine, connections: RedisConnections) -> None:
 def supervise_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> bool:
     """Do any pending work on both slots; return whether the slots must be checked again."""
     files, is_needed = supervisor.machine.files, False
-    # If no work was pending, check only whether a deploy has suspended a slot (stopped it for a
-    # restart). A deploy that creates any other work restarts this service, which sets `has_work`.
+    # Return early if the previous call left no pending work and no slot is suspended (stopped by a
+    # deploy for a restart). No other work can appear unnoticed. A deploy that creates other work
+    # also restarts this service, and the service starts with `has_work` set to True.
     if not has_work and not any(files.exists(f"{layout.slots}/{name}/suspended") for name in SLOTS):
         return False
-    # After a deploy has died, both slots may be running JVMs that haven't passed their health
-    # checks. Kill both JVMs before rolling back either slot. A rollback takes as long as a JVM
-    # start, and the load balancers would meanwhile send requests to the other unchecked JVM.
+    # If a deploy has died, kill its candidates (new JVMs that haven't passed their health checks).
+    # Do so in both slots before the second loop rolls back either slot. A rollback blocks for as
+    # long as a JVM needs to start. During that time, the load balancers would send requests to the
+    # candidate in the other slot.
     for slot in read_slots(files, layout):
         supervisor.end_bad_candidate(slot)
     for name in SLOTS:

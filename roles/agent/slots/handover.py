@@ -1,6 +1,6 @@
 """The handover: moves in-memory sessions between a server's two slots (its blue and green JVM).
 
-A deploy calls the following functions in order. It calls `withdraw` only to cancel a handover.
+A deploy calls the following functions in sequence. It calls `withdraw` only to cancel a handover.
 
 offer      the new JVM loads copies of the old JVM's sessions, as a test of the new release
 withdraw   cancels the offer, and the sessions remain in the old JVM
@@ -37,14 +37,21 @@ from roles.agent.slots.slot import (
 )
 
 SHARED_PHASES = ("share", "leave")
-# The name of a marker file. The kit creates the file in a slot's folder when the new release has
-# failed to take over that slot's sessions. The kit's supervisor service normally restarts a slot
-# with the new release when its drain time ends, but skips that restart if this file exists.
+# The name of a marker file in a slot's folder. The file records that the new release has failed to
+# take over the slot's sessions.
+#
+# When a slot's drain time ends, the kit's supervisor service normally restarts the slot with the
+# new release. The service skips that restart if the marker exists, because the sessions might not
+# survive it.
 REFUSED = "refused"
 
 
 class Order(NamedTuple):
-    """The phase, the name of the shared folder, and the slots' IDs, beginning with the receiver."""
+    """The content of the order file.
+
+    `folder` is the name of the folder through which the JVMs share sessions. `ids` are the IDs of
+    the slots that take part, with the receiver's ID first.
+    """
 
     phase: str = ""
     folder: str = ""
@@ -111,7 +118,8 @@ def share(machine: Machine, giver: HostSlot) -> str:
     order = read_order(machine.files, giver.layout)
     if order.phase != "rehearse":
         return "the server has rebooted during the handover"
-    # This phase can't be undone, so ignore failures. A crashed JVM rejoins when it restarts.
+    # Ignore errors in the JVMs' responses, because the phase "share" can't be undone. A JVM that
+    # has crashed rejoins the handover when it restarts.
     _send_order_and_wait(
         machine, order._replace(phase="share"), (read_other(machine.files, giver), giver)
     )
@@ -119,7 +127,10 @@ def share(machine: Machine, giver: HostSlot) -> str:
 
 
 def let_go(machine: Machine, slot: HostSlot, seconds: int = 0) -> Staying:
-    """Tell a slot to give up its shared sessions; return the sessions left after `seconds`."""
+    """Tell a slot to give up its shared sessions, by starting the phase "leave".
+
+    Wait up to `seconds` for the sessions to move, and return how many the slot still has.
+    """
     files, other = machine.files, read_other(machine.files, slot)
     # JVMs started by a previous kit version don't support the phase "leave".
     is_known = all(count_sessions(machine, each).can_share for each in (slot, other))
@@ -132,7 +143,7 @@ def let_go(machine: Machine, slot: HostSlot, seconds: int = 0) -> Staying:
 
 
 def staying(files: Files, slot: HostSlot) -> Staying:
-    """Return the sessions that a slot still has after `let_go`.
+    """Return how many sessions a slot still has after `let_go`, and why.
 
     Both JVMs' responses are needed, because only the receiver knows which sessions it can't load.
     """
@@ -168,9 +179,10 @@ def leave(files: Files, slot: HostSlot) -> None:
 
 
 def conclude(machine: Machine, layout: Layout) -> SessionCounts | None:
-    """End a handover that has only one slot left; return the kept and lost sessions, if known.
+    """End a handover after one of its two slots has stopped.
 
-    Do nothing while the remaining slot is down or restarting.
+    Return the numbers of kept and lost sessions, or None if the remaining JVM hasn't reported them.
+    Do nothing while that JVM is down or restarting.
     """
     files, order = machine.files, read_order(machine.files, layout)
     slots = tuple(slot for slot in read_slots(files, layout) if slot.record.id in order.ids)
@@ -221,7 +233,9 @@ def _clear(files: Files, layout: Layout) -> None:
         path = f"{layout.shared_sessions}/{name}"
         if path == layout.copies_in_redis or path.startswith(layout.exported_sessions):
             continue
-        # Rename the folder first, because a JVM would treat each deleted session file as a logout.
+        # Rename the folder before deleting it, so that the whole folder disappears at once.
+        # Otherwise a JVM could see single session files disappear, and would treat each missing
+        # file as a logout.
         with suppress(OSError):
             files.move(path, f"{path}-")
             files.remove(f"{path}-")

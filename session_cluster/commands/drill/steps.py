@@ -20,7 +20,8 @@ from session_cluster.shared.run.run import Run
 def refuse_unconfirmed(run: Run) -> None:
     """Raise RefusedError unless this is a staging site, or the user has confirmed the drill."""
     settings = run.settings
-    # pyinfra puts all hosts into a group with the name of the inventory file.
+    # An inventory file named staging.py also marks a staging site. pyinfra puts all hosts into a
+    # group named after the inventory file, so check for the group "staging".
     is_staging = settings.staging or all("staging" in each.groups for each in run.inventory)
     if not is_staging and settings.drill_confirm != settings.app_name:
         raise RefusedError(
@@ -55,7 +56,11 @@ def _practise(state: State, host: Host, run: Run, exercise: Exercise) -> bool:
 
 @operation()
 def practise(run: Run, member: Member, exercise: Exercise) -> Commands:
-    """Run an exercise once, as a step of the first host."""
+    """Run an exercise (one provoked failure).
+
+    pyinfra calls this operation for every host. Only the call for the first host does anything, so
+    that the exercise runs once.
+    """
     if member == run.members[0]:
         yield FunctionCommand(_practise, (run, exercise), {})
 

@@ -71,9 +71,10 @@ class Updates:
         return self.needs_reboot or role in self.outdated
 
     def interrupts(self, role: str) -> bool:
-        """Return whether a role is already known to need a restart.
+        """Return whether patching the host is known to interrupt a role's service.
 
-        A restart for an updated shared library is detected only after the installation.
+        The service may need a restart even if the result is False. Whether the service uses an
+        updated shared library is detected only after the installation.
         """
         return self.will_reboot or self.restarts(role) or self.replaces(role)
 

@@ -20,8 +20,9 @@ from session_cluster.shared.run.run import Run
 COPY_SECONDS = 180
 SCRIPT_SECONDS = 120
 MOST_BYTES = 256 * 2**20
-# Spring Session's indexed repository keeps an ended session for five minutes, so a session with a
-# TTL below this value may have ended, and is not copied.
+# A session is copied only if its TTL exceeds this value (or half the session timeout, if that is
+# less). Spring Session's indexed repository keeps an ended session in Redis for five more minutes,
+# so a session with a shorter TTL may already have ended.
 ENDED_SECONDS = 330
 
 
@@ -32,12 +33,14 @@ class RehearsalError(Exception):
 class Copy(NamedTuple):
     """The IDs of a session's two copies.
 
-    The new release is tested with `trial`. Only the running release gets `control`, for comparison.
+    Test requests to the new release use the copy `trial`. For comparison, requests to the running
+    release use the copy `control`.
     """
 
     trial: str
     control: str
-    # Whether attributes were removed from the copies because they hold a refresh token.
+    # Whether attributes with an OAuth refresh token were removed from the copies. If the app used
+    # the token from a copy, the real visitor's token would become invalid.
     is_partial: bool
 
 
@@ -76,7 +79,10 @@ def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
 
 
 def count_classes(run: Run, copies: Collection[str], classes: Collection[str]) -> Counter[str]:
-    """Count the copies by the Java class that they contain, with at most one class per copy."""
+    """Return how many of the copies contain each of the given Java classes.
+
+    A copy that contains several of the classes counts only for the class with the longest name.
+    """
     if not copies or not classes:
         return Counter()
     # Search for the longest names first, because shop.Cart also matches shop.CartItem.
@@ -86,7 +92,10 @@ def count_classes(run: Run, copies: Collection[str], classes: Collection[str]) -
 
 
 def delete_copies(run: Run) -> int:
-    """Delete all copies, even from interrupted commands; return how many the app has used."""
+    """Delete all session copies, and return how many of them the app has accessed.
+
+    Copies that an interrupted command has left behind are deleted too.
+    """
     return sum(int(count) for (count,) in printed(_run(run, "delete_copies", {}), "used"))
 
 

@@ -19,12 +19,13 @@ from roles.engine.pyinfra_internals import Stage, replace_stages
 from roles.engine.steps.run import MEASURED, PHASE, PLAN
 from session_cluster.shared.output.phases import Phases, on_hosts, step_name
 
-# PYINFRA_INTERNAL_FOLDERS lists the folders of pyinfra whose informational messages are hidden. The
-# folder pyinfra/operations isn't listed, because its messages contain the output of --diff.
 PACKAGES = Path(pyinfra.__path__[0]).parent
+# Informational messages are hidden if the code that logs them is in one of these folders. The
+# folder pyinfra/operations isn't listed, because its messages contain the output of --diff.
 PYINFRA_INTERNAL_FOLDERS = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
-# pyinfra logs one of these messages after it has read the script for all hosts, and before it asks
-# for confirmation. The kit's plan is complete at that point, and can be printed.
+# Either of these messages signals that the kit's plan is complete and can be printed. pyinfra logs
+# the message after it has collected the operations of all hosts, and before it asks for
+# confirmation.
 PREPARED = ("--> Detected changes:", "--> Skipping change detection")
 # These patterns match generic error messages, which are hidden because they name no cause.
 # STEP_ERROR matches the line after each failed step, and LAST_ERROR the last line of the output.
@@ -69,8 +70,9 @@ class QuietRun(logging.Filter):
             self.measured = message
         elif hasattr(record, PLAN):
             if self.plan is None:
-                # The first plan is already printed. This line belongs to a new plan, made because
-                # the hosts have changed since, so print the line at once.
+                # Print this line at once, because the buffered plan has already been printed. The
+                # line belongs to a second plan, which the kit makes if the hosts' state has changed
+                # since the first plan.
                 return True
             self.plan.append(message.removeprefix("    "))
         elif message in PREPARED:

@@ -49,8 +49,8 @@ def run_file(path: Path) -> dict[str, Any]:
         raise _error(path, lines, line, problem)
     names: dict[str, Any] = {"__file__": str(path)}
     try:
-        # A print() in the file must not corrupt the JSON that other programs read from the kit's
-        # stdout.
+        # Send the output of any print() in the operator's file to stderr. On stdout, that output
+        # would corrupt the JSON that the kit prints for other programs.
         with redirect_stdout(sys.stderr):
             exec(compile(tree, str(path), "exec"), names)
     except RefusedError:
@@ -79,9 +79,11 @@ def settings_of(names: dict[str, Any]) -> dict[str, Any]:
 
 
 def _is_helper(name: str) -> bool:
-    """Return whether a name is private (_name), and doesn't resemble a pyinfra key like _sudo.
+    """Return whether a name is a private variable of the operator's file, and so not a setting.
 
-    A misspelt key such as _sudoo isn't treated as private, so that validation can report it.
+    Private names begin with an underscore, but so do some of pyinfra's settings, such as _sudo. A
+    name that resembles one of those settings counts as a setting too. Validation can then report a
+    misspelling such as _sudoo.
     """
     if not name.startswith("_"):
         return False

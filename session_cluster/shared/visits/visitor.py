@@ -58,7 +58,10 @@ class Visitor:
         self.rule_out_error_page()
 
     def rule_out_error_page(self) -> None:
-        """Raise StepFailedError if a step got the same error page that a nonexistent path gets."""
+        """Raise StepFailedError if a completed step received the app's error page with status 200.
+
+        To learn what the error page looks like, the visitor requests a nonexistent path.
+        """
         self._send_steps(self.walk.rule_out_error_page())
 
     def look(self) -> None:

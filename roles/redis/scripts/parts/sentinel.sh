@@ -43,8 +43,9 @@ desired_option() { # desired_option OPTION: prints its configured value
     esac
 }
 
-# Prints the Sentinels and replicas that this Sentinel still knows, although their hosts have left the inventory. Until
-# SENTINEL RESET is sent, a removed Sentinel still counts when the majority for a failover is computed.
+# Prints the addresses of the Sentinels and replicas that this Sentinel still knows, although their hosts have left the
+# inventory. SENTINEL RESET makes Sentinel forget these hosts. Until then, a removed Sentinel still counts as a voter,
+# so the remaining Sentinels may fail to reach the majority that a failover needs.
 former_peers() {
     for kind in sentinels replicas; do
         ask_sentinel sentinel "$kind" "$redis_group" | sed -n '/^ip$/{ n; p; }'

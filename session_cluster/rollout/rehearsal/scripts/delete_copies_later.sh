@@ -1,7 +1,9 @@
 # shellcheck shell=sh
-# A new release is tested on copies of live sessions. This script runs in the background, and deletes the copies after a
-# delay, in case the control machine fails to do so. A Redis TTL would not be enough, because each request extends the
-# TTL. Also, Spring Session's indexed repository would report the expiry to the app as the end of a session.
+# Waits in the background, and then deletes the copies of live sessions on which a new release was tested. This script
+# is a fallback, in case the control machine fails to delete the copies.
+#
+# Letting the copies expire in Redis would not be enough. Each request that uses a copy extends the TTL of that copy.
+# Also, Spring Session's indexed repository would report the expiry to the app as the end of a session.
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 trap exit TERM

@@ -14,9 +14,11 @@ final class Fence {
     static final String HEADER = "Session-Cluster-Sequence";
 
     private long latest = Long.MIN_VALUE;
-    // True from a DELETE until the next PING or change. This flag is the fallback for a sender of kit version 0.4.0,
-    // which sends no token. After a DELETE, that version always sends a PING before its next SAVE. So a SAVE that
-    // arrives while this flag is set must be late.
+    // Detects a late SAVE from a JVM of kit version 0.4.0, which sends no fencing token. A DELETE sets this flag. Any
+    // other accepted change clears the flag, and so does a PING request (a check that Redis is up) through beginRound.
+    //
+    // After a DELETE, version 0.4.0 always sends a PING before its next SAVE. So a SAVE that arrives while the flag is
+    // set was sent before the DELETE, and is rejected.
     private volatile boolean hasRoundEnded;
 
     /** Returns a new token. On Linux, nanoTime counts from the boot, so tokens keep growing across a JVM restart. */
