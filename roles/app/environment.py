@@ -98,12 +98,12 @@ def app_environment(
     """
     secrets = secrets or {}
     defaults = _defaults(settings, peers.uses_tls)
-    of_profile = parse_lines(_render_profile(settings, peers.redis, artifact, secrets))
+    profile_variables = parse_lines(_render_profile(settings, peers.redis, artifact, secrets))
     # Set the template's value for EXCLUDE aside, so that the return statement can give it the
     # highest precedence. That value lists both the kit's and the operator's exclusions. Otherwise,
     # the same variable in `settings.app_environment` or `secrets` would overwrite the value, and
     # the kit's exclusions would be lost.
-    excluded = {EXCLUDE: of_profile.pop(EXCLUDE)} if EXCLUDE in of_profile else {}
+    excluded = {EXCLUDE: profile_variables.pop(EXCLUDE)} if EXCLUDE in profile_variables else {}
     # Tomcat must also trust the app server's own address, because the health checks connect from
     # that address and send the same X-Forwarded headers as a load balancer.
     if proxies := internal_proxies([*peers.load_balancers, member.address]):
@@ -121,7 +121,7 @@ def app_environment(
         "SERVER_SSL_ENABLED": "false",
         "SPRING_SESSION_TIMEOUT": settings.session_timeout,
         "SERVER_SERVLET_SESSION_TIMEOUT": settings.session_timeout,
-        **of_profile,
+        **profile_variables,
     }
     defaults |= peers.redis_defaults
     if (
@@ -143,8 +143,8 @@ def app_environment(
     # Drop the default of each property that the operator sets, because an environment variable
     # would take precedence over the operator's value.
     defaults = {name: value for name, value in defaults.items() if canonical(name) not in names}
-    unmerged = {name: value for name, value in secrets.items() if name not in excluded}
-    return environment | defaults | settings.app_environment | excluded | unmerged
+    other_secrets = {name: value for name, value in secrets.items() if name not in excluded}
+    return environment | defaults | settings.app_environment | excluded | other_secrets
 
 
 def render_redis_lines(settings: AppSettings, redis: RedisConnection) -> str:

@@ -175,10 +175,10 @@ def is_tls_current(
     if found is None or certificate is None:
         return False
     if supplied:
-        lasts = leaf(found.chain) == leaf(supplied)
+        is_certificate_current = leaf(found.chain) == leaf(supplied)
     else:
-        lasts = certificate.ends - now >= SELF_SIGNED_RENEWAL_MARGIN
-    return lasts and (found.protocols, found.files) == (protocols, files)
+        is_certificate_current = certificate.ends - now >= SELF_SIGNED_RENEWAL_MARGIN
+    return is_certificate_current and (found.protocols, found.files) == (protocols, files)
 
 
 def redis_certificate_warnings(found: FoundRedisTls | None, now: datetime) -> list[str]:

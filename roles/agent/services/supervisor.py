@@ -62,7 +62,7 @@ def _watch_connections(machine: Machine, connections: RedisConnections) -> None:
 
 def supervise_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> bool:
     """Do any pending work on both slots; return whether the slots must be checked again."""
-    files, is_needed = supervisor.machine.files, False
+    files, must_recheck = supervisor.machine.files, False
     # Return early if the previous call left no pending work and no slot is suspended (stopped by a
     # deploy for a restart). No other work can appear unnoticed. A deploy that creates other work
     # also restarts this service, and the service starts with `has_work` set to True.
@@ -77,5 +77,5 @@ def supervise_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> b
     for name in SLOTS:
         with try_step_lock(supervisor.machine, layout.state) as is_free:
             # Read the slot again under the lock, because a deploy's step may have changed it.
-            is_needed |= not is_free or supervisor.look_at(read_slot(files, layout, name))
-    return is_needed
+            must_recheck |= not is_free or supervisor.look_at(read_slot(files, layout, name))
+    return must_recheck

@@ -133,8 +133,8 @@ def let_go(machine: Machine, slot: HostSlot, seconds: int = 0) -> Staying:
     """
     files, other = machine.files, read_other(machine.files, slot)
     # JVMs started by a previous kit version don't support the phase "leave".
-    is_known = all(count_sessions(machine, each).can_share for each in (slot, other))
-    if is_known and not is_leaving(files, slot):
+    both_support_leave = all(count_sessions(machine, each).can_share for each in (slot, other))
+    if both_support_leave and not is_leaving(files, slot):
         ids = (other.record.id, slot.record.id)
         order = read_order(files, slot.layout)._replace(phase="leave", ids=ids)
         _send_order_and_wait(machine, order, (other, slot))

@@ -79,14 +79,14 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
         member, facts = cluster.member(row.host), found[row.host]
         if row.role not in cluster.roles(member):
             return row
-        is_slow = row.role == "app" and isinstance(facts, HostFacts) and facts.wants_archive
+        lacks_archive = row.role == "app" and isinstance(facts, HostFacts) and facts.wants_archive
         health = health_of_row(cluster, row, found)
         candidates = (
             *health.problems,
             "it is out of rotation" if row.in_rotation is False else None,
             *(row.drift or ()),
             *(_warnings(facts) if row.role == _main_role(cluster, member) else ()),
-            "its Java has no class archive: patch or deploy" if is_slow else None,
+            "its Java has no class archive: patch or deploy" if lacks_archive else None,
             backup if [member] == backed_up(cluster)[:1] else None,
         )
         is_down = _is_down(cluster, row.role, rows, found)

@@ -96,8 +96,8 @@ class Visitor:
             return
 
     def _send(self, request: httpx.Request) -> httpx.Response:
-        identity = f"{self.name}-{len(self.requests)}"
-        self.requests.append(identity)
-        request.headers[REQUEST_ID] = identity
+        request_id = f"{self.name}-{len(self.requests)}"
+        self.requests.append(request_id)
+        request.headers[REQUEST_ID] = request_id
         keep_cookies(self.client, request)
         return self.client.send(request)
