@@ -57,10 +57,10 @@ class Artifact:
 
 @cache
 def read_artifact(path: Path) -> Artifact:
-    """Read a JAR, once per run.
+    """Read and validate a JAR, and cache the result.
 
-    Raises RefusedError if it is missing, not a JAR, beyond a limit, or can't be started with
-    `java -jar`.
+    Raises RefusedError if the file is missing, is not a JAR, exceeds a size limit, or can't be
+    started with `java -jar`.
     """
     try:
         if not path.is_file() and (found := matching_jars(path))[1:]:

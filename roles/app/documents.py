@@ -33,9 +33,9 @@ KINDS = (".properties", ".yml", ".yaml")
 ON_PROFILE = canonical("spring.config.activate.on-profile")
 ON_PLATFORM = canonical("spring.config.activate.on-cloud-platform")
 IMPORT = canonical("spring.config.import")
-# The prefixes of the properties whose values the kit parses further, as lists or as profile
-# expressions such as "prod & !eu". To bound that work, each comma or operator counts towards
-# MOST_VALUES in limits.py.
+# The name prefixes of properties that contain lists or profile expressions, such as "prod & !eu".
+# The kit parses these values, and a huge value would make that slow. So each comma or operator
+# counts as one value towards the configuration's size limit (MOST_VALUES in limits.py).
 EXPRESSION_PREFIXES = (canonical("spring.profiles"), canonical("spring.config"))
 INDEX = re.compile(r"\[\d+\]$")
 LONE_SURROGATE = re.compile(r"[\ud800-\udfff]")
@@ -98,8 +98,9 @@ def read_documents(archive: ZipFile, shown_as: str = "") -> tuple[Document, ...]
     YAML that the kit can't parse is ignored, because Spring will either accept it or report the
     error itself. Raises LimitError.
 
-    `shown_as` is for an archive that was built from the files in a setting. With "app_files",
-    messages name a file as app_files['application.yml'] instead of by its path in the archive.
+    `shown_as` changes the file names that messages show. The kit also uses this function for the
+    files in the setting app_files, which it first packs into an archive. With shown_as="app_files",
+    a file is shown as app_files['application.yml'] instead of by its path in that archive.
     """
     reader, found = _DocumentReader(archive), []
     for name in reader.names:
@@ -179,9 +180,9 @@ def _encodable(value: Any) -> Any:
 
 
 def read_properties(text: str, allowance: SizeBudget) -> tuple[list[Any], int | None]:
-    """Parse a .properties file, and return its documents and None.
+    """Parse a .properties file; return (documents, number of the first malformed line).
 
-    If a line is malformed, return one empty document and the number of that line instead.
+    The line number is None for a valid file. For a malformed file, the list has one empty document.
     """
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     allowance.spend(text.count("\n"), len(text))
@@ -191,8 +192,9 @@ def read_properties(text: str, allowance: SizeBudget) -> tuple[list[Any], int | 
             parts.append({})
             continue
         joined = CONTINUATION.sub(r"\1", line[0]).lstrip(" \t\f")
-        # After a line with only a backslash, Java reads a leading # or ! as part of the key. Escape
-        # the character, or the joined line would be parsed as a comment.
+        # Escape a # or ! that the joining has moved to the start of the line. This happens if the
+        # first line has only a backslash. Java reads the character as part of the key, but
+        # javaproperties would take the joined line for a comment.
         if line[0].lstrip().startswith("\\") and joined.startswith(("#", "!")):
             joined = f"\\{joined}"
         try:

@@ -53,18 +53,20 @@ class SlotFacts:
     release: str = text("")
     profile: Profile = fact(_profile)
     id: str = text("")
-    # If this slot has taken over the sessions of earlier JVMs: the first characters of the slot ID
-    # (`id`) of each of those JVMs, separated by commas.
+    # Identifies the earlier JVMs whose sessions this slot has taken over, so that nginx can route
+    # those sessions to this slot. The value is a comma-separated list of slot IDs (see `id`), each
+    # shortened to its first six characters.
     families: str = text("")
-    # When sessions move from Redis into memory, this slot gets each session whose ID starts with
-    # one of these characters.
+    # This slot's share of the sessions that move from Redis into memory. For example, "0123" means
+    # the sessions whose IDs start with 0, 1, 2 or 3.
     prefixes: str = text("")
     port: int = number(0)
     # The name of the session cookie, if the slot's JVM has reported it.
     cookie: str = text("")
-    # `until` is the Unix time at which draining ends, or 0 if no deadline is set. `is_past` is true
-    # once the kit's supervisor service on the host has handled that deadline.
+    # The Unix time at which the slot's drain time ends, or 0 if no deadline is set. At that time,
+    # the kit's supervisor service on the host may restart the slot with the active revision.
     until: int = number(0)
+    # Whether the supervisor service has already attempted that restart, or decided against it.
     is_past: bool = flag()
     # Whether a restart of the slot has begun, but not finished.
     is_suspended: bool = flag()
@@ -109,10 +111,11 @@ class SlotFacts:
     kilobytes: int = number(0)
     # Whether a handover is in progress, during which both slots can serve every session.
     is_shared: bool = flag()
-    # At the end of a handover, the old slot gives up its sessions in order to stop. `staying`
-    # counts the sessions that it still has. `unmovable` has the same value if a JVM has reported
-    # why the sessions can't move, and is 0 if they are only busy with requests.
+    # The number of sessions that are still in this slot after it tried to move them all to the new
+    # JVM at the end of a handover.
     staying: int = number(0)
+    # Equals `staying` if a JVM has reported why those sessions can't move. The value is 0 if the
+    # sessions were merely busy with requests.
     unmovable: int = number(0)
     # How many sessions were lost when the supervisor service restarted or stopped the slot: a
     # number or "unknown". The value is cleared when the next revision passes its health checks.
@@ -170,22 +173,23 @@ class AppFacts(SystemFacts):
     # The releases whose files are intact. Only the running release and the desired release (the one
     # being deployed) are checked.
     whole: tuple[str, ...] = all_of()
-    # The checksums of the running release's library JARs, which an upload can omit. Empty if the
-    # desired release is already installed.
+    # The checksums of the dependency JARs in the running release. The server already has these
+    # JARs, so the upload of a new release can omit them. Empty if the desired release is installed.
     libraries: tuple[str, ...] = all_of("library")
-    # Whether the desired release (or the running release, if none is being deployed) lacks a class
-    # data sharing archive for the installed Java.
+    # Whether a class data sharing archive, which speeds up the JVM's start, needs to be created.
+    # This fact refers to the desired release, or to the running release if none is being deployed.
     wants_archive: bool = flag()
     fingerprint: str | None = text()
     # The fingerprint and name of the revision that last passed the health checks.
     healthy: str | None = text()
     revision: str | None = text()
     previous: str | None = text()
-    # `moved` is true if a command such as `deploy` has updated this server, and is still running or
-    # was interrupted. `moved_at` is the Unix time of that update. `has_migrated` is true if the new
-    # revision has different database migrations from the previous revision.
+    # Whether a command such as `deploy` has updated this server, but has not finished. The command
+    # is either still running or was interrupted.
     moved: bool = flag()
+    # The Unix time of that update.
     moved_at: int = number(0)
+    # Whether that update has changed the app's list of database migrations.
     has_migrated: bool = flag()
     revisions: tuple[Revision, ...] = all_of("kept", _revision)
     # The revisions for which the server has stored a list of database migrations.
@@ -202,8 +206,8 @@ class AppFacts(SystemFacts):
     with_own_redis: tuple[str, ...] = all_of()
     # The path of each revision's Java executable, if that executable no longer exists.
     missing_java: dict[str, str] = by_name()
-    # For each stored revision, the names of its password and URL variables that differ from the
-    # running revision. A rollback would restore these possibly outdated values.
+    # For each stored revision, the names of the password and URL variables that have a different
+    # value in the running revision. A rollback would restore the old values, which may be invalid.
     other_access: dict[str, str] = by_name()
     history: tuple[str, ...] = all_of()
     rolled_back: tuple[str, ...] = all_of("rolled-back")
@@ -218,8 +222,9 @@ class AppFacts(SystemFacts):
     exposed: bool = flag()
     port: int | None = number()
     running_user: str = text("")
-    # The path of a log file that the JVM has open. If the app runs as the user that the kit
-    # created, any open file in /var/lib/APP counts too. A second JVM would share the file.
+    # The path of a file that the JVM has open, and that a second JVM would write to as well. It is
+    # usually a log file. If the app runs as the user that the kit created, it can also be any open
+    # file in /var/lib/APP.
     log_file: str = text("")
     # The path of any one file in /var/lib/APP that is not a log. Such a file shows that the app
     # stores data on disk, which two JVMs running side by side would share.

@@ -9,7 +9,7 @@ from roles.engine.value_limits import MOST_LEVELS
 
 MB = 10**6
 JAR_SIZE, UNPACKED_SIZE = 2000 * MB, 4000 * MB
-# Limits for a JAR's list of files, which is held in memory.
+# The maximum number of entries and bytes in a JAR's ZIP directory, which the kit loads into memory.
 MOST_FILES, LIST_SIZE = 200_000, 32 * MB
 CLASS_SIZE = 16 * MB
 CONFIGURATION_SIZE, MOST_CONFIGURATION_FILES = 4 * MB, 1000

@@ -25,9 +25,9 @@ def read_yaml(content: bytes | str, allowance: SizeBudget) -> list[Any] | None:
         try:
             return _Builder(yaml.parse(content, parser), allowance).documents()
         except (yaml.YAMLError, ValueError, OverflowError) as error:
-            # libyaml reads ahead, so it may reach its own nesting limit before `_Builder` reaches
-            # the kit's lower limit. Report that as a LimitError, which check_depth raises, rather
-            # than as invalid YAML.
+            # Turn libyaml's error about deep nesting into a LimitError, by calling check_depth with
+            # too great a depth. Otherwise the file would count as invalid YAML. The kit's nesting
+            # limit is lower than libyaml's, but libyaml reads ahead and so can fail first.
             if "maximum nesting depth" in str(error):
                 check_depth(MOST_LEVELS + 1)
     return None
@@ -47,7 +47,11 @@ class _Builder:
             yield event
 
     def _value(self, event: yaml.NodeEvent, depth: int, name: int) -> Any:
-        """Build the value that starts at `event`; `name` is the length of its property name."""
+        """Build the value that starts at `event`.
+
+        `name` is the total length of the keys that lead to the value. That length counts towards
+        the size limit.
+        """
         check_depth(depth)
         if isinstance(event, yaml.AliasEvent):
             if event.anchor not in self._anchors:
@@ -58,8 +62,9 @@ class _Builder:
             self._allowance.spend(1, name + len(event.value))
             return self._scalar(event)
         self._allowance.spend(1, name)
-        # An alias inside its own anchor would nest endlessly. Until the value is complete, bind the
-        # anchor to a list that contains itself, so that such an alias exceeds the depth limit.
+        # Reject a value that contains an alias to itself, such as `&a [*a]`. While the value is
+        # being built, its anchor points to an endlessly nested list. An alias inside the value
+        # resolves to that list, and measuring the list raises LimitError at the depth limit.
         self._anchors[event.anchor] = endless = list[Any]()
         endless.append(endless)
         value: Any

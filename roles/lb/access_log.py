@@ -17,8 +17,9 @@ from roles.lb.paths import LbPaths
 READ_LOG_TIMEOUT = 15
 # How much of the log is read to learn how pages responded before a deploy: about 5,000 requests.
 BASELINE_BYTES = 2 * 2**20
-# Sites from previous kit versions logged this error page instead of the requested page if no app
-# server responded. For such a log entry, the requested page is unknown.
+# A log entry with this page is a failed request whose real page is unknown. Such entries come from
+# the nginx configuration of previous kit versions. If no app server responded, that configuration
+# logged the path of the error page instead of the requested path.
 UNKNOWN_PAGE = "GET /_errors/502.html"
 
 
@@ -63,11 +64,16 @@ class AccessLog:
         self.hosts, self.lb, self.position = hosts, lb, position
 
     def read(self, back: int = 0, since: int = 0, until: int = 0) -> list[RequestGroup] | None:
-        """Return the requests after `position` and advance `position`; None if the query fails.
+        """Return the requests in a part of the log, or None if the log could not be read.
 
-        If `back` is set, read the last `back` bytes before `position` instead, and leave `position`
-        unchanged. If `until` is set too, these bytes end at the time `until`. Requests before
-        `since` or after `until` are omitted. Both are Unix times on the host's clock.
+        The arguments select the part:
+
+        - By default, read everything after `position`, and advance `position`.
+        - With `back`, read the last `back` bytes before `position`.
+        - With `back` and `until`, read the last `back` bytes that were logged before `until`.
+
+        Requests before `since` or after `until` are omitted. Both arguments are Unix times on the
+        host's clock. A call with `back` leaves `position` unchanged.
         """
         part = read_log.Part(self.paths.access_log, self.position, back, since, until)
         result = self.hosts.ask(self.lb, *call_of(read_log.main, part), READ_LOG_TIMEOUT)

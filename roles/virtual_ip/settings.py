@@ -31,8 +31,10 @@ def virtual_ip_error(
 ) -> str | None:
     """Report why these hosts can't use `virtual_ip`, and what to do; None if they can.
 
-    `addresses` maps every host's name to its address. A single load balancer may have a virtual
-    address too, so that load balancers can be added and removed later.
+    `addresses` maps every host's name to its address, and `lbs` names the load balancers.
+
+    `virtual_ip` is deliberately allowed with only one load balancer. The site can then keep its
+    address when load balancers are added or removed.
     """
     if not virtual_ip:
         return None

@@ -29,7 +29,11 @@ def _migrations(found: Mapping[tuple[str, str], str]) -> Iterator[str]:
 
 
 class Recovery:
-    """Recovers from a failed rollout; `runner_for` returns the runner for a recovery's goal."""
+    """Recovers from a failed rollout.
+
+    A recovery is itself a rollout. `runner_for` takes the desired state of the servers (a Goal),
+    and returns the Runner that brings the servers into that state.
+    """
 
     def __init__(self, run: Run, runner_for: Callable[[Goal], Runner]) -> None:
         self.run, self.settings, self.runner_for = run, run.settings, runner_for
@@ -82,9 +86,9 @@ class Recovery:
     def _has_migrated_earlier(self) -> bool:
         """Whether an unfinished deploy may have run a migration that breaks the previous release.
 
-        The hosts show only that the deployed release has different migrations from the previous
-        release. Assume that the migrations are breaking, unless the setting `migrations` is
-        "compatible".
+        The hosts report whether the two releases have different migrations, but not whether the
+        previous release still works with the new schema. So any difference counts as breaking,
+        unless the operator has set `migrations` to "compatible".
         """
         return self.settings.migrations != "compatible" and self.observer.has_unfinished_migration()
 

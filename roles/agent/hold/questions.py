@@ -1,8 +1,14 @@
-"""The Unix socket server through which nginx learns when and where to send a delayed request.
+"""The Unix socket server that lets nginx delay visitors' requests while a backend restarts.
 
-nginx sends GET /ID with the ID of the visitor's backend, or GET /ID/failed if it could not connect
-to that backend. The response has the address to use in a header. nginx passes on nothing of the
-visitor's request, except that a worker with outdated routes sends the cookies.
+nginx queries this server for the address to which it should send a visitor's request. The visitor
+waits until the server responds, with the address in the header X-Backend.
+
+The query is GET /ID, where ID identifies the visitor's backend. If nginx could not connect to that
+backend, the query is GET /ID/failed.
+
+A query normally contains no data from the visitor's request. The exception is an nginx worker that
+still uses the configuration from before a reload. Such a worker may have chosen the wrong backend,
+so it also sends the visitor's cookies, from which the backend is looked up again.
 """
 
 import os
@@ -53,7 +59,8 @@ class RoutingQueryServer:
         Queries that had to wait get their responses in small batches, oldest first.
         """
         now = self._clock.now()
-        # Without abs(), setting the clock back would stall the waiting requests.
+        # Release at most one batch per polling interval. If the system clock is set back, the
+        # difference is negative. Without abs(), the requests would wait until the clock caught up.
         if abs(now - self._last_release) >= HOLD_POLL_SECONDS:
             self._last_release = now
             self._release(address_for)

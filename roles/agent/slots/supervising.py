@@ -33,8 +33,8 @@ class Supervisor(NamedTuple):
         A candidate is killed if the run that started it has died, or if it runs beside the active
         JVM and the host is short of memory.
 
-        This method runs without the step lock, which serializes changes to the host, because the
-        run may be holding that lock while it waits for the candidate to start.
+        The caller must not wait for the step lock, which serializes changes to the host. A deploy
+        may hold that lock for the candidate's whole start-up, so the kill would come too late.
         """
         files = self.machine.files
         if not files.exists(slot.path("candidate")):
@@ -76,9 +76,9 @@ class Supervisor(NamedTuple):
         is_unused = is_shared or is_standby(files, slot)
         has_run = has_live_run(machine, slot.layout.lock_file)
         if self._is_short_of_memory() and not is_suspended(files, other):
-            # Record the number of lost sessions before stopping the slot. A deploy may be writing
-            # its final report right now. If the deploy found the slot stopped and no such record,
-            # it would report that no sessions were lost.
+            # Record the number of lost sessions first, and then stop the slot. In the opposite
+            # order, a deploy could write its final report between the two steps. The deploy would
+            # find a stopped slot without a recorded loss, and report that no sessions were lost.
             try:
                 if not is_unused:
                     self.note_lost(slot, counts.real)
@@ -89,12 +89,15 @@ class Supervisor(NamedTuple):
             if not has_run and (not is_shared or self._has_let_go(slot, other)):
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")
         elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
-            # The drain time has just ended. Restart the slot only if no run is in progress, or if
-            # the current run began this drain. Any other run has based its plan on the slot's
-            # current state, and may be about to replace the active release.
+            # The drain time has just ended, so restart the slot with the active release.
+            #
+            # Skip the restart if a run is in progress that did not begin this drain. That run has
+            # based its plan on the slot's current state, and may soon replace the active release.
             if not has_run or is_alive(machine, slot.layout.lock_file, slot.record.drained_by):
                 self._move_to_active_revision(slot)
-        # Don't stop the slot during a run, which may reactivate it.
+        # Stop a slot that has no sessions left, with two exceptions. During a run, the slot may
+        # still be reactivated. Close to the drain deadline, the load balancers would mistake the
+        # stop for the scheduled restart, and would delay requests for a JVM that never starts.
         elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):
             self._stop(slot, "has no sessions left, and stops")
 
@@ -122,8 +125,9 @@ class Supervisor(NamedTuple):
         slot = changes.begin_candidate(files, slot, folder, slot.record._replace(revision=newer))
         failure = changes.start(machine, slot, self.checks, saved_count(files, slot))
         failure = failure or await_readiness(machine, slot, self.checks)
-        # Even after a failure, roll back only if the new JVM's port is closed. If the port is open,
-        # requests may already have changed sessions, and a rollback would restore outdated copies.
+        # Roll back only if the new JVM's port is closed. A JVM with an open port is kept even if it
+        # has failed the readiness check, because requests may already have changed its sessions. A
+        # rollback would reload the sessions saved before the restart, and lose those changes.
         if not machine.network.listens(slot.record.port):
             self._revert(slot, failure)
             return
@@ -185,7 +189,9 @@ class Supervisor(NamedTuple):
 
 
 def has_no_session(counts: Counts, is_idle: bool) -> bool:
-    # A count of zero is trusted only if some Tomcat session has expired. Otherwise the app may
-    # store its sessions outside Tomcat, so the slot must also have had no traffic for a whole
-    # session timeout (`is_idle`).
+    # Tomcat's count of live sessions is also zero if the app stores its sessions outside Tomcat. So
+    # a count of zero needs one of two confirmations:
+    # - A Tomcat session has expired, which shows that the app does use Tomcat's sessions.
+    # - The slot has had no traffic for a whole session timeout (`is_idle`). This is also enough if
+    #   the count is unknown.
     return not counts.live and (is_idle or (counts.live == 0 and bool(counts.expired)))

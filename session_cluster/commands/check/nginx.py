@@ -46,7 +46,8 @@ def write_configuration(folder: Path, upstream: str, site: str) -> Path:
     """Write nginx's files to a folder; return the main file."""
     (folder / "upstream.conf").write_text(upstream)
     (folder / "site.conf").write_text(site.replace("/var/log/nginx/", ""))
-    # If root starts nginx, the workers would switch to a user who can't read this private folder.
+    # If root starts nginx, keep the workers running as root. By default they would switch to an
+    # unprivileged user, who can't read `folder`.
     user = "user root root;" if os.geteuid() == 0 else ""
     (folder / "nginx.conf").write_text(user + NGINX_CONF)
     return folder / "nginx.conf"

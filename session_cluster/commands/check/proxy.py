@@ -14,8 +14,9 @@ from session_cluster.commands.check.settings import SITE_NAME
 from session_cluster.shared.visits.visitor import keep_cookies
 
 ORIGIN = re.compile(r"(http|ws)(s?)://([\w.-]+|\[::1\])(:\d+)?", re.IGNORECASE)
-# Matches quoted URLs, as in HTML attributes and scripts; unquoted URLs are only page text. A bare
-# ws:// matches too, because a script may append the host.
+# Matches a URL in quotes, as in an HTML attribute or a script. A URL without quotes is assumed to
+# be page text, which the browser doesn't request. The pattern also matches ws:// without a host, to
+# find scripts such as `"ws://" + location.host`.
 QUOTED = re.compile(rf"""["'`]({ORIGIN.pattern}|ws://)""", re.IGNORECASE)
 LOCAL = re.compile(r"localhost|127\.[\d.]+|0\.0\.0\.0|\[::1\]")
 RELATIVE = "Use a relative URL, or build it from the request (ServletUriComponentsBuilder)."
@@ -49,7 +50,11 @@ def response_findings(response: httpx.Response) -> Iterator[Finding]:
 
 
 def _bypasses(url: str, site: httpx.URL) -> bool:
-    """Return whether a URL points to this site but bypasses the load balancer."""
+    """Return whether a browser that follows a URL would miss the site's public address.
+
+    That is the case for a local address such as localhost, and for the site's host name with the
+    wrong scheme or port.
+    """
     origin, is_https = ORIGIN.match(url.lower()), site.scheme == "https"
     if origin is None:
         return is_https

@@ -1,4 +1,7 @@
-"""Runs the three stages of a check: one server, `sticky` and `clustered`.
+"""Runs the three stages of the `check` command, which tests the app on this machine.
+
+The first stage tests one server without nginx. The other two test two servers behind nginx, with
+sessions in memory (`sticky`) and in Redis (`clustered`).
 
 Each stage sends the journey (a test visitor's scripted requests) and collects findings.
 """
@@ -29,8 +32,9 @@ from session_cluster.shared.visits.sessions import expects_session
 from session_cluster.shared.visits.walk import StepFailedError
 
 ALONE = STAGES[0]
-# The number of test visitors. The first two trigger lazy initialisation on both servers. A Java
-# field that the third visitor still changes is reported as state that the servers don't share.
+# The number of test visitors. The check looks for state that the servers don't share, by comparing
+# the app's Java fields before and after the last visitor. The first two visitors warm up both
+# servers, so that lazy initialisation isn't mistaken for such state.
 VISITORS = 3
 # The advice for a failed journey, by the first stage that failed.
 FIXES = {

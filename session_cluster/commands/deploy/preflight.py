@@ -26,8 +26,9 @@ OUTDATED = ("ubuntu", "22.04")
 SHARED_PORTS = {"http_port", "https_port"}
 REDIS_PORTS = {"redis_port", "redis_tls_port"}
 REDIS_COMMANDS = {"redis-server", "valkey-server"}
-# The disk space for a release, as a multiple of the JAR's size. The space is for the uploaded JAR,
-# its unpacked layers, and either a copy of the layers or the JVM's class data sharing archive.
+# The disk space that a release needs, as a multiple of the JAR's size. The uploaded JAR and its
+# unpacked layers take one share each. The third share is for either a copy of the layers or the
+# JVM's class data sharing archive.
 RELEASE_FACTOR = 3
 RELEASE_FREE_MB = 150
 PortErrors = Iterator[tuple[int, str]]
@@ -96,11 +97,12 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
             and listener.port in {e.port for e in own.listens}
         ):
             yield _port_in_use(listener, "http_port", f"choose another one in {own.path}")
-    # Skip the certificate check for an adopted site (a hand-made site that the kit takes over).
-    # Such a site keeps the certificate that it already serves, even if the certificate is invalid.
+    # An adopted site (a hand-made site that the kit takes over) may keep the certificate that it
+    # already serves, even an invalid one. So skip the certificate check if the site is adopted and
+    # nginx already serves the certificate that is on disk.
     is_adopted = facts.adoption or adopted_files(cluster.settings, facts)
-    # The check is skipped only if nginx serves the certificate that is on disk. If the host lacks
-    # Python, the kit can't test which certificate nginx serves, and assumes that they match.
+    # The kit needs Python on the host to find out which certificate nginx serves. Without Python,
+    # assume that nginx serves the certificate on disk.
     may_be_shown = is_shown(facts) or (facts.certificate and PYTHON_PACKAGE not in facts.packages)
     if not (own and is_adopted and may_be_shown):
         yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
@@ -110,8 +112,8 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
 def needs_own_address(cluster: Cluster, member: Member, facts: HostFacts) -> bool:
     """Return whether the host's `address` must be on one of its network interfaces.
 
-    nginx doesn't bind to `address`, so a host that is only a load balancer and is already deployed
-    may keep a NAT address.
+    The only exception is a deployed load balancer that has no other role. nginx doesn't bind to
+    `address`, so such a host may keep a NAT address.
     """
     return any(role != "lb" or facts.lb_installed is None for role in cluster.roles(member))
 
@@ -157,7 +159,8 @@ def _ports_of_other_apps(cluster: Cluster, member: Member, facts: HostFacts) -> 
     for neighbour in facts.neighbours:
         setting = owners.get(neighbour.port)
         can_share = {setting, neighbour.setting} <= SHARED_PORTS
-        # This site can share the port if it has server_names, or is already the default server.
+        # Two sites can share an HTTP or HTTPS port, but only one can be nginx's default server for
+        # it. So this site needs server_names, unless it is already the default server.
         was_first = any(neighbour.port in site.default_at for site in own)
         if setting and not (can_share and (cluster.settings.server_names or was_first)):
             error = (

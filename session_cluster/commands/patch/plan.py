@@ -23,8 +23,8 @@ def patch_order(
 ) -> list[Member]:
     """Return the hosts that need patching, in order.
 
-    A host whose last patch was interrupted comes first. Standby hosts come before the holder of the
-    virtual IP and the Redis primary.
+    A host whose last patch was interrupted comes first. Of the other hosts, the Redis primary comes
+    last, and the load balancer that has the virtual IP comes just before the primary.
     """
 
     def place(member: Member) -> tuple[bool, ...]:

@@ -24,7 +24,11 @@ Ask = Callable[[Member, Sequence[ProbeRequest], ProbeTimeouts], dict[ProbeReques
 def ask_site(
     run: Run, lb: Member, requests: Sequence[ProbeRequest], patience: ProbeTimeouts
 ) -> dict[ProbeRequest, ProbeResponse]:
-    """Send requests from `lb`; return a response for each request sent. Raises RefusedError."""
+    """Make `lb` send the requests to its nginx, and return the responses by request.
+
+    A request that wasn't sent is missing from the result. Any sessions that the requests have
+    created in Redis are deleted. Raises RefusedError if the query on `lb` fails.
+    """
     if not requests:
         return {}
     call = call_of(query.main, query.Round(json.dumps(requests)), patience)

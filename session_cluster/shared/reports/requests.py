@@ -19,7 +19,8 @@ NGINX = "nginx alone"
 class ClassifiedRequests:
     """The requests during a run (one execution of a command), classified as served or failed.
 
-    A request that the client cancelled through no fault of the site is in neither list.
+    `abandoned` counts all requests that the client cancelled. A cancelled request is never in
+    `served`. It is in `failed` if the client had waited long for a page that isn't normally slow.
     """
 
     served: Sequence[RequestGroup] = ()
@@ -46,8 +47,8 @@ def classify_requests(
     """Classify a run's requests as served or failed.
 
     `earlier` has requests from before the run, which show how each page normally responds.
-    `refusing` lists the pages that began to reject requests, according to the error monitoring
-    after the cutover.
+    `refusing` comes from the error monitoring after the cutover. It lists the pages that have begun
+    to respond with a 4xx status or a redirect. On these pages, such responses count as failed.
     """
     pages, stopped = PageHistories(removed_pages), set(refusing)
     pages.add(earlier)
@@ -111,7 +112,8 @@ def timeline(
     )
     failed = set(visited.failed)
     for each in sorted([*visited.served, *visited.failed], key=lambda each: each.time):
-        # Allow one more second, because the log's timestamps are rounded down to whole seconds.
+        # Find the release that the request's upstream was running at the time. The log rounds its
+        # timestamps down, so the true time may be up to one second after `each.time`.
         served = (
             name
             for at, to, name in reversed(releases)

@@ -6,9 +6,10 @@
 # library. That package has no pydoc3, so pydoc3 indicates a complete installation.
 has_python() { [ -x /usr/bin/pydoc3 ]; }
 
-# Python reads the program from standard input, so that process lists don't show the variables.
+# Runs an entry point of the agent. The program text includes the values of the script's variables. Python reads the
+# text from standard input, because a command-line argument would expose those values in process lists.
 call_agent() { printf '%s' "$agent_program" | $agent_python - "$1"; }
 
-# Runs a read-only query. If the host lacks Python, prints a marker that makes the control machine run the query instead
-# (roles/engine/without_python.py).
+# Runs a read-only query of the agent. If the host lacks Python, prints a marker line instead. The control machine then
+# executes the query's code locally, and accesses the host over SSH (roles/engine/without_python.py).
 ask_agent() { if has_python; then call_agent "$1"; else echo "without_python $1"; fi; }

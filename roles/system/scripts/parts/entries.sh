@@ -1,12 +1,12 @@
 # shellcheck shell=sh disable=SC2086,SC2154
-# Prints the type, owner and mode of the files and folders that are named after the app, and whether they are empty or
-# marked as made by the kit. entries.py parses the output.
+# Prints the type, owner and mode of the files and folders that are named after the app. Also prints which of them are
+# empty, and which files contain the marker comment that identifies the kit's files. entries.py parses the output.
 
 print_entries() {
     columns='entry %y\t%u\t%m\t%p\t%l\n'
-    # The kit's services and other commands may add or remove files while this function runs. If a file appeared between
-    # grep and find, it would be listed without its mark, as if the kit had not made it. So first collect the files that
-    # exist, and pass only those files to grep and find.
+    # First collect the files that exist now, so that grep and find examine the same files. Otherwise one of the kit's
+    # services or commands could create a file after grep has searched for the marker. find would then list that file,
+    # and the kit would conclude from the missing marker that someone else had made it.
     set --
     for named_file in $named_files; do
         if [ -e "$named_file" ] || [ -L "$named_file" ]; then

@@ -1,6 +1,10 @@
 # shellcheck shell=sh disable=SC2016
-# Sends the requests of a curl configuration. Prints each status, new session cookies, and the classes that the app
-# could not deserialize. If a class has a mismatched serialVersionUID, the stored UID is printed too.
+# Sends the requests of a rehearsal, which tests a release on copies of live sessions. The variable `requests` lists
+# them in the format of a curl configuration file. The script prints:
+# - the status of each response;
+# - the session cookies that the app has set;
+# - the classes that the app could not deserialize, according to its log. After a serialVersionUID mismatch, the line
+#   also has the UID that is stored in the session.
 # Response bodies and log messages never leave the host, because they contain visitors' data.
 . engine/scripts/parts/common.sh
 

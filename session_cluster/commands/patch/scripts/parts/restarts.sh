@@ -11,10 +11,11 @@ units_of() { # units_of ROLE
 
 has_needrestart() { command -v needrestart >/dev/null; }
 
-# needrestart gets a separate configuration, because the host's configuration could hide services. This configuration
-# also avoids two kinds of false positives. It ignores files outside /usr, /lib and /opt, because apps unpack native
-# libraries and delete them while in use. And it disables the interpreter scan, which goes by the timestamps of open
-# JARs.
+# Runs needrestart to find the services that need a restart. The host's needrestart configuration could hide services,
+# so this function passes a separate configuration. Two options prevent false positives:
+# - blacklist_mappings ignores files outside /usr, /lib and /opt. Apps unpack native libraries, load them and delete the
+#   files. needrestart would mistake such a deleted file for an updated library.
+# - interpscan => 0 disables the interpreter scan, which would report a JVM merely for the timestamps of its open JARs.
 find_outdated() { # sets `outdated` to the services that use replaced files
     outdated=
     has_needrestart || return 0
@@ -25,9 +26,11 @@ find_outdated() { # sets `outdated` to the services that use replaced files
 
 is_outdated() { say "$outdated" | grep -qFx "$1"; }
 
-# Succeeds if a kernel was installed since boot. Compares ctime, because dpkg preserves the packaged mtime. needrestart
-# is unsuitable: it skips kernels in containers, and requests a reboot whenever the newest kernel isn't running, even if
-# the host is set to boot another kernel.
+# Succeeds if a kernel was installed since the last boot. The file's ctime gives the time of installation. Its mtime
+# doesn't, because dpkg copies the mtime from the package.
+#
+# The kernel check of needrestart is not used, for two reasons. That check is skipped in containers. It also requests a
+# reboot whenever the newest kernel isn't running, even if the host is set to boot another kernel.
 has_new_kernel() {
     booted=$(LC_ALL=C ps -o lstart= -p 1)
     [ -n "$(find /boot/vmlinu?-* -maxdepth 0 -newerct "$booted 2 seconds" 2>/dev/null)" ]
@@ -38,8 +41,9 @@ print_needs() {
     if [ -e /run/reboot-required ] || has_new_kernel; then say "needs_reboot yes"; fi
     has_needrestart || say "lacks_needrestart yes"
     find_outdated
-    # `own` collects the kit's units, which must not be reported as other services. The app's main unit is never
-    # reported as outdated either: it only relays the log, and restarting it would restart the app's JVMs.
+    # Print `outdated ROLE` for each outdated unit of the kit, and `other_service UNIT` for any other outdated unit.
+    # `own` lists the kit's units. The list starts with the app's main unit, so that this unit isn't reported as another
+    # service. The main unit only relays the log, and restarting it would needlessly restart the app's JVMs.
     own=$app_name
     for role in $roles; do
         for each in $(units_of "$role"); do

@@ -21,11 +21,13 @@ import org.apache.catalina.session.StandardManager;
  * original cookie, so both Tomcat's and Spring Session's formats are recognized.
  */
 final class SessionIds {
-    // Tomcat's ID, a dot and the ID of the slot (JVM instance). roles/lb/routes.py has the same patterns.
+    // The two formats of a session ID. Tomcat's format is a random part, a dot and the ID of the slot (JVM instance)
+    // that created the session. Spring Session's format is a UUID. roles/lb/routes.py has the same patterns.
     private static final String OF_TOMCAT = "[0-9A-Za-z]{16,}\\.[0-9a-f]{8,10}";
     private static final String OF_SPRING = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}";
     private static final Pattern TOMCAT_COOKIE = Pattern.compile("=(" + OF_TOMCAT + ")(?:;|$)");
-    // Spring Session's UUID, plain or in base64. The app may append a route to it.
+    // Matches a cookie value that starts with Spring Session's UUID, plain or in base64. The rest of the value is
+    // ignored, because the app may append a jvmRoute.
     private static final Pattern SPRING_COOKIE = Pattern.compile("=(?:(" + OF_SPRING + ")|([0-9A-Za-z]{11}t[0-9A-Za-z]{36}))");
     // Limits the lookups in Redis for one request.
     private static final int MAX_TOMCAT_COOKIES = 3;
@@ -45,7 +47,10 @@ final class SessionIds {
         return TOMCAT_COOKIE.matcher(cookiesOf(request)).results().limit(MAX_TOMCAT_COOKIES).map(found -> found.group(1));
     }
 
-    /** Returns the IDs under which Redis may have a session that began in Tomcat. */
+    /**
+     * Returns the IDs to look up in Redis for a session that has moved there from Tomcat's memory. Such a session
+     * normally keeps the ID in its cookie, but kit version 0.4.0 stored it under a hash of that ID.
+     */
     static Stream<String> movedIntoRedis(Request request) {
         return Stream.concat(ofTomcat(request), ofTomcat(request).map(SessionIds::derivedFrom));
     }
