@@ -67,7 +67,7 @@ class Recovery:
                 yield self._restore(failed, rolls_back, stays)
             if self._has_migrated:
                 yield from _migrations(self.record.migrations)
-                yield from self._try_releases(failed, error)
+                yield from self._test_active_releases(failed, error)
             elif self.changes.left:
                 yield (
                     f"That release may fail because of {names(self.changes.left)}, which the "
@@ -119,7 +119,7 @@ class Recovery:
         active = (f"{name}: {each or 'none'}" for name, each in self.observer.releases().items())
         return f"Active releases: {', '.join(active)}."
 
-    def _try_releases(self, failed: Goal, cause: StepError) -> Iterator[str]:
+    def _test_active_releases(self, failed: Goal, cause: StepError) -> Iterator[str]:
         """Run the journey (a test visitor's scripted requests) on each server; yield the results.
 
         Servers that fail are taken out of rotation, provided that at least one server passes.
@@ -128,9 +128,11 @@ class Recovery:
         runner, releases = self.runner_for(recovery_goal(failed, {})), self.observer.releases()
         active = [s for s in runner.site.slots if s.state == "active"]
         errors = {s.server: runner.checks.visitors.failed_journey(s) for s in active}
-        limit = "" if proves_sessions(self.settings.journey) else ", which may not use the database"
+        caveat = (
+            "" if proves_sessions(self.settings.journey) else ", which may not use the database"
+        )
         for server, error in errors.items():
-            result = f"fails the journey now: {error}" if error else f"passes the journey{limit}"
+            result = f"fails the journey now: {error}" if error else f"passes the journey{caveat}"
             yield f"Release {releases[server]} on {server} {result}."
         failing = frozenset(server for server, error in errors.items() if error)
         if failing and failing < errors.keys():

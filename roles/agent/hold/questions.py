@@ -73,12 +73,12 @@ class RoutingQueryServer:
     def _release(self, address_for: Callable[[RoutingQuery], str | None]) -> None:
         addresses = {question: address_for(question) for question in set(self._waiting.values())}
         with_room = self._queues.with_room({a for a in addresses.values() if a is not None})
-        free = [
+        releasable = [
             (connection, address)
             for connection, question in self._waiting.items()
             if (address := addresses[question]) in with_room
         ]
-        for connection, address in free[:RELEASED_AT_ONCE]:
+        for connection, address in releasable[:RELEASED_AT_ONCE]:
             self._send(connection, address)
 
     def _accept(self) -> None:
@@ -91,11 +91,11 @@ class RoutingQueryServer:
                 self._selector.register(connection, selectors.EVENT_READ, connection)
 
     def _read(self, connection: socket.socket) -> None:
-        news = b""
+        chunk = b""
         with suppress(OSError):
-            news = connection.recv(LONGEST_REQUEST)
-        request = self._received[connection] = self._received[connection] + news
-        if not news or len(request) > LONGEST_REQUEST:
+            chunk = connection.recv(LONGEST_REQUEST)
+        request = self._received[connection] = self._received[connection] + chunk
+        if not chunk or len(request) > LONGEST_REQUEST:
             self._hang_up(connection)
         elif request.endswith(b"\r\n\r\n") and (found := REQUEST.match(request)):
             cookies = b"".join(COOKIES.findall(request)).decode("latin-1")

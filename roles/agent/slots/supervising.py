@@ -71,10 +71,10 @@ class Supervisor(NamedTuple):
         machine, files = self.machine, self.machine.files
         is_idle = self.idle_seconds(slot.record.port) >= self.session_seconds
         counts = count_sessions(machine, slot)
-        late = int(machine.clock.now()) - slot.record.until
+        seconds_overdue = int(machine.clock.now()) - slot.record.until
         other, is_shared = read_other(files, slot), handover.is_shared(files, slot)
         is_unused = is_shared or is_standby(files, slot)
-        has_run = has_live_run(machine, slot.layout.lock_file)
+        is_run_active = has_live_run(machine, slot.layout.lock_file)
         if self._is_short_of_memory() and not is_suspended(files, other):
             # Record the number of lost sessions first, and then stop the slot. In the opposite
             # order, a deploy could write its final report between the two steps. The deploy would
@@ -86,19 +86,25 @@ class Supervisor(NamedTuple):
                 # A full disk must not prevent the stop.
                 self._stop(slot, "stops, because the host is short of memory")
         elif is_unused:
-            if not has_run and (not is_shared or self._has_let_go(slot, other)):
+            if not is_run_active and (not is_shared or self._has_let_go(slot, other)):
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")
-        elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
+        elif EARLIEST_RESTART <= seconds_overdue <= LATEST_RESTART and not slot.record.is_past:
             # The drain time has just ended, so restart the slot with the active release.
             #
             # Skip the restart if a run is in progress that did not begin this drain. That run has
             # based its plan on the slot's current state, and may soon replace the active release.
-            if not has_run or is_alive(machine, slot.layout.lock_file, slot.record.drained_by):
+            if not is_run_active or is_alive(
+                machine, slot.layout.lock_file, slot.record.drained_by
+            ):
                 self._move_to_active_revision(slot)
         # Stop a slot that has no sessions left, with two exceptions. During a run, the slot may
         # still be reactivated. Close to the drain deadline, the load balancers would mistake the
         # stop for the scheduled restart, and would delay requests for a JVM that never starts.
-        elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):
+        elif (
+            abs(seconds_overdue) > NO_STOP_SECONDS
+            and not is_run_active
+            and has_no_session(counts, is_idle)
+        ):
             self._stop(slot, "has no sessions left, and stops")
 
     def _has_let_go(self, slot: HostSlot, active: HostSlot) -> bool:

@@ -119,8 +119,8 @@ class Stages:
     ) -> None:
         # Session attributes and server-local state are normally inspected in `clustered`. An app
         # without Spring Session can't run in that profile, so inspect the app in `sticky` instead.
-        looks_inside = profile.in_redis or not self.has_spring_session
-        states = [LocalState(instance) for instance in instances] if looks_inside else []
+        inspects_state = profile.in_redis or not self.has_spring_session
+        states = [LocalState(instance) for instance in instances] if inspects_state else []
         add, (*first, last) = self.report.add, browsers
         with self._journey(profile, instances):
             for browser in first:
@@ -136,7 +136,7 @@ class Stages:
                 self._in_redis(last, instances)
         for response in first[0].responses:
             add(proxy.response_findings(response))
-        if looks_inside:
+        if inspects_state:
             add(attribute_findings(read_uses(instances)))
             add(state_findings(states))
 

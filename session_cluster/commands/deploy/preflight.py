@@ -103,8 +103,8 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
     is_adopted = facts.adoption or adopted_files(cluster.settings, facts)
     # The kit needs Python on the host to find out which certificate nginx serves. Without Python,
     # assume that nginx serves the certificate on disk.
-    may_be_shown = is_shown(facts) or (facts.certificate and PYTHON_PACKAGE not in facts.packages)
-    if not (own and is_adopted and may_be_shown):
+    may_be_served = is_shown(facts) or (facts.certificate and PYTHON_PACKAGE not in facts.packages)
+    if not (own and is_adopted and may_be_served):
         yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
     yield virtual_address_error(cluster.settings.virtual_ip, member, facts)
 
@@ -154,15 +154,15 @@ def _taken_ports(cluster: Cluster, member: Member, facts: HostFacts) -> dict[int
 
 
 def _ports_of_other_apps(cluster: Cluster, member: Member, facts: HostFacts) -> PortErrors:
-    owners = _needed_ports(cluster, member)
+    setting_by_port = _needed_ports(cluster, member)
     own = [site for site in facts.nginx_sites if site.file == cluster.settings.paths.site_link]
     for neighbour in facts.neighbours:
-        setting = owners.get(neighbour.port)
+        setting = setting_by_port.get(neighbour.port)
         can_share = {setting, neighbour.setting} <= SHARED_PORTS
         # Two sites can share an HTTP or HTTPS port, but only one can be nginx's default server for
         # it. So this site needs server_names, unless it is already the default server.
-        was_first = any(neighbour.port in site.default_at for site in own)
-        if setting and not (can_share and (cluster.settings.server_names or was_first)):
+        is_default_server = any(neighbour.port in site.default_at for site in own)
+        if setting and not (can_share and (cluster.settings.server_names or is_default_server)):
             error = (
                 f"{setting} is {neighbour.port}, and so is {neighbour.setting} of "
                 f"{neighbour.app} on this host: choose another port"
@@ -183,14 +183,14 @@ def _ports_in_use(cluster: Cluster, member: Member, facts: HostFacts) -> PortErr
         "redis_tls_port": f"{paths.redis_server}.service",
         "sentinel_port": f"{paths.sentinel_service}.service",
     }
-    owners = _needed_ports(cluster, member)
+    setting_by_port = _needed_ports(cluster, member)
     is_foreign = has_foreign_unit(paths, facts.entries)
     if (own := cluster.settings.own_site) and member in cluster.lb:
         # `_lb_errors` checks the ports in nginx_site, with a message that names that file.
         for listen in own.listens:
-            owners.pop(listen.port, None)
+            setting_by_port.pop(listen.port, None)
     for listener in facts.listeners:
-        setting = owners.get(listener.port)
+        setting = setting_by_port.get(listener.port)
         unit = paths.unit if listener.unit in paths.app_units else listener.unit
         if setting and (unit != units[setting] or (is_foreign and listener.unit == paths.unit)):
             yield listener.port, _port_in_use(listener, setting, f"choose another {setting}")

@@ -27,15 +27,15 @@ def patch_order(
     last, and the load balancer that has the virtual IP comes just before the primary.
     """
 
-    def place(member: Member) -> tuple[bool, ...]:
+    def sort_key(member: Member) -> tuple[bool, ...]:
         has_address = has_virtual_ip(all_facts[member], cluster.settings.virtual_ip)
-        is_new = not updates[member].unfinished
-        return is_new, is_primary(all_facts[member]), has_address, member in cluster.lb
+        last_patch_finished = not updates[member].unfinished
+        return last_patch_finished, is_primary(all_facts[member]), has_address, member in cluster.lb
 
     due = (
         each for each in cluster.members if updates[each].is_due or all_facts[each].wants_archive
     )
-    return sorted(due, key=place)
+    return sorted(due, key=sort_key)
 
 
 def shares_address(cluster: Cluster) -> bool:

@@ -52,7 +52,7 @@ def refuse_unhealthy(run: Run, members: Collection[Member]) -> None:
 def lasting_problems(run: Run, members: Collection[Member]) -> list[str]:
     """Poll hosts until they are healthy; return the problems left after readiness_timeout."""
 
-    def look() -> list[str]:
+    def poll() -> list[str]:
         for member in members:
             run.forget(member)
         return problems(run, members)
@@ -62,4 +62,4 @@ def lasting_problems(run: Run, members: Collection[Member]) -> list[str]:
         stop=stop_after_delay(run.settings.readiness_timeout),
         wait=wait_fixed(2),
         retry_error_callback=lambda _: problems(run, members),
-    )(look)
+    )(poll)

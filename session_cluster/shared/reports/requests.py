@@ -50,24 +50,24 @@ def classify_requests(
     `refusing` comes from the error monitoring after the cutover. It lists the pages that have begun
     to respond with a 4xx status or a redirect. On these pages, such responses count as failed.
     """
-    pages, stopped = PageHistories(removed_pages), set(refusing)
+    pages, rejecting_pages = PageHistories(removed_pages), set(refusing)
     pages.add(earlier)
     # The pages that were already slow before the run, such as long polls. If a client gives up on
     # such a page, the request doesn't count as failed.
-    waiting = {each.page for each in earlier if each.is_slow and not pages[each.page].is_quick}
+    slow_pages = {each.page for each in earlier if each.is_slow and not pages[each.page].is_quick}
     for each in requests:
         pages.add([each])
         if pages[each.page].has_stopped:
-            stopped.add(each.page)
+            rejecting_pages.add(each.page)
 
     def has_failed(each: RequestGroup) -> bool:
         if each.status in REDIRECTS:
             return each.page in refusing
-        is_refused = each.is_refused and each.page in stopped
+        is_refused = each.is_refused and each.page in rejecting_pages
         return (
             each.has_failed
             or is_refused
-            or (each.is_abandoned_after_wait and each.page not in waiting)
+            or (each.is_abandoned_after_wait and each.page not in slow_pages)
         )
 
     # If a request began before the run, count only the part of its wait that fell within the run.
