@@ -72,8 +72,8 @@ def shell_error(data: Mapping[str, Any]) -> str | None:
 
 
 def _is_environment(value: object) -> bool:
-    # Reject the other plain types instead of requiring `str`, because pyinfra may have wrapped a
-    # secret string in an object that masks the secret.
+    # Each value should be a string, but pyinfra may wrap a secret string in an object that masks
+    # it. A test for `str` would reject that wrapper. So reject only the types in PLAIN_DATA.
     return isinstance(value, Mapping) and all(
         isinstance(name, str) and not isinstance(text, PLAIN_DATA) for name, text in value.items()
     )

@@ -31,7 +31,7 @@ def jinja_for(folder: Path) -> Environment:
 @cache
 def _jinja() -> Environment:
     jinja = jinja_for(TEMPLATES)
-    # Cache the compiled templates. Compiling takes about 5% of a deploy that changes nothing.
+    # Cache the compiled templates on disk. This saves about 5% of the time of a no-op deploy.
     if os.access(compiled := Path(__file__).with_name("__pycache__"), os.W_OK):
         jinja.bytecode_cache = FileSystemBytecodeCache(str(compiled), f"{VERSION}-%s.jinja")
     jinja.filters["environment_value"] = environment_value

@@ -37,8 +37,8 @@ class RedisRun:
     `used_addresses()` returns the Redis addresses to which app servers connect without Sentinel.
 
     `is_set_up_by_app(after_rollout)` returns whether any JVM may try to configure Redis at startup,
-    as Spring Session does to enable keyspace notifications. With True, the result describes the
-    state after the app servers have been updated.
+    as Spring Session does to enable keyspace notifications. If `after_rollout` is true, the result
+    applies to the JVMs that will be running after the app servers have been updated.
     """
 
     def __init__(
@@ -80,11 +80,14 @@ class RedisRun:
         self._passwords.pop(self.run.stage, None)
 
     def password(self, to_come: bool = False) -> str | None:
-        """Return the app's Redis password, read from the primary; None if there is none yet.
+        """Return the app's Redis password; None if there is none yet.
 
-        With `to_come`, return the next password if a rotation is in progress. The password of an
-        external Redis comes from an environment variable on this machine, and is "" if no variable
-        is configured. Raises RefusedError if the configured variable is missing.
+        If the kit manages Redis, the password is read from the primary. During a password rotation,
+        `to_come` selects the next password instead of the current password.
+
+        For an external Redis, the password comes from the local environment variable that the
+        setting `redis_password_from` names. Returns "" if that setting is empty. Raises
+        RefusedError if the variable is missing.
         """
         settings = self.run.settings
         if settings.redis_address:
@@ -94,7 +97,8 @@ class RedisRun:
         stage = self.run.stage
         if self._is_unread(stage):
             primary = self.primary()
-            # Check again: another host's greenlet may have started the read during primary().
+            # Check again, so that the password is read only once. pyinfra runs one greenlet per
+            # host, and another greenlet may have started the read while primary() waited for facts.
             if self._is_unread(stage):
                 self._passwords[stage] = spawn(self._read_redis_passwords, primary)
         found = self._passwords[stage].get()

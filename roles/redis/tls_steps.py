@@ -55,7 +55,8 @@ def _set_protocols(
         "ca": ca,
         # Key and certificate share a file, so Redis never reads an old key with a new certificate.
         "supplied_certificate": (key + b"\n" + certificate).decode() if certificate else "",
-        # An empty value keeps the installed TLS settings, for app servers that still use TLS.
+        # Redis's tls-* directives, or "" if TLS is being switched off. Given "", the script keeps
+        # the installed directives for as long as app servers still use TLS.
         "settings": render_redis_tls(redis.group) if settings.own_redis_tls else "",
         "renewal_texts": encoded(render_renewal(redis.group, member)),
     }
@@ -72,7 +73,8 @@ def set_protocols(
 ) -> Commands:
     """Enable the protocols (TLS, plain TCP) that the app servers need.
 
-    `is_last` is true after the rollout. `on_primary` restricts the step to the primary (True) or to
+    `is_last` marks the call after the app servers have been updated, which also disables the
+    protocol that they no longer use. `on_primary` restricts the step to the primary (True) or to
     the replicas (False).
     """
     group, found = redis.group, redis.facts(member).redis_tls
@@ -100,9 +102,10 @@ def set_protocols(
 
 
 def apply(redis: RedisRun, member: Member) -> None:
-    """Before the rollout, enable both TLS and plain TCP if the app servers switch between them.
+    """Enable the Redis protocols that the app servers will need during the rollout.
 
-    The primary comes first, because the replicas get their CA from it.
+    If the deploy switches TLS on or off, Redis must accept both TLS and plain TCP until all app
+    servers are updated. The primary is configured first, because the replicas copy its CA.
     """
     name = "Enable the Redis protocols that the app servers need"
     if not redis.group.replicates:

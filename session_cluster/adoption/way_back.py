@@ -74,8 +74,9 @@ def _go_back(state: State, host: Host, run: Run) -> bool:
 def go_back(run: Run, member: Member) -> Commands:
     if member != run.members[0]:
         return
-    # Check again that the site belongs to this inventory. Someone may have deployed with another
-    # inventory after this command made its plan, but before it acquired the deploy lock.
+    # Refuse the rollback if the site on the hosts was deployed from another inventory. `apply` has
+    # already checked this during planning, but without holding the deploy lock. Someone may have
+    # deployed since then.
     if destruction := destruction_error(run):
         yield FunctionCommand(refuse, (destruction,), {})
     else:

@@ -13,8 +13,9 @@ from roles.agent.machine.clock import Clock
 class Probes:
     """Checks whether backends accept connections.
 
-    The service handles no requests while a probe waits for its timeout. So an unreachable address
-    counts as closed for UNREACHABLE_SECONDS, without further probes.
+    A probe of an unreachable address blocks the whole hold service until the probe times out. To
+    avoid repeated stalls, such an address is then reported as closed for UNREACHABLE_SECONDS
+    without being probed again.
     """
 
     def __init__(self, clock: Clock) -> None:
@@ -38,10 +39,12 @@ class Queues:
     """Paces the release of waiting requests, so that a backend's accept queue doesn't overflow.
 
     A full queue drops connections, and nginx would then consider the backend dead. So requests are
-    released in batches. With each batch, this class opens an extra connection to the backend, the
-    marker, and half-closes it without sending data. The backend closes the marker after accepting
-    it, which shows that the connections ahead of the marker have left the queue. The next batch is
-    then released.
+    released in batches.
+
+    With each batch, this class opens an extra connection to the backend, called the marker, and
+    half-closes it without sending data. When the backend accepts the marker, it reads end-of-file
+    and closes the connection. The queue is first in, first out, so all earlier connections have
+    been accepted by then. The next batch can then be released.
     """
 
     def __init__(self, clock: Clock) -> None:

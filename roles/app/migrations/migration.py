@@ -42,7 +42,8 @@ class Migration:
     is_baseline: bool = False
     # Whether the database may have tables that no migration has created.
     shares_schema: bool = False
-    # A warning for the deploy's plan, if the kit had to guess where migrations are, or found none.
+    # A warning to print before the deploy, or "". The warning says that the kit had to guess the
+    # location of the migrations, or has found no migrations.
     doubt: str = ""
     # What the kit could not interpret, such as "has an unclear value for nullable".
     unclear: str = ""
@@ -52,7 +53,7 @@ class Migration:
     # If the app has a folder of migrations for each database: the name of this migration's folder,
     # such as "h2" or "mysql". Otherwise "".
     variant: str = ""
-    # Whether unqualified names refer to a schema other than `public`.
+    # Whether the tool's default schema, used for unqualified table names, is other than `public`.
     has_own_schema: bool = False
 
     @property
@@ -62,11 +63,12 @@ class Migration:
 
     @property
     def keys(self) -> tuple[str, ...]:
-        """The keys under which an earlier release may have recorded this migration.
+        """The keys under which the kit may have recorded this migration for an earlier release.
 
-        A Flyway key includes the folder, as in "2@db/mysql", only while another folder has the same
-        version. If that other folder has since been removed, the key is now "2", but the recorded
-        key still has the folder.
+        A Flyway migration's key is normally its version, such as "2". If two folders have the same
+        version, the key includes the folder, as in "2@db/mysql". When a later release drops the
+        other folder, the key changes to "2". Looking up both forms keeps the migration from being
+        mistaken for a new one.
         """
         return self.key, f"{self.key}@{dirname(self.file)}"
 
@@ -107,11 +109,13 @@ def checksum_of_parts(parts: Iterable[str]) -> str:
 
 
 def with_inputs(checksum: str, inputs: str) -> str:
-    """Extend a checksum with inputs that make an unchanged migration run again.
+    """Append "+" and a second checksum, which covers `inputs`, to a migration's checksum.
 
-    An example is the value of a ${name} variable in a repeatable migration. The inputs' checksum is
-    appended after a "+", so that the first part can still be compared with the checksums that
-    previous kit versions have stored.
+    `inputs` holds values whose change makes the migration run again even if its text is unchanged.
+    An example is the value of a ${name} placeholder in a repeatable migration.
+
+    Previous kit versions stored only the first checksum. Keeping the two checksums separate lets
+    the kit still compare a migration with such a stored value.
     """
     return f"{checksum}+{checksum_of(checksum + inputs)}"
 

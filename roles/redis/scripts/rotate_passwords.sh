@@ -1,9 +1,12 @@
 # shellcheck shell=sh
 # Rotates the passwords of Redis and Sentinel on this host. Every client has a valid password at all times.
-#   action=accept  accepts the next passwords in addition to the current ones. begins=yes generates them;
-#                  a replica gets the primary's new passwords in app_password and sentinel_password.
-#   action=use     replaces the current passwords, also for this host's connections to the other Redis hosts
-#   action=forget  rejects the old passwords, which no client uses any more
+# A rotation calls this script three times, in this order:
+#   action=accept  Makes the next passwords valid in addition to the current passwords. With begins=yes, the script
+#                  generates each next password that the caller hasn't supplied. For a replica, the caller supplies
+#                  the primary's next passwords in app_password and sentinel_password.
+#   action=use     Makes the next passwords the current passwords. This host then uses them to connect to the other
+#                  Redis hosts. The old passwords remain valid.
+#   action=forget  Revokes the old passwords, which no client uses any more.
 # Each step can be repeated. Users' permissions and other apps' users don't change.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
@@ -82,8 +85,9 @@ use_next_passwords() {
         "$redis_group" "$secret" "$secret" | tell "$sentinel_service"
 }
 
-# Closes connections that are older than their user's current password, because they would remain authenticated after
-# the old password is removed. Replication links are kept, since a disconnected replica may need a full resync.
+# Closes the connections that were opened before their user's current password was created. Such a connection has logged
+# in with an old password, and Redis keeps it authenticated even after that password is revoked. Replication links are
+# left open, because a disconnected replica may need a full resync.
 end_older_connections() { # end_older_connections UNIT
     logins | while read -r name file; do
         echo "$name $(($(now) - $(stat -c %Y "$file")))"

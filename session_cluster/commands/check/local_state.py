@@ -16,8 +16,8 @@ LOCAL_CACHE = re.compile(r"ConcurrentMap|SimpleCacheManager|caffeine|ehcache|cac
 IGNORED_FILES = re.compile(
     r"(^|/)logs?/|\.(log|jfr|class|java|so|mv\.db|trace\.db)$|/upload_\w+\.tmp$"
 )
-# Maps each subfolder of `LocalApp.disk` to the name that the report shows for it. For example,
-# "state" is the app's working directory, and is shown as ".".
+# The app under test gets its writable folders inside `LocalApp.disk`. This table maps each such
+# folder to its name in the report. "state" is the app's working directory.
 FOLDERS = {"state": ".", "tmp": "/tmp", "cache": "$CACHE_DIRECTORY", "home": "~"}
 
 
@@ -31,7 +31,10 @@ class LocalState:
         self.note_fields()
 
     def note_fields(self) -> None:
-        """Take a new snapshot of the fields, so that lazy initialisation isn't reported."""
+        """Record the fields' current values as the baseline for `changed_fields`.
+
+        Call this again after the first requests, so that lazily initialised fields aren't reported.
+        """
         self._fields = dict(self.instance.ask("fields"))
 
     def _read_files(self) -> dict[Path, int]:

@@ -44,11 +44,14 @@ HIBERNATE_UPDATES = (
 
 @dataclass(frozen=True)
 class Changes:
-    """The database changes of a deploy or rollback, and the rollout `method` that they require.
+    """The database changes of a deploy or rollback, and how to roll them out.
+
+    `method` is "compatible" if the old release may keep running during the migrations, "breaking"
+    if the old release must stop first, and "" if there is nothing to migrate.
 
     `left` holds the migrations that remain applied in the database although the desired revision
-    lacks them, as after a rollback. `unseen` holds sentences about possible schema changes that the
-    kit can't analyse.
+    lacks them, as after a rollback. `unseen` holds messages about possible schema changes that the
+    kit can't analyse. `doubts` holds warnings that the kit may not have found all migrations.
     """
 
     new: Sequence[Judgement] = ()
@@ -92,13 +95,15 @@ def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -
     due = [each for each in seen if each.key in new or each.always_runs]
     applied = {key: checksum for old in running for key, checksum in old.checksums.items()}
     repeated = [each for each in due if applied_checksum(each, applied) is not None]
-    # The `left` migrations have run, but the new JAR doesn't contain them. Pass them to `judge`
-    # without text, as earlier migrations whose effect on the schema is unknown.
+    # `judge` derives the current schema from the migrations that have already run. The `left`
+    # migrations have run too, but their SQL isn't in the new JAR. An empty text tells `judge` that
+    # their effect on the schema is unknown.
     gaps = [replace(each, text="") for each in left.values()]
     judged = judge(due, [*gaps, *earlier], repeated)
     return Changes(
-        # Some migrations run at every start of the app. Unless such a migration is new, the running
-        # release already works with it, so report it only if it is clearly breaking.
+        # Report every new migration. `judged` also has old migrations that run at every start of
+        # the app. The running release already works with these old migrations, so report them only
+        # if they are rated as breaking.
         [each for each in judged if each.migration.key in new or each.risk == "breaking"] or (),
         [each for each in seen if each.key in changed],
         list(left.values()),
@@ -108,9 +113,10 @@ def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -
 
 
 def _from_other_folders(desired: Sequence[Migration], running: StoredMigrations) -> list[Migration]:
-    """Return the migrations that reuse a known version, but with another folder and checksum.
+    """Return the desired migrations that count as new although their version is already in use.
 
-    An example is a migration from the folder for a different database vendor.
+    The running revision has a migration with the same version, but in another folder and with other
+    content. This happens, for example, if the app switches from db/h2 to db/mysql.
     """
     listed = {each.key: each for each in running.migrations}
     return [
@@ -150,7 +156,8 @@ def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Cha
     desired, setting = desired_migrations(run).planned(), run.settings.migrations
     changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
     if all(run.facts(server).release == run.decision.release for server in replaced.values()):
-        # Only the settings change. That adds migrations only if the settings name a new location.
+        # The JAR is unchanged, and only the settings differ. There can still be new migrations, if
+        # the settings point Flyway or Liquibase to another location.
         return _with_method(replace(changes, unseen=()), setting if changes.new else "auto")
     configuration = Configuration(artifact, run.settings, run.decision.secrets)
     return for_new_release(changes, configuration, setting)
@@ -159,7 +166,7 @@ def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Cha
 def _of_first_deploy(run: Run) -> Changes:
     """On a first deploy, return only the warnings about migrations that the kit can't find.
 
-    No release is running yet, so a migration can't harm one.
+    The migrations' risks aren't rated, because there is no running release that they could break.
     """
     if any(run.facts(server).revision for server in run.cluster.app):
         return Changes()

@@ -1,4 +1,7 @@
-"""Requests one page of the app once per copied session, with curl on the app server."""
+"""Sends the requests of a rehearsal, which tests a release on copies of live sessions.
+
+curl runs on the app server, and requests the same page once with each copied session.
+"""
 
 import json
 import re
@@ -14,7 +17,8 @@ from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import forwarded_headers
 from session_cluster.shared.visits.sessions import session_cookie_names, session_keys
 
-# The timeout for one round of requests. Sessions without a result by then count as untested.
+# The total timeout for the requests of one call of `PageRequester.request`. Sessions without a
+# response by then count as untested.
 ROUND_SECONDS = 30
 USER_AGENT = "session-cluster rehearsal"
 
@@ -30,13 +34,17 @@ class AppAddress:
 class PageRequester:
     """Requests one page of the app with different sessions.
 
-    `classes` holds the classes that the app could not deserialize in the last round of requests.
-    For classes with a mismatched serialVersionUID, `stored_versions` holds the UID in the sessions.
-    `issued` holds the Redis keys of the sessions that the app has created.
+    `classes` names the Java classes that the app could not deserialize during the latest call of
+    `request`. If the cause was a changed serialVersionUID, `stored_versions` pairs the class name
+    with the UID found in the stored session. `issued` holds the Redis keys of the new sessions that
+    the app has created in response to the requests.
     """
 
     def __init__(self, run: Run, path: str, cookie: str | None, is_encoded: bool) -> None:
-        """`cookie` is the name of the session cookie, if it is known."""
+        """`cookie` is the name of the session cookie, or None to send every likely name.
+
+        `is_encoded` is true if the app expects the session ID in base64.
+        """
         self.run, self.path, self.is_encoded = run, path, is_encoded
         self.cookies = [cookie] if cookie else sorted(session_cookie_names(run.settings))
         self.classes, self.issued = set[str](), set[str]()

@@ -25,10 +25,11 @@ from session_cluster.shared.visits.walk import StepFailedError
 
 # The steps that reroute or move sessions. The test sessions are checked before and after each.
 CHECKED_ACTIONS = ("route", "move", "move_out", "stop")
-# Limits both the requests per load balancer in one check, and the logins that
-# `is_explained_by_logins` makes.
+# The maximum number of requests that one check of the session sends to each load balancer. Also the
+# maximum number of further logins that `is_explained_by_logins` makes.
 MOST_REPEATS = 5
-# The statuses with which nginx itself rejects clients: auth_basic, deny, no location, limit_req.
+# The statuses with which nginx itself rejects a request: 401 from auth_basic, 403 from deny, 404 if
+# no location matches, and 429 from limit_req.
 NGINX_REJECTION_STATUSES = (401, 403, 404, 429)
 NO_SESSION = (
     "the journey creates no session, or passes without one. Set a journey that logs in or fills a "
@@ -82,12 +83,14 @@ class FollowedSession:
             raise UncheckableError(f"the test session failed before the change, at {error}")
         # Some apps change the session's ID with every request.
         is_stable = cookies == direct.session_cookies(visitor.cookies)
+        # Simulate a lost session by sending the journey's last step without cookies. The result
+        # holds the session cookies that the app then sets.
         after_loss = returning.cookies_after_loss(visitor, direct, timeout)
         if after_loss is None:
-            # The journey's last step fails without cookies. After a real loss, however, a
-            # remember-me cookie could log the visitor in again, and the step would pass. So also
-            # require an unchanged session cookie, unless the step checks for content that is unique
-            # to this session.
+            # The step failed without cookies, or the journey uses a token in a header. A real loss
+            # could still go unnoticed, because a remember-me cookie could log the visitor in to a
+            # new session. So treat a changed session cookie as a loss too. A step that checks for
+            # content unique to this session detects the loss without that rule.
             self._needs_same_cookie = is_stable and not returning.shows_own_content(visitor)
         elif after_loss and is_stable:
             self._needs_same_cookie = True
@@ -134,8 +137,8 @@ class FollowedSession:
     def _use(self) -> None:
         """Repeat the journey's last step through each load balancer; raises StepFailedError."""
         visitor, routes = self._visitor, self._routes
-        # Send one request per server. Round robin then reaches every server, unless other visitors'
-        # requests come in between.
+        # Send as many requests as there are app servers, so that nginx's round robin tests the
+        # session on each server. Concurrent requests of other visitors can make the test miss some.
         repeats = min(max(routes.servers_in_round_robin, 1), MOST_REPEATS)
         for visits in routes.for_returning_visitors(self.slot):
             # Open a new connection, because an existing connection may belong to an nginx worker
@@ -213,9 +216,10 @@ class FollowedSession:
         try:
             visits.attempt(Visitor.arrive, self._routes.timeout)
         except StepFailedError as error:
-            # A 429, or a rejection at the journey's first step, has nothing to do with sessions. A
-            # rejection at a later step doesn't count, because it may mean that nginx or the app now
-            # loses every session, which is the fault that this check must report.
+            # Count a rejection only if a lost session can't have caused it. That is true of rate
+            # limiting (429), and of the journey's first step, which needs no session. A rejection
+            # at a later step may mean that the site now loses every session. Returning True would
+            # hide that fault.
             needs_no_session = error.number == 1 or error.status == httpx.codes.TOO_MANY_REQUESTS
             is_turned_away = needs_no_session and error.status in NGINX_REJECTION_STATUSES
             return error.is_retryable or (is_turned_away and REFUSED_USER not in error.found)

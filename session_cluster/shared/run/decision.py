@@ -80,7 +80,7 @@ class Decision:
 
     @property
     def actuator(self) -> str:
-        """The desired Actuator URL, in the form that the servers' environment files store."""
+        """The desired Actuator URL as the app's environment file has it, e.g. ":8080/actuator"."""
         if self.artifact is not None:
             return self.hosts.settings.actuator.urls["actuator"]
         return self.kept_revision.actuator
@@ -113,8 +113,9 @@ class Decision:
     def redis_password(self) -> str | None:
         """Return the app's Redis password; None if there is none yet, or the app uses no Redis.
 
-        If a password rotation is unfinished, a deploy gets the new password, because a deploy also
-        adds that password to all Redis hosts. Other commands get the old password.
+        During an unfinished password rotation, some Redis hosts may not accept the new password
+        yet. The `deploy` command adds the new password to all Redis hosts, so this method returns
+        the new password for a deploy. For other commands, this method returns the old password.
         """
         uses_redis = self.profile.in_redis or self.hosts.settings.uses_redis
         is_deploy = self.artifact is not None
@@ -168,9 +169,10 @@ class Decision:
         if self.artifact is None:
             return slot.revision == self.revision_of(member)
         environment, properties, unit = self.app_files(member).values()
-        # The fingerprint is a checksum of the slot's release and configuration. Two fingerprints
-        # are accepted, because a previous kit version (format 2 of the state on the hosts) hashed
-        # only the unit's ExecStart line instead of the whole unit.
+        # The fingerprint is a checksum of the slot's release and configuration, including the whole
+        # systemd unit. A previous kit version (state format 2) included only the unit's ExecStart
+        # line. Accept that form too, so that a slot doesn't count as outdated merely because that
+        # version started it.
         command = "".join(line for line in unit.splitlines(True) if line.startswith("ExecStart="))
         return slot.fingerprint in (
             app_fingerprint(environment, properties, text, self.release) for text in (unit, command)

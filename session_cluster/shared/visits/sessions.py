@@ -15,14 +15,14 @@ from session_cluster.shared.cluster.settings import Settings
 SESSION_COOKIES = ("SESSION", "JSESSIONID")
 # The characters accepted in a session ID. They cover Spring's IDs, and are safe in a shell command.
 SESSION = re.compile(r"[0-9A-Za-z._-]+")
-# Matches a cookie value that consists of a Tomcat session ID, a dot, and the ID of its slot (the
-# blue or green JVM). The visitor keeps this cookie after the session moves into Redis. If kit
-# version 0.4.0 started the JVM, the session's ID in Redis is a hash of the cookie
-# (SessionIds.derivedFrom in the kit's Java library). `_decodings` computes the same hash.
+# Matches the cookie value of a session that began in Tomcat's memory: Tomcat's session ID, a dot,
+# and the ID of the slot (the blue or green JVM). The visitor keeps this cookie after the session
+# moves into Redis.
 SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
-# The TTL that the kit sets on a test session of Spring's indexed repository, instead of deleting
-# the session. The delay lets the app read the session once more, which the app must do to remove
-# the session from its index of sessions by user name.
+# How long a test session remains in Redis after the kit has ended it, if the app uses Spring
+# Session's indexed repository. That repository keeps an index of sessions by user name. To remove
+# an ended session from the index, the app must still be able to read the session. So the kit sets
+# this TTL instead of deleting the session at once.
 INDEX_SECONDS = 2
 
 
@@ -71,5 +71,7 @@ def _decodings(cookie: str) -> Iterator[str]:
     with suppress(ValueError):
         found.append(b64decode(cookie, validate=True).decode("ascii"))
     if SLOT_SESSION.fullmatch(cookie):
+        # Kit version 0.4.0 used a hash of the cookie as the ID of a session that it moved into
+        # Redis. This line must match SessionIds.derivedFrom in the kit's Java library.
         found.append(str(UUID(bytes=sha256(cookie.encode()).digest()[:16])))
     yield from filter(SESSION.fullmatch, found)

@@ -2,7 +2,7 @@
 # Stores and hashes Redis's passwords on this host. During a rotation, two more files can exist next to the FILE that
 # holds the current password:
 #   FILE.coming    the next password, which is already valid
-#   FILE.leaving   the hashes of earlier passwords, which are valid until no client uses them
+#   FILE.leaving   the hashes of earlier passwords, which remain valid until the rotation's last step
 # Old and new passwords are valid together, so no client is locked out. The files also let an interrupted rotation
 # resume.
 

@@ -21,13 +21,23 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Runs in a JVM with Spring Session, and handles control requests from the other slot (the server's second JVM), which
- * has in-memory sessions. It saves that slot's sessions in Redis, or exports sessions to that slot. After a restart, it
- * also moves the sessions that the previous JVM saved on disk into Redis.
+ * Moves sessions into or out of Redis, in a JVM that uses Spring Session.
+ *
+ * <p>An app server has two JVM instances, called slots. During a move, the other slot keeps its sessions in memory, and
+ * sends HTTP control requests to this class to save sessions in Redis or to fetch them.
+ *
+ * <p>The kit may instead switch to Redis by restarting a slot. The previous JVM then saves its sessions on disk, and
+ * this class copies them into Redis.
  */
 final class MoveReceiver {
-    // The types of control request. EXPORT and RELEASE belong to a move out of Redis. The reply is DONE, NO, or an
-    // error message.
+    // The types of control request. The reply to each is DONE, NO, or an error message.
+    //   PING     checks that Redis responds
+    //   TRY      checks that a session could be stored in Redis, without saving the session
+    //   SAVE     saves a session in Redis
+    //   DELETE   undoes a SAVE whose result is unknown
+    //   FIND     checks whether Redis has a session for the request's cookies
+    //   EXPORT   returns a session from Redis, for the other slot to keep in memory
+    //   RELEASE  deletes an exported session from Redis
     enum Question { PING, TRY, SAVE, DELETE, FIND, EXPORT, RELEASE }
 
     static final String DONE = "done";
@@ -58,7 +68,10 @@ final class MoveReceiver {
         return RedisSessions.supports(repository) ? new MoveReceiver(slot, filter, repository) : null;
     }
 
-    /** Prepares the receiver before the port opens. Tomcat's manager is only needed to convert moving sessions. */
+    /**
+     * Prepares the receiver before the app's HTTP port opens. Tomcat's session manager is only needed to convert
+     * sessions between the formats of Tomcat and Redis.
+     */
     void start(Manager tomcats) throws IOException {
         manager = tomcats;
         export = new RedisExport(slot, sessions, manager);
@@ -84,8 +97,9 @@ final class MoveReceiver {
             String[] words = String.valueOf(question).split(" ");
             if (words.length == 2 && order.hasSecret(words[0])) {
                 ByteArrayOutputStream body = new ByteArrayOutputStream();
-                // Until this JVM has passed the kit's health checks, reply as if it were unreachable, so that the other
-                // slot forwards no visitors to it. The trial phase `try` is exempt.
+                // Until this JVM has passed the kit's health checks, reply as if it were unreachable. The other slot
+                // then forwards no visitors to this JVM. The phase `try` needn't wait, because that phase is a dry run
+                // that moves no real visitor's session.
                 boolean mustWait = !order.phase.equals("try") && slot.isUnchecked();
                 String answer = mustWait ? OtherSlot.NO_ANSWER : answerTo(Question.valueOf(words[1]), request, body);
                 request.getResponse().setHeader(MoveOrder.HEADER, answer.replaceAll("[^ -~]", "?"));
@@ -144,8 +158,9 @@ final class MoveReceiver {
     private String release(String id, Request request) {
         AtomicBoolean hasExisted = new AtomicBoolean();
         String answer = changeRedis(Question.RELEASE, request, () -> hasExisted.set(sessions.remove(id)));
-        // Remove the session from Spring Security's registry. This JVM won't see the logout, so the entry would keep
-        // counting towards maximumSessions, and could block the user's next login.
+        // Remove the session from Spring Security's SessionRegistry. The session now belongs to the other slot, so a
+        // later logout wouldn't remove the entry in this JVM. The stale entry would count towards maximumSessions, and
+        // could block the user's next login.
         slot.logins.forget(id);
         return answer.equals(DONE) && !hasExisted.get() ? NO : answer;
     }
@@ -180,8 +195,9 @@ final class MoveReceiver {
     }
 
     /**
-     * Moves the sessions that were saved on disk into Redis, and returns their number. It moves all or none, because
-     * after a failure the kit rolls back to the sessions on disk.
+     * Moves the sessions that were saved on disk into Redis, and returns the number of real visitors' sessions moved.
+     * If one of these sessions can't be saved, the copies made so far are deleted from Redis. The kit then rolls back
+     * to a JVM that loads all sessions from disk into memory.
      */
     private int moveSavedSessions(MoveOrder order) throws IOException {
         List<MovingSession> saved = new ArrayList<>();
@@ -217,8 +233,9 @@ final class MoveReceiver {
     }
 
     /**
-     * Saves the sessions in Redis, and throws as soon as the kit has withdrawn its MoveOrder, as it does after a
-     * timeout. The kit then rolls back to in-memory sessions, and a copy left in Redis could later undo a logout.
+     * Saves the sessions in Redis, but throws as soon as the kit has cancelled the move, for example after a timeout.
+     * The exception lets the caller delete the copies made so far. The kit is rolling back to in-memory sessions, so
+     * those copies would become stale.
      */
     private void saveWhileOrdered(List<MovingSession> all, MoveOrder order) throws IOException {
         for (MovingSession session : all) {
@@ -231,8 +248,10 @@ final class MoveReceiver {
     }
 
     /**
-     * Deletes the copies that a failed move has left in Redis. Those sessions have continued in memory, so a stale copy
-     * could undo a logout.
+     * Deletes the copies of sessions that a failed move has left in Redis.
+     *
+     * <p>After the failure, the visitors went on using their in-memory sessions. A logout since then has ended only the
+     * in-memory session. If this JVM found the copy in Redis, the visitor would be logged in again.
      */
     private void deleteAbandonedCopies() throws IOException {
         if (Files.exists(copies()) && !Files.readString(copies()).startsWith(slot.ownId() + "\n")) {

@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A serialized session attribute. Attributes that share an object form one part, so that they still share the object
- * after deserialization.
+ * One or more attributes of a session, in serialized form. Attributes that refer to the same object are serialized
+ * together as one Part, so that they still share the object after deserialization.
  */
 final class Part {
 
     final List<String> names;
     final byte[] bytes;
-    // A checksum or version. Two parts with the same stamp have the same content.
+    // A checksum or version number that is used to detect changes. If the stamp is unchanged, so is the content.
     final long stamp;
 
     Part(List<String> names, byte[] bytes, long stamp) {

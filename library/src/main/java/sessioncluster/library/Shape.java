@@ -64,11 +64,11 @@ final class Shape {
     }
 
     /**
-     * Returns whether the object is a lazy Hibernate proxy or collection that isn't loaded yet, and that could still be
-     * loaded outside a transaction. Hibernate allows that with the setting `hibernate.enable_lazy_load_no_trans`. A
-     * copy in another JVM could not be loaded, because it refers to this JVM's SessionFactory by a random ID.
+     * Returns whether the object is a lazy Hibernate proxy or collection whose data the app could still load later.
      *
-     * <p>Without that setting, this method returns false: the original can't be loaded either, so a copy loses nothing.
+     * <p>Such an object exists only with `hibernate.enable_lazy_load_no_trans`, which allows loading after the
+     * transaction has ended. The object refers to this JVM's SessionFactory by a random ID. Another JVM doesn't know
+     * that ID, so a copy of the object would fail to load its data.
      */
     boolean isLoadedLater(Object object) {
         return loadsWithoutTransaction != null && Boolean.TRUE.equals(read(loadsWithoutTransaction, object))

@@ -27,7 +27,8 @@ final class Slot {
     // memory, or `receiver` if it uses Spring Session.
     volatile Swap swap;
     volatile MoveReceiver receiver;
-    // Why no session can move to another JVM, if the app keeps visitors' state outside the sessions.
+    // A message that explains why this app's sessions must not move to another JVM, or empty if they may move. The
+    // message is set if the app keeps OAuth2 tokens in memory outside the sessions, where a move would lose them.
     volatile Optional<String> reasonToStay = Optional.empty();
 
     private final Map<String, String> variables;
@@ -68,7 +69,7 @@ final class Slot {
         return variable("SLOT_MOVE").map(Path::of);
     }
 
-    /** Returns the slot's ID. Unlike `id`, it is also set if the sessions are in Redis. */
+    /** Returns the slot's ID, wherever the sessions are stored. In contrast, `id()` is empty for sessions in Redis. */
     String ownId() {
         return variable("SLOT_OWN_ID").orElseThrow();
     }
@@ -86,14 +87,17 @@ final class Slot {
         return Path.of(variable("SLOT_SHARED").orElseThrow());
     }
 
-    /** Returns true only for the app's first web server, because a slot has only one report and one session file. */
+    /**
+     * Registers an embedded web server, and returns true if it is the app's first. The library supports only one web
+     * server, because a slot has only one file for its session counts and one file for its saved sessions.
+     */
     boolean claimWebServer() {
         return !hasWebServer.getAndSet(true);
     }
 
     /**
-     * Fails the app's start if fewer sessions were loaded than the kit requires. The kit then rolls back to the release
-     * that saved them. The library fails a start for no other reason.
+     * Aborts the app's startup if the app has loaded fewer saved sessions from disk than the kit requires. The kit then
+     * rolls back to the release that saved the sessions. This is the only case in which the library aborts a startup.
      */
     void requireLoaded(long sessions) {
         long required = variable("SLOT_MUST_LOAD").filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf).orElse(0L);
@@ -104,8 +108,8 @@ final class Slot {
     }
 
     /**
-     * Runs a step that the session counts depend on, and returns whether it succeeded. After a failure, the app keeps
-     * running, and the number of sessions is reported as unknown.
+     * Runs a step that the library needs in order to count sessions, and returns whether the step succeeded. After a
+     * failure, the app keeps running, but the library reports the number of sessions to the kit as unknown.
      */
     boolean attempt(String what, Tasks.Task step) {
         boolean hasWorked = Tasks.attempt(what, step);
