@@ -59,31 +59,31 @@ class Queues:
 
     def _has_room(self, address: str) -> bool:
         if address in self._marks:
-            mark, since = self._marks[address]
-            if _is_waiting(mark):
+            marker, since = self._marks[address]
+            if _is_waiting(marker):
                 # If the marker is still open after QUEUE_SECONDS, the backend may be hung or
                 # unreachable. Release the requests anyway, and let nginx handle the failure.
                 return abs(self._clock.now() - since) > QUEUE_SECONDS
             self._marks.pop(address)[0].close()
         with suppress(OSError):
-            mark = socket.socket(socket.AF_INET6 if address.startswith("[") else socket.AF_INET)
-            self._marks[address] = mark, self._clock.now()
-            mark.setblocking(False)
-            mark.connect_ex(host_and_port(address))
-            _half_close_if_connected(mark)
+            marker = socket.socket(socket.AF_INET6 if address.startswith("[") else socket.AF_INET)
+            self._marks[address] = marker, self._clock.now()
+            marker.setblocking(False)
+            marker.connect_ex(host_and_port(address))
+            _half_close_if_connected(marker)
         return True
 
 
-def _half_close_if_connected(mark: socket.socket) -> None:
+def _half_close_if_connected(marker: socket.socket) -> None:
     with suppress(OSError):
-        mark.getpeername()
-        mark.shutdown(socket.SHUT_WR)
+        marker.getpeername()
+        marker.shutdown(socket.SHUT_WR)
 
 
-def _is_waiting(mark: socket.socket) -> bool:
-    _half_close_if_connected(mark)
+def _is_waiting(marker: socket.socket) -> bool:
+    _half_close_if_connected(marker)
     try:
-        mark.recv(1)
+        marker.recv(1)
     except OSError as error:
         return isinstance(error, BlockingIOError)
     return False

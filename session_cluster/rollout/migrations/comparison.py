@@ -70,10 +70,10 @@ class Changes:
 
 def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -> Changes:
     """Return how the `desired` migrations differ from those of any running revision."""
-    seen = [each for each in desired if not each.is_outside]
-    new = {each.key for old in running for each in pending(seen, old.checksums)}
-    changed = {each.key for old in running for each in edited(seen, old.checksums)}
-    new |= {each.key for old in running for each in _from_other_folders(seen, old)}
+    in_jar = [each for each in desired if not each.is_outside]
+    new = {each.key for old in running for each in pending(in_jar, old.checksums)}
+    changed = {each.key for old in running for each in edited(in_jar, old.checksums)}
+    new |= {each.key for old in running for each in _from_other_folders(in_jar, old)}
     keys = {key for each in desired for key in each.keys}
     left = {
         each.key: each
@@ -92,20 +92,20 @@ def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -
             "file go unnoticed this time."
         )
     earlier = [each for each in desired if each.key not in new]
-    due = [each for each in seen if each.key in new or each.always_runs]
+    due = [each for each in in_jar if each.key in new or each.always_runs]
     applied = {key: checksum for old in running for key, checksum in old.checksums.items()}
     repeated = [each for each in due if applied_checksum(each, applied) is not None]
     # `judge` derives the current schema from the migrations that have already run. The `left`
     # migrations have run too, but their SQL isn't in the new JAR. An empty text tells `judge` that
     # their effect on the schema is unknown.
-    gaps = [replace(each, text="") for each in left.values()]
-    judged = judge(due, [*gaps, *earlier], repeated)
+    left_without_sql = [replace(each, text="") for each in left.values()]
+    judged = judge(due, [*left_without_sql, *earlier], repeated)
     return Changes(
         # Report every new migration. `judged` also has old migrations that run at every start of
         # the app. The running release already works with these old migrations, so report them only
         # if they are rated as breaking.
         [each for each in judged if each.migration.key in new or each.risk == "breaking"] or (),
-        [each for each in seen if each.key in changed],
+        [each for each in in_jar if each.key in changed],
         list(left.values()),
         unseen,
         doubts=tuple(dict.fromkeys(each.doubt for each in desired if each.doubt)),

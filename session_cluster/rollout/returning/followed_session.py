@@ -97,16 +97,18 @@ class FollowedSession:
         else:
             raise UncheckableError(NO_SESSION)
         if not self.slot.profile.in_redis:
-            twin = direct.receive_copy(visitor, timeout)
-            with closing(twin.client):
-                self.is_carried = keep_session(twin)
+            visitor_copy = direct.receive_copy(visitor, timeout)
+            with closing(visitor_copy.client):
+                self.is_carried = keep_session(visitor_copy)
 
     def log_out(self) -> None:
         """Log out on each JVM directly, because nginx may be delaying requests for a restart."""
         for slot in self._routes.slots_with_sessions_of(self.slot):
-            twin = self._routes.direct(slot).receive_copy(self._visitor, self._routes.timeout)
-            with closing(twin.client):
-                log_out(twin)
+            visitor_copy = self._routes.direct(slot).receive_copy(
+                self._visitor, self._routes.timeout
+            )
+            with closing(visitor_copy.client):
+                log_out(visitor_copy)
 
     def end(self) -> None:
         """Log out, and delete the session from Redis.
@@ -204,8 +206,8 @@ class FollowedSession:
     def has_outdated_journey(self) -> bool:
         """Return whether the session has moved to a release that may lack the journey's pages."""
         visits = self._routes.direct(self._routes.active_slot_near(self.slot))
-        has_gone = self.slot.is_shared or not self._is_with_first_jvm
-        return has_gone and visits.journeys[0] != self._visitor.journey
+        has_moved = self.slot.is_shared or not self._is_with_first_jvm
+        return has_moved and visits.journeys[0] != self._visitor.journey
 
     def new_visitor_fails_too(self) -> bool:
         """Test whether a new visitor also gets a server error, gets no response, or is rejected.

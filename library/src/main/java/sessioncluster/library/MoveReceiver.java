@@ -72,8 +72,8 @@ final class MoveReceiver {
      * Prepares the receiver before the app's HTTP port opens. Tomcat's session manager is only needed to convert
      * sessions between the formats of Tomcat and Redis.
      */
-    void start(Manager tomcats) throws IOException {
-        manager = tomcats;
+    void start(Manager tomcatManager) throws IOException {
+        manager = tomcatManager;
         export = new RedisExport(slot, sessions, manager);
         export.start();
         deleteAbandonedCopies();
@@ -180,8 +180,8 @@ final class MoveReceiver {
 
     private void followOrder() throws IOException {
         MoveOrder order = MoveOrder.read(slot);
-        boolean isOwn = order != null && order.phase.equals("load") && order.slotId.equals(slot.ownId());
-        if (!isOwn || order.attempt.equals(answered)) {
+        boolean mustLoad = order != null && order.phase.equals("load") && order.slotId.equals(slot.ownId());
+        if (!mustLoad || order.attempt.equals(answered)) {
             return;
         }
         answered = order.attempt;
