@@ -5,7 +5,7 @@ pyinfra INVENTORY backup.py
 
 from pyinfra import inventory
 
-from session_cluster.commands.backups.stored import stored_of
+from session_cluster.commands.backups.stored import backup_hosts_of
 from session_cluster.commands.status.showing import show_backup
 
-show_backup(stored_of(inventory))
+show_backup(backup_hosts_of(inventory))

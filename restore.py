@@ -6,7 +6,7 @@ pyinfra -y INVENTORY restore.py --data backup=FILE [--data backup_private_key=FI
 from pyinfra import host, inventory
 
 from session_cluster.commands.backups import restoring
-from session_cluster.commands.backups.stored import stored_of
+from session_cluster.commands.backups.stored import backup_hosts_of
 
-stored = stored_of(inventory)
+stored = backup_hosts_of(inventory)
 restoring.apply(stored, stored.cluster.member(host.name))

@@ -12,7 +12,7 @@ from lab.ledger.attempt import Attempt, sizes
 from lab.ledger.judgement import Answer
 from lab.ledger.line import Line
 from lab.ledger.reply import Reply
-from session_cluster.shared.visits.visitor import REQUEST_ID, cookie_jar, keep_cookies
+from session_cluster.shared.visits.visitor import REQUEST_ID, cookie_jar, rebuild_cookie_header
 
 # Browsers wait for minutes. With this timeout, a busy machine makes responses slow, not failed.
 TIMEOUT = httpx.Timeout(30.0, connect=10.0)
@@ -115,7 +115,7 @@ class Exchange:
     def _marked(self, request: httpx.Request, attempt: Attempt) -> httpx.Request:
         request.headers[REQUEST_ID] = attempt.request
         request.extensions = {**request.extensions, "trace": attempt.watch}
-        keep_cookies(self._client, request)
+        rebuild_cookie_header(self._client, request)
         return request
 
     def _answer(self, response: httpx.Response) -> Answer:

@@ -45,7 +45,7 @@ def keeps_own_sessions(artifact: Artifact) -> bool:
     return own_session_store(artifact) is not None and not has_library(artifact, SESSION)
 
 
-def session_starters(artifact: Artifact) -> Sequence[str]:
+def missing_session_starters(artifact: Artifact) -> Sequence[str]:
     """Return the Maven coordinates that the app must add to store its sessions in Redis."""
     version = boot_version(artifact)
     if version is None or has_library(artifact, SESSION):

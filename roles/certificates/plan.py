@@ -100,7 +100,7 @@ def needs_acme_certificate(
     return ends_soon or names_differ or facts.acme.directory != settings.acme_url
 
 
-def is_renewed(facts: CertificateFacts, hook: str) -> bool:
+def has_automatic_renewal(facts: CertificateFacts, hook: str) -> bool:
     """Return whether automatic renewal is set up.
 
     `hook` is the expected checksum of certbot's hook, which makes nginx load a renewed certificate.

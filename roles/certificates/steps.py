@@ -15,7 +15,7 @@ from ipaddress import ip_address
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.certificates.facts import CertificateFacts
 from roles.certificates.paths import CertificatePaths
-from roles.certificates.plan import is_renewed, needs_acme_certificate, needs_self_signed
+from roles.certificates.plan import has_automatic_renewal, needs_acme_certificate, needs_self_signed
 from roles.certificates.settings import CertificateSettings
 from roles.engine.installed_files import checksum, in_base64
 from roles.engine.member import Member
@@ -90,7 +90,7 @@ def request_from_ca(run: CertificateRun, member: Member) -> Commands:
         return
     facts = run.facts(member)
     needs_certificate = needs_acme_certificate(settings, facts, datetime.now(UTC))
-    if not needs_certificate and is_renewed(facts, hook_sum(paths)):
+    if not needs_certificate and has_automatic_renewal(facts, hook_sum(paths)):
         return
     changes_ca = facts.acme is not None and facts.acme.directory != settings.acme_url
     variables = {

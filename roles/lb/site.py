@@ -25,7 +25,7 @@ ERROR_PAGES = (413, 429, 502, 503)
 # How long nginx's old workers get to finish open requests after a reload, as a multiple of the
 # setting drain_timeout. The limit applies to all requests, not only to those for the app server
 # that is being drained. A factor of 1 would therefore abort long uploads to the other app servers.
-OLD_WORKERS_DRAINS = 10
+WORKER_SHUTDOWN_FACTOR = 10
 # How long a WebSocket may be idle.
 STREAM_SECONDS = 3600
 # A name, an IPv4 address, or an IPv6 address in brackets.
@@ -160,7 +160,7 @@ def _values(
     own_timeout = own.longest_timeout if own else 0
     certificate, key = settings.certificate_files(paths.certificate_file)
     others = [peer.url_address for peer in peers]
-    old_workers_seconds = OLD_WORKERS_DRAINS * settings.drain_timeout
+    old_workers_seconds = WORKER_SHUTDOWN_FACTOR * settings.drain_timeout
 
     def site_listens(port: int, tls: bool) -> list[str]:
         return listens(settings, nginx, port, is_default=not settings.server_names, tls=tls)

@@ -141,7 +141,7 @@ def installed_files(run: LbRun, member: Member, routing: Routing) -> list[Instal
     ]
 
 
-def worker_sizes(run: LbRun, member: Member) -> dict[str, str]:
+def worker_limit_variables(run: LbRun, member: Member) -> dict[str, str]:
     """Return the limits of each nginx worker, as script variables."""
     nginx = host_nginx(run.facts(member))
     return {"connections": str(nginx.connections), "open_files": str(nginx.open_files)}
@@ -253,7 +253,7 @@ def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
         "file_lines": "".join(_file_lines(run, member, routing)),
         **_old_site_variables(run, member),
         "rewritten_mark": rewritten_mark(run.settings.paths.adopted),
-        **worker_sizes(run, member),
+        **worker_limit_variables(run, member),
         "fingerprint": fingerprint(run, member, routing),
         "reload_timeout": str(RELOAD_TIMEOUT),
         "drain_timeout": str(drain_timeout),

@@ -28,7 +28,7 @@ def redis_errors(group: RedisGroup, member: Member, facts: RedisFacts) -> list[s
     return [error for check in checks if (error := check(group, member, facts))]
 
 
-def foreign_settings(group: RedisGroup, facts: RedisFacts) -> list[str]:
+def foreign_config_files(group: RedisGroup, facts: RedisFacts) -> list[str]:
     """Return the hand-made Redis and Sentinel configuration files that a deploy would overwrite."""
     unused = "" if group.replicates else group.settings.paths.sentinel_conf
     return [file for file in facts.found_settings if file != unused]
@@ -38,7 +38,7 @@ def existing_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -
     """Return an error if the host has a Redis that the kit didn't set up and may not take over."""
     if not group.deploys(member):
         return None
-    found, files = facts.found_redis, foreign_settings(group, facts)
+    found, files = facts.found_redis, foreign_config_files(group, facts)
     password_file = group.settings.paths.redis_admin_password_file
     elsewhere = (
         f"If this app already uses that Redis, {AS_EXTERNAL}. "

@@ -10,7 +10,7 @@ from roles.engine.facts import lines_after
 # Redis must load after the restart, and the size of that data in bytes.
 RESTART, KEY_COUNT_PREFIX, DATA_SIZE_PREFIX = "restart ", "holds ", "occupies "
 # The directives that locate Redis's data files. If one of them changes, Redis starts empty.
-FOLDERS = {"dir", "appenddirname", "appendfilename"}
+DATA_LOCATION_DIRECTIVES = {"dir", "appenddirname", "appendfilename"}
 MEGABYTE = 2**20
 # Values for estimating the downtime. START_SECONDS is the startup time of an empty Redis. The two
 # rates are the slowest measured speeds at which Redis loads small keys and large values from disk
@@ -36,7 +36,7 @@ class RedisRestart:
     @property
     def starts_empty(self) -> bool:
         """Whether Redis starts empty, because its files get another location."""
-        return bool(self.directives & FOLDERS)
+        return bool(self.directives & DATA_LOCATION_DIRECTIVES)
 
     @property
     def seconds(self) -> int | None:

@@ -101,7 +101,7 @@ def announced_restart(redis: RedisRun) -> list[str]:
     ]
 
 
-def announced_versions(redis: RedisRun) -> list[str]:
+def mixed_version_warnings(redis: RedisRun) -> list[str]:
     replicating_members = redis.group.members if redis.group.replicates else ()
     return mixed_version_messages({each.name: redis.facts(each) for each in replicating_members})
 

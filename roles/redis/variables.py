@@ -17,7 +17,7 @@ from roles.redis.files import (
     render_renewal,
 )
 from roles.redis.memory import redis_share_mb
-from roles.redis.preflight import foreign_settings
+from roles.redis.preflight import foreign_config_files
 from roles.redis.primary import failover_priority
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_files import sentinel_texts, sentinel_variables
@@ -57,7 +57,7 @@ def redis_variables(
         "action": action,
         "rights": redis_rights(group.settings, redis.is_set_up_by_app(is_last)),
         "configuration": _configuration(redis, member),
-        "originals": " ".join(foreign_settings(group, redis.facts(member))),
+        "originals": " ".join(foreign_config_files(group, redis.facts(member))),
         "seed": render_redis_seed(),
         "unit_options": render_redis_unit_options(group),
         "repair_script": render("redis/repair.sh", **redis.paths.variables),

@@ -85,7 +85,7 @@ def virtual_address_error(address: str, member: Member, facts: VirtualIpFacts) -
     return None
 
 
-def address_in_use(address: str, all_facts: Iterable[VirtualIpFacts]) -> str | None:
+def address_in_use_error(address: str, all_facts: Iterable[VirtualIpFacts]) -> str | None:
     """Return an error if a host other than the load balancers has the virtual address."""
     found = list(all_facts)
     if not address or any(has_virtual_ip(facts, address) for facts in found):

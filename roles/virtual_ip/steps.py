@@ -60,7 +60,7 @@ def _is_current(found: FoundKeepalived, texts: Mapping[str, str]) -> bool:
 
 
 @operation()
-def hold(
+def configure_address(
     run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit, newcomers: bool
 ) -> Commands:
     """Configure the virtual address on a load balancer, in one of two passes.
@@ -84,8 +84,10 @@ def hold(
 
 
 def apply(run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit) -> None:
-    """Queue both passes of `hold`. A host reverts its change if `visit` returns an error."""
+    """Queue both passes of `configure_address`. A host reverts its change if `visit` returns an error."""
     name = "Configure the virtual address, and keep it if the site answers there"
     for newcomers in host.loop((False, True)):
         which = " (new load balancers)" if newcomers else ""
-        hold(name=name + which, run=run, member=member, lbs=lbs, visit=visit, newcomers=newcomers)
+        configure_address(
+            name=name + which, run=run, member=member, lbs=lbs, visit=visit, newcomers=newcomers
+        )

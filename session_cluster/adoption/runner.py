@@ -22,7 +22,12 @@ from roles.lb.backends import Backend
 from roles.lb.steps import Routing
 from session_cluster.adoption import state
 from session_cluster.adoption.actions import act
-from session_cluster.adoption.switch import UNSEEN, lost_by_adoption, old_apps_of, restore_old_site
+from session_cluster.adoption.switch import (
+    LOSS_IN_UNLISTED_APP,
+    lost_by_adoption,
+    old_apps_of,
+    restore_old_site,
+)
 from session_cluster.rollout.plan.model import Goal, Plan, Problem, Slot, Step, StepError
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.runner import Runner
@@ -104,7 +109,7 @@ class AdoptingRunner(Runner):
         except RefusedError as error:
             host, _, reason = str(error).partition(": ")
             raise StepError(replace(last, action="accept"), [Problem(host, reason)]) from None
-        if UNSEEN in self.plan.losses:
+        if LOSS_IN_UNLISTED_APP in self.plan.losses:
             self.progress.record.lost_sessions.append(None)
         Group().map(self.run.refresh, self._hosts)
         rollback_command = command_for("rollback", "--data", f"release={ORIGINAL}")

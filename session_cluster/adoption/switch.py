@@ -25,7 +25,7 @@ from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
 
 # The plan's phrase for where sessions are lost if the setting adopt_apps is empty.
-UNSEEN = "in the old app, which adopt_apps doesn't name"
+LOSS_IN_UNLISTED_APP = "in the old app, which adopt_apps doesn't name"
 
 
 @dataclass(frozen=True)
@@ -68,7 +68,7 @@ def lost_by_adoption(settings: Settings, old: OldApps) -> list[str]:
     """Return where the switch loses sessions, as phrases such as "in shop.service on app1"."""
     in_memory = old.apps.items() if not settings.session_profile.in_redis else ()
     stopped = [f"in {name}" for app, name in in_memory if app.member in old.stopping]
-    return stopped if settings.adopt_apps else [UNSEEN]
+    return stopped if settings.adopt_apps else [LOSS_IN_UNLISTED_APP]
 
 
 def announced_files(cluster: Cluster, facts: FactsOf) -> Iterator[str]:

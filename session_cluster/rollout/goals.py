@@ -20,7 +20,7 @@ WEAK_JOURNEY = (
 )
 
 
-def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:
+def batch_size_and_min_serving(settings: Settings, servers: int) -> tuple[int, int]:
     """Convert the settings `rolling_batch` and `rolling_keep` into numbers of servers.
 
     The first number is how many servers restart at once, rounded down. The second is how many must
@@ -37,7 +37,7 @@ def goal_of(run: Run) -> Goal:
         if settings.restarts == "in_place"
         else (settings.app_port, settings.second_port)
     )
-    batch, keep = batch_and_kept(settings, len(cluster.app))
+    batch, keep = batch_size_and_min_serving(settings, len(cluster.app))
     goal = Goal(run.lease.id, ports, batch=batch, keep=keep, lingers=settings.linger is not None)
     goal = replace(goal, hands_over=settings.handover)
     if command is PATCH:

@@ -249,7 +249,7 @@ class SlotController:
         if is_first or locations != migrations.running:
             self.progress.say(slot.server, [described(server, store, locations)])
         unplanned = [] if is_first else migrations.unplanned(slot.server)
-        self.progress.warn(slot.server, surprises(slot.profile, store, unplanned))
+        self.progress.warn(slot.server, plan_mismatch_warnings(slot.profile, store, unplanned))
 
 
 def described(server: str, store: str, locations: Sequence[str]) -> str:
@@ -258,7 +258,9 @@ def described(server: str, store: str, locations: Sequence[str]) -> str:
     return f"the app uses {server}, sessions in {store}{migrations}"
 
 
-def surprises(profile: Profile, store: str, unplanned: Sequence[Migration]) -> Iterator[str]:
+def plan_mismatch_warnings(
+    profile: Profile, store: str, unplanned: Sequence[Migration]
+) -> Iterator[str]:
     """Yield a warning for each way in which the app differs from the plan's assumptions."""
     # Warn only if the app reports the store "memory". An app with another session store, such as
     # Apache Shiro's, may keep its sessions in Redis without using Spring Session.

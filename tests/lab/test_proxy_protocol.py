@@ -7,7 +7,7 @@ from socket import create_connection
 import httpx
 import pytest
 
-from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.shared.visits.clients import LoadBalancerBackend, SiteTransport, trusting
 from tests.lab.mirror import SECONDS, Headers, Mirror, Seen, mirror, read_seen, sources
 from tests.lab.settled import Settled
 
@@ -35,7 +35,9 @@ def proxy_line(port: int) -> bytes:
 
 def seen_by_app(site: Mirror, source: str, line: bytes, headers: Headers | None = None) -> Seen:
     """Return what the app sees of a request on a connection that starts with this line."""
-    transport = SiteTransport(LoadBalancer(site.address, site.port, line), trusting(None), source)
+    transport = SiteTransport(
+        LoadBalancerBackend(site.address, site.port, line), trusting(None), source
+    )
     with httpx.Client(transport=transport, timeout=SECONDS) as client:
         return read_seen(client.get("http://shop.example/seen", headers=headers))
 

@@ -10,7 +10,7 @@ import pytest
 from tenacity import retry, stop_after_delay, wait_fixed
 from websockets.exceptions import ConnectionClosed
 
-from roles.lb.site import OLD_WORKERS_DRAINS
+from roles.lb.site import WORKER_SHUTDOWN_FACTOR
 from tests.lab.interrupting import deploying
 from tests.lab.mirror import TLS, Mirror, mirror
 from tests.lab.rig import JAVA_OPTS
@@ -91,7 +91,7 @@ def test_roll_closes_websockets_only_after_drain_timeout(site: Mirror) -> None:
         ends = sorted(end.result() for end in waiting)
     # Half of them are at the server with the first turn; the others stay until the second turn.
     # On a slow machine, the nginx workers that the first turn has replaced exit before that.
-    workers_exit = turns[0] + OLD_WORKERS_DRAINS * DRAIN_TIMEOUT
+    workers_exit = turns[0] + WORKER_SHUTDOWN_FACTOR * DRAIN_TIMEOUT
     for turn, (first, last) in zip(turns, (ends[:2], ends[2:]), strict=True):
         assert min(turn + DRAIN_TIMEOUT, workers_exit) <= first
         assert last <= turn + 2 * DRAIN_TIMEOUT + LATE_SECONDS
@@ -111,4 +111,4 @@ def test_old_nginx_workers_exit_after_drain_timeout(site: Mirror) -> None:
             site.rig.run(site.lb, "systemctl reload nginx")
             wait_for_old_workers(number + 1, LATE_SECONDS)
             assert is_echoed(socket, "still here")
-        wait_for_old_workers(0, OLD_WORKERS_DRAINS * DRAIN_TIMEOUT + LATE_SECONDS)
+        wait_for_old_workers(0, WORKER_SHUTDOWN_FACTOR * DRAIN_TIMEOUT + LATE_SECONDS)

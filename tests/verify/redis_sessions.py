@@ -10,7 +10,7 @@ from testinfra.backend.base import CommandResult
 
 from roles.engine.member import Member
 from roles.redis.access import redis_access, redis_listing_access
-from session_cluster.shared.visits.sessions import INDEX_SECONDS
+from session_cluster.shared.visits.sessions import ENDED_SESSION_TTL_SECONDS
 from session_cluster.verify.target import Target
 from tests.verify.evidence import fail_check, mismatch
 
@@ -100,10 +100,10 @@ class RedisSessions:
         if self.ask("DEL", expiry_key(key)) != "1":
             self.ask("DEL", key)
             return
-        self.ask("EXPIRE", key, str(INDEX_SECONDS))
+        self.ask("EXPIRE", key, str(ENDED_SESSION_TTL_SECONDS))
         wait = Retrying(
             retry=retry_if_result(bool),
-            stop=stop_after_delay(2 * INDEX_SECONDS),
+            stop=stop_after_delay(2 * ENDED_SESSION_TTL_SECONDS),
             wait=wait_fixed(0.2),
             retry_error_callback=lambda state: None,
         )

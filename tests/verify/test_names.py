@@ -7,7 +7,7 @@ from roles.agent.machine.network import PROXY_PROTOCOL
 from roles.engine.member import Member
 from roles.lb.paths import nginx_default_file
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.shared.visits.clients import LoadBalancerBackend, SiteTransport, trusting
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 from tests.verify.smoke import SECONDS
@@ -22,7 +22,7 @@ def test_another_name_is_refused(
     if not target.host(lb).file(nginx_default_file(settings.http_port)).exists:
         pytest.skip("another site on this host responds to other names")
     preamble = PROXY_PROTOCOL if settings.proxy_protocol else b""
-    endpoint = LoadBalancer(address.strip("[]"), settings.http_port, preamble)
+    endpoint = LoadBalancerBackend(address.strip("[]"), settings.http_port, preamble)
     with httpx.Client(transport=SiteTransport(endpoint, trusting(None)), timeout=SECONDS) as client:
         status = client.get("http://another.invalid/").status_code
     check(

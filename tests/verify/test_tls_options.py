@@ -11,7 +11,7 @@ from roles.engine.member import Member
 from roles.lb.paths import nginx_default_file
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.visits.clients import (
-    LoadBalancer,
+    LoadBalancerBackend,
     SiteTransport,
     lb_client,
     load_balancer,
@@ -76,7 +76,7 @@ def test_http_2_is_offered(target: Target, lb: Member, evidence: Evidence) -> No
 def test_plain_http_leads_to_https(target: Target, cluster: Cluster, lb: Member) -> None:
     settings, address = cluster.settings, target.visible_address(lb)
     preamble = PROXY_PROTOCOL if settings.proxy_protocol else b""
-    endpoint = LoadBalancer(address.strip("[]"), settings.http_port, preamble)
+    endpoint = LoadBalancerBackend(address.strip("[]"), settings.http_port, preamble)
     with httpx.Client(transport=SiteTransport(endpoint, trusting(None)), timeout=SECONDS) as client:
         answer = client.get(f"http://{settings.site_host}/a/path?with=more")
     check(

@@ -34,7 +34,7 @@ class NginxPaths(NamedTuple):
     upstream_file: str
 
 
-def kept_paths(machine: Machine, adopted: str) -> list[str]:
+def backed_up_paths(machine: Machine, adopted: str) -> list[str]:
     """Return the paths of the nginx files whose originals the adoption has backed up."""
     listed = machine.commands.output(
         "find", f"{adopted}/nginx", "!", "-type", "d", "-printf", r"/%P\0"
@@ -54,7 +54,11 @@ def restore_original_files(
 
     If nginx rejects the restored files, undo the change and raise FailedError.
     """
-    files, kept, paths = machine.files, f"{nginx.adopted}/nginx", kept_paths(machine, nginx.adopted)
+    files, kept, paths = (
+        machine.files,
+        f"{nginx.adopted}/nginx",
+        backed_up_paths(machine, nginx.adopted),
+    )
     missing = [path for path in paths if not files.status(path, follow_link=False)]
     # Back up the files that will be overwritten, which may have been edited since the adoption.
     copies = {

@@ -12,7 +12,7 @@ from roles.agent.limits import HOLD_IDLE_POLL_SECONDS
 from roles.agent.machine.machine import Machine
 
 
-class EarlierService:
+class PerlHoldProcess:
     """The hold.pl process, which may be stopped only after it has responded to all requests."""
 
     def __init__(self, machine: Machine, process: int, socket_file: str) -> None:

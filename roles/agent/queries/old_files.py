@@ -7,7 +7,7 @@ import json
 from os.path import dirname, join
 from typing import NamedTuple
 
-from roles.agent.adoption.nginx_files import kept_paths
+from roles.agent.adoption.nginx_files import backed_up_paths
 from roles.agent.machine.machine import Machine
 
 
@@ -18,7 +18,7 @@ class AdoptionFolder(NamedTuple):
 
 
 def main(machine: Machine, folder: AdoptionFolder) -> None:
-    for path in kept_paths(machine, folder.adopted):
+    for path in backed_up_paths(machine, folder.adopted):
         original = f"{folder.adopted}/nginx{path}"
         if target := machine.files.link_target(original):
             original = join(dirname(path), target)

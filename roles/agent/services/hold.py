@@ -13,7 +13,7 @@ from random import shuffle
 from typing import NamedTuple
 
 from roles.agent.deploy_lock import is_alive
-from roles.agent.earlier_formats.perl_hold import EarlierService
+from roles.agent.earlier_formats.perl_hold import PerlHoldProcess
 from roles.agent.hold.backends import backends_in
 from roles.agent.hold.choosing import ANY, RoutingQuery, address_for, rerouted
 from roles.agent.hold.holds import HoldContext, Holds, held, next_holds
@@ -41,7 +41,7 @@ def main(machine: Machine, site: HoldSettings) -> None:
         machine.files.write(site.hold_pid_file, f"{process}\n", 0o644)
         return
     # On a reload, systemd sets MAINPID to the previous process.
-    earlier = EarlierService(machine, int(os.environ.get("MAINPID", "0")), site.hold_socket)
+    earlier = PerlHoldProcess(machine, int(os.environ.get("MAINPID", "0")), site.hold_socket)
     questions, probes = RoutingQueryServer(listener, machine.clock), Probes(machine.clock)
     holds: Holds = {}
     is_replaced = False

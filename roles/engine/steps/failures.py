@@ -146,7 +146,7 @@ def keep_unreached_hosts(state: State, validate: Validate) -> None:
     _watch_connections(state, validate)
 
 
-def skip_unreached_hosts(state: State) -> None:
+def prepare_shell_connections(state: State) -> None:
     """Prepare the SSH connections for an ad hoc shell command.
 
     Unlike `stop_at_failures`, this function leaves it to the caller to report failed hosts.

@@ -36,7 +36,7 @@ from session_cluster.adoption.old_site.spring_files import (
 from session_cluster.adoption.old_site.started import (
     LaunchConfiguration,
     configuration_of,
-    read_started,
+    read_launch_configuration,
 )
 from session_cluster.adoption.old_site.survey import Process
 
@@ -118,7 +118,7 @@ def carry_over(
 
     With `has_both_schemes`, visitors reach the app over HTTP and over HTTPS.
     """
-    started, carried = read_started(instance.process), Carried()
+    started, carried = read_launch_configuration(instance.process), Carried()
     configure = partial(configuration_of, instance.process, artifact, defaults)
     files = SpringFiles(instance, artifact.documents, configure)
     configuration = configure(files.documents)

@@ -53,7 +53,7 @@ class AdoptedFiles:
         return found
 
     def add_nginx(self, old: OldSite, name: str) -> dict[str, object]:
-        text = old.front.own_file(old.routes[old.front], name)
+        text = old.front.nginx_site_text(old.routes[old.front], name)
         path = (
             self.private if seems_secret(parse(text)) else Path("nginx")
         ) / f"{self.inventory.stem}.conf"

@@ -76,7 +76,9 @@ class OldSite:
 
     def nginx_notes(self) -> Iterator[str]:
         yield from self.front.notes(self.routes[self.front])
-        first, *others = (front.own_file(routes, "app") for front, routes in self.routes.items())
+        first, *others = (
+            front.nginx_site_text(routes, "app") for front, routes in self.routes.items()
+        )
         if any(text != first for text in others):
             yield (
                 f"The load balancers' nginx files differ. All get those of {self.front.host.name}."

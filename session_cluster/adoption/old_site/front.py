@@ -236,7 +236,7 @@ class OldNginx:
                 )
         return files
 
-    def own_file(self, routes: Sequence[ProxyRoute], app_name: str) -> str:
+    def nginx_site_text(self, routes: Sequence[ProxyRoute], app_name: str) -> str:
         """Return the text of nginx_site: the merged old files, with routes to http://<app_name>."""
         parts = []
         upstreams = {route.upstream[1].value for route in routes if route.upstream}
@@ -291,7 +291,7 @@ class OldNginx:
                 f"The server blocks of {described(along)} move into nginx_site too, because their "
                 "file has a log_format or map size that nginx must read first. Edit them there."
             )
-        own = parse(self.own_file(routes, "app"))
+        own = parse(self.nginx_site_text(routes, "app"))
         paths = ("root", "alias", "include", "ssl_certificate", "auth_basic_user_file")
         if needed := sorted({each.value for each in own.below(*paths)}):
             yield (

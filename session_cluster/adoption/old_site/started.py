@@ -71,7 +71,7 @@ class LaunchConfiguration:
         self.arguments = arguments
 
 
-def read_started(process: Process) -> LaunchConfiguration:
+def read_launch_configuration(process: Process) -> LaunchConfiguration:
     variables = {
         name: value
         for name, value in process.variables.items()
@@ -100,10 +100,10 @@ def configuration_of(
 ) -> Configuration:
     """Return the old app's effective properties, with `documents` as its configuration files."""
     of_the_jvm = {"user.home": process.home, "user.dir": process.folder, "user.name": process.user}
-    # Include the variables that `read_started` omits, because a ${...} placeholder in a property
+    # Include the variables that `read_launch_configuration` omits, because a ${...} placeholder in a property
     # may refer to them.
     variables = {n: value for n, value in process.variables.items() if n not in OPTION_VARIABLES}
-    given = variables | of_the_jvm | read_started(process).given
+    given = variables | of_the_jvm | read_launch_configuration(process).given
 
     def with_profiles(profiles: str) -> Configuration:
         own = {"spring_profiles": profiles, "app_environment": given}
@@ -134,7 +134,7 @@ def differences(instances: Sequence[RunningApp]) -> Iterator[str]:
 def _compared(instance: RunningApp) -> dict[str, str]:
     process = instance.process
     return {
-        **read_started(process).given,
+        **read_launch_configuration(process).given,
         "the JAR": instance.host.checksum(process.jar),
         "the user": process.account,
         "the working directory": process.folder,

@@ -31,8 +31,8 @@ from session_cluster.commands.backups.archive import (
 from session_cluster.commands.backups.encryption import ENCRYPTED, NO_AGE, written
 from session_cluster.commands.backups.stored import (
     BackupHosts,
-    backed_up,
     certificate_paths,
+    hosts_to_back_up,
     second_redis,
 )
 from session_cluster.shared.cluster.cluster import Cluster
@@ -106,7 +106,7 @@ def _read_header(output: ChannelFile) -> tuple[list[str], bool]:
 def backup_error(cluster: Cluster) -> str | None:
     """Return why no backup can be made, or None; doesn't contact the hosts."""
     key = cluster.settings.backup_public_key
-    if not backed_up(cluster):
+    if not hosts_to_back_up(cluster):
         return (
             "There is nothing to back up: the load balancers have no certificates, and the "
             "sessions are in the app servers' memory or in an external Redis."
@@ -160,7 +160,7 @@ def _note(stored: BackupHosts, name: str = "", is_untested: bool = False, error:
     report that a backup is overdue.
     """
     variables = {"name": name, "untested": "yes" if is_untested else "", "error": error}
-    for member in backed_up(stored.cluster):
+    for member in hosts_to_back_up(stored.cluster):
         if isinstance(stored.facts_or_error(member), HostFacts):
             stored.ask(member, "note_backup", variables, SCRIPT_TIMEOUT)
 

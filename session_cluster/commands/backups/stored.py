@@ -48,7 +48,7 @@ class BackupHosts(ClusterHosts):
 
 
 @cache
-def stored_of(inventory: Inventory) -> BackupHosts:
+def backup_hosts_of(inventory: Inventory) -> BackupHosts:
     """Return the `BackupHosts` object that all hosts of an inventory share."""
     return BackupHosts(inventory)
 
@@ -75,7 +75,7 @@ def second_redis(settings: Settings, purpose: str) -> dict[str, str]:
     }
 
 
-def backed_up(cluster: Cluster) -> list[Member]:
+def hosts_to_back_up(cluster: Cluster) -> list[Member]:
     """Return the hosts with data that belongs in a backup."""
     redis = cluster.redis if cluster.settings.session_profile.in_redis else ()
     return list(dict.fromkeys([*redis, *(cluster.lb if cluster.settings.uses_tls else ())]))

@@ -10,7 +10,7 @@ from session_cluster.commands.check.processes import LOOPBACK
 from session_cluster.shared.cluster.journey import StartPageStep
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.shared.visits.clients import LoadBalancerBackend, SiteTransport, trusting
 from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.sessions import session_cookies
 from session_cluster.shared.visits.visitor import REQUEST_ID, Visitor, cookie_jar
@@ -39,7 +39,7 @@ class Browser(Visitor):
             base_url=url,
             headers={"Origin": url},
             cookies=cookie_jar(),
-            transport=SiteTransport(LoadBalancer(LOOPBACK, port), context),
+            transport=SiteTransport(LoadBalancerBackend(LOOPBACK, port), context),
             timeout=RESPONSE_SECONDS,
         )
         super().__init__(client, settings.journey, journey_secrets(settings.journey))

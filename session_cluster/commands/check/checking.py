@@ -10,7 +10,7 @@ from time import monotonic
 import click
 
 from roles.app.artifact import Artifact, read_artifact
-from roles.app.dependencies import keeps_own_sessions, own_session_store, session_starters
+from roles.app.dependencies import keeps_own_sessions, missing_session_starters, own_session_store
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
 from session_cluster.commands.check.databases import configuration_of
@@ -87,7 +87,7 @@ def _findings_before_start(
     if keeps_own_sessions(artifact):
         problem = f"The app stores its sessions with {own_session_store(artifact)}, not in Redis."
         yield Finding("redis", problem, "Deploy it in sticky.", severity="warning")
-    elif starters := session_starters(artifact):
+    elif starters := missing_session_starters(artifact):
         problem = "The app has no Spring Session, so it can't run in clustered."
         yield Finding("redis", problem, f"Add {' and '.join(starters)} to its build.")
     if not keeps_own_sessions(artifact):

@@ -11,7 +11,7 @@ from contextlib import ExitStack
 import click
 
 from roles.app.artifact import read_artifact
-from roles.app.dependencies import session_starters
+from roles.app.dependencies import missing_session_starters
 from roles.app.migrations.reading import read_migrations
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
@@ -128,7 +128,7 @@ class Trial:
 
     def _cluster(self, settings: Settings) -> Cluster:
         is_clustered = settings.session_profile.in_redis
-        uses_redis = is_clustered and not session_starters(read_artifact(settings.jar))
+        uses_redis = is_clustered and not missing_session_starters(read_artifact(settings.jar))
         port = self.stages.redis.port
         cluster = local_cluster(settings, Profile.CLUSTERED if uses_redis else Profile.STICKY, port)
         return Cluster(cluster.settings, cluster.lb, cluster.app[:1], cluster.redis)

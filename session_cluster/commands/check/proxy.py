@@ -11,7 +11,7 @@ from session_cluster.commands.check.browser import Browser
 from session_cluster.commands.check.instance import LocalApp
 from session_cluster.commands.check.report import Finding
 from session_cluster.commands.check.settings import SITE_NAME
-from session_cluster.shared.visits.visitor import keep_cookies
+from session_cluster.shared.visits.visitor import rebuild_cookie_header
 
 ORIGIN = re.compile(r"(http|ws)(s?)://([\w.-]+|\[::1\])(:\d+)?", re.IGNORECASE)
 # Matches a URL in quotes, as in an HTML attribute or a script. A URL without quotes is assumed to
@@ -102,7 +102,7 @@ def _handshake(browser: Browser, pattern: str) -> int:
     }
     url = f"{browser.settings.actuator.site}/{path}"
     request = browser.client.build_request("GET", url, headers=headers)
-    keep_cookies(browser.client, request)
+    rebuild_cookie_header(browser.client, request)
     try:
         response = browser.client.send(request, stream=True)
     except httpx.HTTPError:

@@ -20,7 +20,7 @@ from session_cluster.commands.check.browser import RESPONSE_SECONDS, TAG, Browse
 from session_cluster.commands.check.instance import LocalApp
 from session_cluster.commands.check.processes import wait_until
 from session_cluster.commands.check.report import Finding
-from session_cluster.shared.visits.visitor import REQUEST_ID, keep_cookies
+from session_cluster.shared.visits.visitor import REQUEST_ID, rebuild_cookie_header
 from session_cluster.shared.visits.walk import Unique
 
 # Prefixes of Spring's attributes, which are skipped because the app can't fix races on them.
@@ -80,7 +80,7 @@ def _repeat(browser: Browser, sent: httpx.Request, tag: str) -> None:
     request = browser.client.build_request(sent.method, url, headers=sent.headers, content=body)
     request.headers[TAG] = tag
     del request.headers[REQUEST_ID]
-    keep_cookies(browser.client, request)
+    rebuild_cookie_header(browser.client, request)
     with suppress(httpx.HTTPError):
         browser.client.send(request)
 

@@ -14,7 +14,7 @@ from pathlib import Path
 import click
 
 from roles.app.artifact import read_artifact
-from roles.app.dependencies import session_starters
+from roles.app.dependencies import missing_session_starters
 from roles.profile import Profile
 from session_cluster.commands.check import proxy, size
 from session_cluster.commands.check.attributes import attribute_findings, read_uses
@@ -59,7 +59,7 @@ class Stages:
     def __init__(self, settings: Settings, report: Report, redis: LocalRedis, folder: Path) -> None:
         self.settings, self.report, self.redis, self.folder = settings, report, redis, folder
         artifact = read_artifact(settings.jar)
-        self.has_spring_session = not session_starters(artifact)
+        self.has_spring_session = not missing_session_starters(artifact)
         self.arguments = unpack_with_probe(artifact, folder)
         self.direct_sockets: dict[str, int] = {}
         self.sticky_ms: float | None = None

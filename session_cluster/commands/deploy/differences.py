@@ -87,7 +87,7 @@ def _installed_files(run: Run, member: Member, routing: lb.Routing) -> list[Inst
 def _read(run: Run, member: Member, paths: Collection[str]) -> Mapping[str, str]:
     sizes = dict.fromkeys(("connections", "open_files"), "")
     if member in run.cluster.lb:
-        sizes = lb.worker_sizes(run, member)
+        sizes = lb.worker_limit_variables(run, member)
     variables = {"paths": "\n".join([*paths, LbPaths.nginx_conf]), **sizes}
     result = run.ask(member, "files", variables, READING_TIMEOUT)
     if not result.succeeded:

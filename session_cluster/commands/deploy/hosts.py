@@ -20,9 +20,9 @@ from roles.system import steps as system
 from roles.system.addresses import address_error
 from roles.system.entries import has_run
 from roles.system.preflight import untested
-from roles.virtual_ip.plan import address_in_use
+from roles.virtual_ip.plan import address_in_use_error
 from session_cluster.adoption.state import adoption_errors
-from session_cluster.commands.backups.stored import backed_up
+from session_cluster.commands.backups.stored import hosts_to_back_up
 from session_cluster.commands.deploy.preflight import (
     needs_own_address,
     ownership_errors,
@@ -76,7 +76,9 @@ def _host_errors(run: Run, member: Member) -> list[str]:
         # every load balancer, so skip it if the setting `without` excludes a load balancer. If the
         # excluded load balancer held the IP, it would be mistaken for an outside host.
         if member in cluster.lb and cluster.lb == cluster.every_lb:
-            reasons.append(address_in_use(run.settings.virtual_ip, map(run.facts, cluster.lb)))
+            reasons.append(
+                address_in_use_error(run.settings.virtual_ip, map(run.facts, cluster.lb))
+            )
     else:
         reasons.append(tls_mismatch(run.redis.group, member, facts))
         reasons.append(rollback_move_error(cluster, member, run.facts, run.decision.kept_revision))
@@ -183,7 +185,9 @@ def metrics_script(run: Run, member: Member) -> str:
         "roles": " ".join(cluster.roles(member)),
         "needed_roles": " ".join({role: 0 for m in run.members for role in cluster.roles(m)}),
         "site": inventory_name(run),
-        "backup_hours": str(settings.backup_max_hours) if member in backed_up(cluster) else "",
+        "backup_hours": str(settings.backup_max_hours)
+        if member in hosts_to_back_up(cluster)
+        else "",
         "metrics_file": f"{settings.metrics_folder}/{paths.metrics_unit}.prom",
         **variables_of(expected_of(cluster, member)),
     }

@@ -54,7 +54,7 @@ def check_connections(run: Run, member: Member) -> Commands:
         yield FunctionCommand(refuse, ("\n".join(errors),), {})
 
 
-def closed_to_this_machine(run: Run, lb: Member) -> str | None:
+def site_port_error(run: Run, lb: Member) -> str | None:
     """Return an error message if the control machine can't reach a load balancer's site port.
 
     The check is skipped if SSH goes through a proxy, or if the site is behind a proxy (the setting

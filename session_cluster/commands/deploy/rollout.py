@@ -21,7 +21,7 @@ from roles.engine.steps.locking import has_waited
 from roles.engine.steps.once import Once
 from roles.engine.steps.run import PLAN, Failure
 from roles.redis.password_rotation import rotation_messages
-from roles.redis.steps import announced_restart, announced_versions
+from roles.redis.steps import announced_restart, mixed_version_warnings
 from roles.system.steps import mark_format
 from session_cluster.adoption.runner import AdoptingRunner, runner_of
 from session_cluster.adoption.steps import announced_old_apps, lost_with_old_apps
@@ -74,7 +74,7 @@ def _other_sections(run: Run) -> list[Section]:
     hosts = [
         *announced_surroundings(run),
         *(announced_restart(run.redis) if is_deploy else []),
-        *announced_versions(run.redis),
+        *mixed_version_warnings(run.redis),
         *rotation_messages(run.redis),
         *(announced_firewall(run) if is_deploy else []),
         *announced_command(run),

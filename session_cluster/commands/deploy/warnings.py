@@ -7,8 +7,8 @@ from roles.app.artifact import Artifact, is_sample
 from roles.app.built_jars import newer_build_warning
 from roles.app.dependencies import (
     keeps_own_sessions,
+    missing_session_starters,
     own_session_store,
-    session_starters,
 )
 from roles.app.environment import COOKIE, configured_cookie_value
 from roles.certificates.pem import missing_issuer
@@ -99,7 +99,7 @@ def _first_deploy_error(artifact: Artifact, settings: Settings) -> str | None:
             f"{settings.active_profiles}: set spring_profiles={profiles} or "
             f"spring_profiles={settings.active_profiles}."
         )
-    starters = session_starters(artifact)
+    starters = missing_session_starters(artifact)
     needs_redis = settings.session_profile.in_redis and may_have_session(settings.journey)
     if keeps_own_sessions(artifact) and needs_redis:
         return (

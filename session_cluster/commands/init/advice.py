@@ -9,8 +9,8 @@ from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.dependencies import (
     keeps_own_sessions,
+    missing_session_starters,
     own_session_store,
-    session_starters,
 )
 from roles.app.own_values import TIMEOUTS
 from roles.app.spring import canonical
@@ -41,7 +41,7 @@ def explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
     if keeps_own_sessions(artifact):
         click.echo(f"The sessions stay where {own_session_store(artifact)} stores them.")
         return
-    for lines in missing_libraries(artifact, session_starters(artifact)):
+    for lines in missing_libraries(artifact, missing_session_starters(artifact)):
         click.echo(
             "The app has no Spring Session, so its sessions are in memory (sticky), and a crash "
             f"ends them. To use clustered later:\n{lines}"
@@ -72,7 +72,9 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
 
 def app_errors(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     """Yield what to change in the app, in its settings and in this machine's environment."""
-    yield from missing_libraries(artifact, session_starters(artifact) if cluster.redis else ())
+    yield from missing_libraries(
+        artifact, missing_session_starters(artifact) if cluster.redis else ()
+    )
     yield from placeholder_advice(artifact)
     try:
         refuse_packaged_contradictions(artifact, cluster.settings)

@@ -11,7 +11,7 @@ import click
 from roles.app.artifact import Artifact, read_artifact
 from roles.app.built_jars import VERSION, for_any_version
 from roles.app.configuration import Configuration
-from roles.app.dependencies import keeps_own_sessions, session_starters
+from roles.app.dependencies import keeps_own_sessions, missing_session_starters
 from roles.app.own_values import can_be_copied, own_settings
 from roles.app.spring import canonical, configured_names
 from roles.engine.errors import RefusedError
@@ -160,7 +160,7 @@ def _ask_login(answers: Answers, site: NewSite) -> NewSite:
 def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
     name, domains = ask_name(answers, suggested_name(artifact)), ask_domains(answers)
     tls, hosts = ask_tls(answers, domains), NamedHosts()
-    hosts.ask(answers, uses_redis=not session_starters(artifact))
+    hosts.ask(answers, uses_redis=not missing_session_starters(artifact))
     jar = for_any_version(artifact.path)
     if VERSION.search(jar.name):
         click.echo(

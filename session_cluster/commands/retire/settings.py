@@ -12,13 +12,13 @@ from session_cluster.shared.cluster.setting_errors import setting_sentence
 from session_cluster.shared.cluster.validation import check_login, cluster_data, refuse_other_keys
 
 
-class Retirement(RoleSettings):
+class RetireSettings(RoleSettings):
     """The only setting that applies to hosts outside a cluster: app_name."""
 
     model_config = ConfigDict(extra="ignore")
 
 
-def build_retirement(hosts: Iterable[InventoryHost]) -> Retirement:
+def build_retirement(hosts: Iterable[InventoryHost]) -> RetireSettings:
     """Validate the hosts to retire, which must not be in the groups lb, app or redis.
 
     Raises RefusedError for the first error.
@@ -35,7 +35,7 @@ def build_retirement(hosts: Iterable[InventoryHost]) -> Retirement:
     settings = cluster_data(data)
     refuse_other_keys(settings)
     try:
-        retirement = Retirement.model_validate(settings)
+        retirement = RetireSettings.model_validate(settings)
     except ValidationError as error:
         raise RefusedError(setting_sentence(error.errors()[0])) from None
     check_login(data, retirement.app_name)

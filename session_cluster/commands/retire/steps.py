@@ -23,7 +23,7 @@ from roles.lb.leaving import InstalledSite, installed_site
 from roles.lb.old_files import ANY_ENCODING
 from roles.lb.ownership import foreign_to_lb
 from roles.system.entries import read_entries
-from session_cluster.commands.retire.settings import Retirement, build_retirement
+from session_cluster.commands.retire.settings import RetireSettings, build_retirement
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.run.hosts import inventory_hosts
 
@@ -157,7 +157,7 @@ def _remove_app(state: State, host: Host, paths: Paths, traces: AppTraces) -> bo
     return True
 
 
-def announce(retirement: Retirement) -> None:
+def announce(retirement: RetireSettings) -> None:
     """Print what will be removed; raises RefusedError if the app can't be removed."""
     traces = _find_traces(host, Paths(retirement.app_name))
     if reason := traces.refusal(retirement.app_name):
@@ -166,7 +166,7 @@ def announce(retirement: Retirement) -> None:
 
 
 @operation()
-def retire(retirement: Retirement) -> Commands:
+def retire(retirement: RetireSettings) -> Commands:
     """Stop an app's services on a host and delete its secrets; its data stays."""
     paths = Paths(retirement.app_name)
     traces = _find_traces(host, paths)
@@ -176,7 +176,7 @@ def retire(retirement: Retirement) -> Commands:
         yield FunctionCommand(_remove_app, (paths, traces), {})
 
 
-def apply(retirement: Retirement) -> None:
+def apply(retirement: RetireSettings) -> None:
     """Remove the app from a host; called once per host."""
     # Print the plan before any operation is executed. The `retire` operation can't do that itself,
     # because with -y pyinfra skips planning, and evaluates an operation only when executing it.
@@ -185,6 +185,6 @@ def apply(retirement: Retirement) -> None:
 
 
 @cache
-def retirement_of(inventory: Inventory) -> Retirement:
+def retirement_of(inventory: Inventory) -> RetireSettings:
     """Validate the inventory of hosts to retire, and return the `retire` command's settings."""
     return build_retirement(inventory_hosts(inventory))

@@ -18,7 +18,7 @@ from roles.engine.steps.lock import read_lock
 from roles.engine.version import VERSION
 from session_cluster.commands.backups.backing_up import back_up, plan
 from session_cluster.commands.backups.stored import BackupHosts
-from session_cluster.commands.deploy.network import closed_to_this_machine
+from session_cluster.commands.deploy.network import site_port_error
 from session_cluster.commands.status.rows import Found, StatusRow, status_rows
 from session_cluster.commands.status.states import backup_warning, health_of_row, with_states
 from session_cluster.commands.status.table import status_table
@@ -83,7 +83,7 @@ def _with_reachability(run: Run, row: StatusRow, found: Found) -> StatusRow:
     """
     if row.role != "lb" or health_of_row(run.cluster, row, found).outage:
         return row
-    if not (problem := closed_to_this_machine(run, run.cluster.member(row.host))):
+    if not (problem := site_port_error(run, run.cluster.member(row.host))):
         return row
     state = "warning" if row.state == "ok" else row.state
     return replace(row, state=state, problems=[*row.problems, problem], is_blocked=True)

@@ -11,7 +11,7 @@ from roles.agent.health.judging import Health
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.lock import FoundLock
-from session_cluster.commands.backups.stored import backed_up
+from session_cluster.commands.backups.stored import hosts_to_back_up
 from session_cluster.commands.status.rows import Found, StatusRow
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts, role_health
@@ -39,7 +39,7 @@ def backup_warning(cluster: Cluster, found: Found) -> str | None:
     The hosts that are backed up each record the time and result of their last backup. The newest
     record counts, because a host may have missed the latest backup.
     """
-    all_facts = [found[member.name] for member in backed_up(cluster)]
+    all_facts = [found[member.name] for member in hosts_to_back_up(cluster)]
     read = [each for each in all_facts if isinstance(each, HostFacts)]
     newest = max(read, key=lambda each: each.backup_time, default=None)
     if not newest:
@@ -87,7 +87,7 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
             *(row.drift or ()),
             *(_warnings(facts) if row.role == _main_role(cluster, member) else ()),
             "its Java has no class archive: patch or deploy" if lacks_archive else None,
-            backup if [member] == backed_up(cluster)[:1] else None,
+            backup if [member] == hosts_to_back_up(cluster)[:1] else None,
         )
         is_down = _is_down(cluster, row.role, rows, found)
         problems = list(dict.fromkeys(filter(None, candidates)))

@@ -6,7 +6,7 @@ from operator import attrgetter
 from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import ABANDONED
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
-from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
+from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 
 # A new JVM may be slow only because it is still warming up. So a hang that test requests don't
 # confirm is at first only a suspicion. The requests of the next GRACE_SECONDS are ignored. If
@@ -29,7 +29,7 @@ class Hangs:
     `earlier` holds the previous release's requests. `witness` sends test requests to both releases.
     """
 
-    def __init__(self, witness: Witness, earlier: Sequence[RequestGroup]) -> None:
+    def __init__(self, witness: ReleaseProbes, earlier: Sequence[RequestGroup]) -> None:
         self.witness, self.old, self._fresh = witness, _tally(), _tally()
         pages = PageHistories()
         pages.add(earlier)

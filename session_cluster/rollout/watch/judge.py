@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from roles.agent.access_log.pages import RequestGroup
 from roles.lb.access_log import UNKNOWN_PAGE
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
-from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
+from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 
 # The minimum number of requests for which the summary compares error rates. With fewer requests,
 # even a page that always fails could go unnoticed, so the summary reports too little traffic.
@@ -24,7 +24,7 @@ class Judge:
     and detects outages, such as of the database, for which the new release is not to blame.
     """
 
-    def __init__(self, witness: Witness, old: Tally) -> None:
+    def __init__(self, witness: ReleaseProbes, old: Tally) -> None:
         self.witness, self.old = witness, old
         # `new` counts all requests of the new release. `_fresh` counts only the requests since
         # `of_errors` last found the error rate too high. A rollback may require two such findings,

@@ -7,7 +7,7 @@ from urllib.parse import unquote
 
 from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import REDIRECTS
-from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
+from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 
 # A page becomes a suspect once the new release has refused this many clients on it. A suspect is
 # then tested: the kit requests the page from both releases, and compares the responses.
@@ -31,7 +31,7 @@ class Refusals:
     """
 
     def __init__(
-        self, witness: Witness, pages: PageHistories, has_ended_sessions: bool = False
+        self, witness: ReleaseProbes, pages: PageHistories, has_ended_sessions: bool = False
     ) -> None:
         self.witness, self.pages, self._has_ended_sessions = witness, pages, has_ended_sessions
         self._worked = {page for page, each in pages.items() if each.is_quick}

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 
-class Witness(Protocol):
+class ReleaseProbes(Protocol):
     """Probes that distinguish a faulty release from an outage that affects both releases.
 
     The methods that take a path return a pair of results: (new release, previous release).

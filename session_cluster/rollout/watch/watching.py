@@ -20,7 +20,7 @@ from session_cluster.rollout.watch.error_rates import Tally
 from session_cluster.rollout.watch.hangs import Hangs
 from session_cluster.rollout.watch.judge import Judge
 from session_cluster.rollout.watch.refusals import Refusals
-from session_cluster.rollout.watch.verdict import WatchVerdict, Witness
+from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 from session_cluster.rollout.watch.witness import SlotWitness, Watched, look_at
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.record import record_of
@@ -44,7 +44,7 @@ class TrafficComparison:
 
     def __init__(
         self,
-        witness: Witness,
+        witness: ReleaseProbes,
         earlier: Sequence[RequestGroup],
         removed_pages: Iterable[str] = (),
         has_ended_sessions: bool = False,

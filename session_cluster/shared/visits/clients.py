@@ -33,7 +33,7 @@ def trusting(certificate: bytes | None) -> ssl.SSLContext:
     return context
 
 
-class LoadBalancer(httpcore.NetworkBackend):
+class LoadBalancerBackend(httpcore.NetworkBackend):
     """A network backend that ignores the URL's host and connects to a fixed load balancer.
 
     `begins_with` is sent first on each connection, and is used for the PROXY protocol header.
@@ -144,7 +144,7 @@ def lb_client(
     )
 
 
-def load_balancer(settings: Settings, address: str) -> LoadBalancer:
+def load_balancer(settings: Settings, address: str) -> LoadBalancerBackend:
     """Return the network backend for a load balancer. An IPv6 `address` may be in brackets."""
     begins_with = PROXY_PROTOCOL if settings.proxy_protocol else b""
-    return LoadBalancer(address.strip("[]"), settings.visitor_port, begins_with)
+    return LoadBalancerBackend(address.strip("[]"), settings.visitor_port, begins_with)

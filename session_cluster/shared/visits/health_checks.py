@@ -19,7 +19,7 @@ from time import monotonic
 import httpx
 
 from roles.agent.machine.network import ProbeResponse
-from roles.app.dependencies import session_starters
+from roles.app.dependencies import missing_session_starters
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
 from session_cluster.shared.cluster.journey import (
@@ -436,7 +436,7 @@ class Visits:
             return None
         names = ", ".join(sorted(cookies)) or "none"
         jar = self.run.decision.artifact
-        missing = session_starters(jar) if jar else ()
+        missing = missing_session_starters(jar) if jar else ()
         advice = (
             f"Add {' and '.join(missing)} to the app's build."
             if missing

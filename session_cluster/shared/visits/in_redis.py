@@ -17,7 +17,7 @@ from roles.site import NAMESPACE_PATTERN
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.redis_sessions import hosts_of_store, slot_with_redis_sessions
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.visits.sessions import INDEX_SECONDS
+from session_cluster.shared.visits.sessions import ENDED_SESSION_TTL_SECONDS
 
 FORGET_TIMEOUT = 10
 CLEAR_TIMEOUT = 60
@@ -67,7 +67,7 @@ def forget(run: Run, keys: Collection[str]) -> SessionDeletionResult:
         return SessionDeletionResult()
     # Record the keys as test sessions, so that later session counts skip any key that is still in
     # Redis. A key remains if the deletion below fails. With Spring Session's indexed repository, a
-    # key also remains for INDEX_SECONDS after a successful deletion.
+    # key also remains for ENDED_SESSION_TTL_SECONDS after a successful deletion.
     run.test_sessions.update(keys)
     by_id = {key.rpartition(":")[2]: key for key in keys}
     in_redis = run.decision.profile.in_redis
@@ -82,7 +82,7 @@ def forget(run: Run, keys: Collection[str]) -> SessionDeletionResult:
 
 
 def _deletion_variables(keys: Iterable[str]) -> dict[str, str]:
-    return {"keys": " ".join(sorted(keys)), "index_seconds": str(INDEX_SECONDS)}
+    return {"keys": " ".join(sorted(keys)), "index_seconds": str(ENDED_SESSION_TTL_SECONDS)}
 
 
 def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[ScriptResult]:

@@ -14,7 +14,7 @@ from gevent import Timeout
 from roles.agent.machine.network import TEST_HEADER
 from session_cluster.shared.visits.logins import logout_link, logout_path
 from session_cluster.shared.visits.pages import hidden_fields
-from session_cluster.shared.visits.visitor import Visitor, keep_cookies
+from session_cluster.shared.visits.visitor import Visitor, rebuild_cookie_header
 from session_cluster.shared.visits.walk import CSRF_FIELD
 
 SECONDS = 10
@@ -138,5 +138,5 @@ def _send(visitor: Visitor, request: httpx.Request, mark: str = "1") -> httpx.Re
     """
     request.headers[TEST_HEADER] = mark
     request.extensions["timeout"] = httpx.Timeout(SECONDS).as_dict()
-    keep_cookies(visitor.client, request)
+    rebuild_cookie_header(visitor.client, request)
     return visitor.client.send(request, follow_redirects=False)

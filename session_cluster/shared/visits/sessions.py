@@ -23,7 +23,7 @@ SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
 # Session's indexed repository. That repository keeps an index of sessions by user name. To remove
 # an ended session from the index, the app must still be able to read the session. So the kit sets
 # this TTL instead of deleting the session at once.
-INDEX_SECONDS = 2
+ENDED_SESSION_TTL_SECONDS = 2
 
 
 def session_cookie_names(settings: Settings) -> set[str]:

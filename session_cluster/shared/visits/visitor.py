@@ -21,7 +21,7 @@ def cookie_jar() -> CookieJar:
     return CookieJar(DefaultCookiePolicy(secure_protocols=("http", "https")))
 
 
-def keep_cookies(client: httpx.Client | httpx.AsyncClient, request: httpx.Request) -> None:
+def rebuild_cookie_header(client: httpx.Client | httpx.AsyncClient, request: httpx.Request) -> None:
     """Rebuild a request's Cookie header from the client's own cookie jar.
 
     httpx ignores the jar's policy when it builds a request, and so would omit Secure cookies over
@@ -99,5 +99,5 @@ class Visitor:
         request_id = f"{self.name}-{len(self.requests)}"
         self.requests.append(request_id)
         request.headers[REQUEST_ID] = request_id
-        keep_cookies(self.client, request)
+        rebuild_cookie_header(self.client, request)
         return self.client.send(request)

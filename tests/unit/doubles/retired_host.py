@@ -18,7 +18,7 @@ from roles.engine.steps import holding
 from roles.engine.steps.changes import refuse
 from roles.lb.paths import nginx_default_file
 from session_cluster.commands.retire import steps as retiring
-from session_cluster.commands.retire.settings import Retirement
+from session_cluster.commands.retire.settings import RetireSettings
 from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.retired_commands import FAKE_COMMANDS
@@ -150,7 +150,7 @@ class RetiredHost:
         """Remove the app from the host; return the reason for a refusal, "failed" or ""."""
         self.site.state.current_stage = stage
         with ctx_host.use(self.host):
-            retirement = Retirement(app_name="site")
+            retirement = RetireSettings(app_name="site")
             if stage != StateStage.Execute:
                 try:
                     retiring.announce(retirement)

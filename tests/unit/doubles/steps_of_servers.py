@@ -136,7 +136,7 @@ def share_an_address(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> 
     lb = run.cluster.lb[0]
     hosts.all_facts[lb.name] = [*FRESH_HOST.splitlines(), f"address eth0 {lb.address}/24"]
     with ctx_host.use(run.host(lb)):
-        (share,) = virtual_ip.hold._inner(
+        (share,) = virtual_ip.configure_address._inner(
             run, lb, [lb], lambda: virtual_ip_visit.unanswered(run), newcomers=True
         )
         share.execute(run.host(lb).state, run.host(lb), {})

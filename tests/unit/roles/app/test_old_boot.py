@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from roles.app.dependencies import session_starters
+from roles.app.dependencies import missing_session_starters
 from roles.app.environment import app_environment
 from roles.site import RedisConnection
 from tests.unit.doubles.environments import APP1, PEERS, app_settings
@@ -22,4 +22,6 @@ def test_boot_2_gets_the_kits_login_only_for_the_kits_address(own):
 
 def test_boot_2_gets_its_own_starters():
     artifact = replace(ARTIFACT, libraries={"spring-boot-2.7.18.jar"})
-    assert "org.springframework.session:spring-session-data-redis" in session_starters(artifact)
+    assert "org.springframework.session:spring-session-data-redis" in missing_session_starters(
+        artifact
+    )

@@ -5,7 +5,11 @@ from typing import Any
 import pytest
 
 from roles.certificates.facts import CertificateFacts, FoundAcme
-from roles.certificates.plan import certificate_warnings, is_renewed, needs_acme_certificate
+from roles.certificates.plan import (
+    certificate_warnings,
+    has_automatic_renewal,
+    needs_acme_certificate,
+)
 from roles.certificates.settings import LETS_ENCRYPT, CertificateSettings
 from tests.unit.doubles.certificates import NOW, SUBJECT, make_certificate
 from tests.unit.doubles.role import role_settings
@@ -66,7 +70,7 @@ def test_short_lived_certificate_is_not_requested_every_day() -> None:
 def test_renewal_needs_running_timer_and_current_hook(
     found: FoundAcme | None, renewed: bool
 ) -> None:
-    assert is_renewed(CertificateFacts(acme=found), "sum") is renewed
+    assert has_automatic_renewal(CertificateFacts(acme=found), "sum") is renewed
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from pyinfra.context import ctx_host
 
 from roles.engine.scripts import ScriptResult
 from roles.redis.restart import (
-    FOLDERS,
+    DATA_LOCATION_DIRECTIVES,
     KEYS_A_SECOND,
     MEGABYTE,
     MEGABYTES_A_SECOND,
@@ -72,7 +72,7 @@ def test_announced_outage_lasts_until_all_servers_know_new_port() -> None:
         (0, []),
     ],
 )
-@pytest.mark.parametrize("directive", sorted(FOLDERS))
+@pytest.mark.parametrize("directive", sorted(DATA_LOCATION_DIRECTIVES))
 def test_loss_of_keys_in_old_folder_is_announced(
     directive: str, keys: int | None, lost: list[str]
 ) -> None:

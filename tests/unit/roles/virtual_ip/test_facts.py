@@ -9,7 +9,7 @@ from roles.system.facts import HostAddress
 from roles.virtual_ip.facts import FoundKeepalived, VirtualAddress, VirtualIpFacts
 from roles.virtual_ip.plan import (
     VrrpInterfaces,
-    address_in_use,
+    address_in_use_error,
     find_vrrp_interfaces,
     router_id,
     virtual_address_error,
@@ -69,6 +69,8 @@ def test_virtual_addresses_need_different_router_ids() -> None:
 
 def test_virtual_address_used_by_another_host_is_refused() -> None:
     in_use = lb(OWN, keepalived=FoundKeepalived(answers="02:42:0a:4f:00:01"))
-    assert "in the inventory (hardware address 02:42:" in (address_in_use(ADDRESS, [in_use]) or "")
-    assert address_in_use(ADDRESS, [lb(OWN)]) is None
-    assert address_in_use(ADDRESS, [in_use, lb(OWN, VIRTUAL)]) is None
+    assert "in the inventory (hardware address 02:42:" in (
+        address_in_use_error(ADDRESS, [in_use]) or ""
+    )
+    assert address_in_use_error(ADDRESS, [lb(OWN)]) is None
+    assert address_in_use_error(ADDRESS, [in_use, lb(OWN, VIRTUAL)]) is None

@@ -25,7 +25,9 @@ def count_steps(address: str, *lines: str) -> dict[bool, int]:
     run = run_with(address, *lines)
     with ctx_host.use(run.host(LB)):
         return {
-            newcomers: len(list(virtual_ip.hold._inner(run, LB, [LB], lambda: None, newcomers)))
+            newcomers: len(
+                list(virtual_ip.configure_address._inner(run, LB, [LB], lambda: None, newcomers))
+            )
             for newcomers in (False, True)
         }
 

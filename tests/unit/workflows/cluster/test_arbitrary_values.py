@@ -17,7 +17,7 @@ from roles.engine.member import InventoryHost
 from roles.engine.pyinfra_data import CONNECTION_KEYS
 from roles.lb.files import lb_files
 from roles.lb.site import SiteState
-from session_cluster.rollout.goals import batch_and_kept
+from session_cluster.rollout.goals import batch_size_and_min_serving
 from session_cluster.shared.cluster.cluster import Cluster, build_cluster
 from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.cluster.settings import Settings
@@ -92,7 +92,7 @@ def use(cluster: Cluster) -> None:
         getattr(found, name)
     found.window_error(datetime.now(UTC))
     found.tolerated_sessions(200)
-    batch_and_kept(found, 3)
+    batch_size_and_min_serving(found, 3)
     shared_files(found, server.url_address)
     texts = [
         render_environment(found, server, app_peers(cluster, "password", ""), {}),

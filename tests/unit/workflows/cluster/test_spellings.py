@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from roles.engine.errors import RefusedError
-from session_cluster.rollout.goals import batch_and_kept
+from session_cluster.rollout.goals import batch_size_and_min_serving
 from session_cluster.rollout.load_balancers import linger_after, longest_linger
 from session_cluster.rollout.plan.model import Plan, Step
 from session_cluster.shared.cluster.host_data import FILES, PATHS
@@ -124,7 +124,7 @@ def test_share_survives_a_round_trip_and_rounds_exactly(hundredths: int, total: 
     assert (
         found.tolerated_sessions(total) == down and found.tolerated_sessions(10_000) == hundredths
     )
-    assert batch_and_kept(found, total) == (max(1, down), down + bool(rest))
+    assert batch_size_and_min_serving(found, total) == (max(1, down), down + bool(rest))
     assert read("rolling_keep", found.rolling_keep) == found.rolling_keep
 
 

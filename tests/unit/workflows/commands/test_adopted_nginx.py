@@ -15,9 +15,9 @@ from tests.unit.doubles.jars import write_app
 from tests.unit.workflows.commands.test_adopt import NGINX, SITE, Host, java
 
 
-def own_file(*hosts, domains=(), old_app=""):
+def nginx_site_text(*hosts, domains=(), old_app=""):
     site = find_site(hosts, domains, old_app)
-    return site.front.own_file(site.routes[site.front], "new")
+    return site.front.nginx_site_text(site.routes[site.front], "new")
 
 
 def passing(locations, *processes, top=""):
@@ -37,7 +37,7 @@ def test_nginx_file_keeps_all_but_the_apps_upstream():
         "/etc/nginx/sites-enabled/other": "server { server_name other.example; }",
     }
     hosts = Host(java(), nginx=nginx), Host(java(), nginx={}, name="second", address="10.0.0.2")
-    text = own_file(*hosts)
+    text = nginx_site_text(*hosts)
     for kept in ("# ours", "5m; proxy_pass http://new/;", "proxy_params;", ":2368", "return 301"):
         assert kept in text
     assert "upstream" not in text and "other.example" not in text
@@ -46,15 +46,15 @@ def test_nginx_file_keeps_all_but_the_apps_upstream():
         "127.0.0.1:8080",
     ]
     with pytest.raises(RefusedError, match=r"also sends visitors to 10\.0\.0\.2:8080"):
-        own_file(hosts[0])
+        nginx_site_text(hosts[0])
 
 
 def test_one_of_two_apps_is_chosen_by_its_name():
     wiki = "server { server_name wiki.example; location / { proxy_pass http://127.0.0.1:9000; } }"
     host = Host(java(), java("-jar wiki.jar", 9000), nginx={**NGINX, f"{SITE}2": wiki})
     with pytest.raises(RefusedError, match="Choose one with --old-app"):
-        own_file(host)
-    assert "shop.example" not in own_file(host, domains=["wiki.example"])
+        nginx_site_text(host)
+    assert "shop.example" not in nginx_site_text(host, domains=["wiki.example"])
 
 
 def test_one_of_two_apps_under_one_name_is_chosen_by_its_port():
@@ -65,11 +65,11 @@ def test_one_of_two_apps_under_one_name_is_chosen_by_its_port():
         java(port=9000),
     )
     with pytest.raises(RefusedError, match=r"shop.jar at 127.0.0.1:8080 .*, shop.jar at .*:9000"):
-        own_file(host)
+        nginx_site_text(host)
     with pytest.raises(RefusedError, match="no app at 9001, but: "):
-        own_file(host, old_app="9001")
+        nginx_site_text(host, old_app="9001")
     for choice in ("9000", "127.0.0.1:9000"):
-        first, second = own_file(host, old_app=choice).split("location /b/")
+        first, second = nginx_site_text(host, old_app=choice).split("location /b/")
         assert "proxy_pass http://127.0.0.1:8080;" in first and "proxy_pass http://new;" in second
 
 
@@ -90,7 +90,9 @@ def test_variable_for_another_backend_stays_and_that_of_the_app_is_named():
         "set $live 127.0.0.1:8080; set $cdn cdn.example;"
         " location / { proxy_pass http://$live; } location /a { proxy_pass https://$cdn; }"
     )
-    assert "proxy_pass http://new;" in own_file(host) and "https://$cdn;" in own_file(host)
+    assert "proxy_pass http://new;" in nginx_site_text(host) and "https://$cdn;" in nginx_site_text(
+        host
+    )
     assert "changes its variable has no effect" in "".join(find_site([host], ()).nginx_notes())
 
 
@@ -132,7 +134,7 @@ def test_variable_for_another_backend_stays_and_that_of_the_app_is_named():
 )
 def test_site_that_cannot_be_adopted_gets_advice(host, error):
     with pytest.raises(RefusedError, match=error):
-        own_file(host)
+        nginx_site_text(host)
 
 
 @pytest.mark.parametrize(
@@ -157,7 +159,7 @@ def test_nginx_outside_the_distributions_paths_is_named(command, is_named):
     host = Host(java(), nginx={})
     host.survey = replace(host.survey, nginx_commands=(command,))
     with pytest.raises(RefusedError, match=command if is_named else "has a proxy_pass"):
-        own_file(host)
+        nginx_site_text(host)
 
 
 @pytest.mark.parametrize(

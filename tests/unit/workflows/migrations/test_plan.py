@@ -18,7 +18,7 @@ from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.migrations.comparison import changes_of
 from session_cluster.rollout.migrations.stored import desired_migrations, render_list
 from session_cluster.rollout.migrations.wording import planned
-from session_cluster.rollout.slots import surprises
+from session_cluster.rollout.slots import plan_mismatch_warnings
 from session_cluster.shared.output.plan import plan_lines
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
@@ -103,7 +103,7 @@ def test_stored_list_follows_the_locations_that_the_new_release_reports(run_with
     migrations.reported["app1"] = ("flyway classpath:more",)
     stored = migrations.files("app1")
     assert "V4__d.sql" in stored["migrations"] and stored["locations"] == "flyway classpath:more\n"
-    (warning,) = surprises(Profile.STICKY, "memory", migrations.unplanned("app1"))
+    (warning,) = plan_mismatch_warnings(Profile.STICKY, "memory", migrations.unplanned("app1"))
     assert "the plan has not judged: V4__d.sql" in warning
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from roles.profile import Profile
-from session_cluster.rollout.goals import batch_and_kept
+from session_cluster.rollout.goals import batch_size_and_min_serving
 from session_cluster.rollout.plan.model import Goal
 from session_cluster.rollout.progress import phase_title
 from tests.unit.doubles.examples import cluster
@@ -74,7 +74,9 @@ def test_first_server_of_a_new_site_starts_alone():
 
 
 def test_shares_of_the_servers_are_rounded_to_the_safe_side():
-    assert batch_and_kept(cluster(rolling_batch="25%", rolling_keep="25%").settings, 10) == (2, 3)
+    assert batch_size_and_min_serving(
+        cluster(rolling_batch="25%", rolling_keep="25%").settings, 10
+    ) == (2, 3)
 
 
 def test_sessions_in_redis_are_counted_if_their_last_slot_leaves_the_inventory():

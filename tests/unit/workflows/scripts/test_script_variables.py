@@ -28,7 +28,7 @@ from roles.system import steps as package_lists
 from session_cluster.commands.deploy import differences
 from session_cluster.commands.deploy.surroundings import surroundings_error
 from session_cluster.commands.retire import steps as retiring
-from session_cluster.commands.retire.settings import Retirement
+from session_cluster.commands.retire.settings import RetireSettings
 from session_cluster.rollout.migrations.stored import read_list
 from session_cluster.rollout.watch.witness import Watched, look_at
 from session_cluster.shared.cluster.connections import opening_advice
@@ -137,7 +137,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         apply_baseline.execute(host.state, host, {})
     get_certificates(hosts, str(tmp_path / "site.jar"))
     with ctx_host.use(host):
-        list(retiring.retire._inner(retirement=Retirement(app_name="site")))
+        list(retiring.retire._inner(retirement=RetireSettings(app_name="site")))
     share_an_address(hosts, monkeypatch)
     keep_on_several(hosts, monkeypatch, str(tmp_path / "site.jar"))
     fail_over(hosts, monkeypatch)

@@ -9,7 +9,7 @@ import trustme
 
 from lab.ledger.line import Line
 from roles.agent.machine.network import PROXY_PROTOCOL
-from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.shared.visits.clients import LoadBalancerBackend, SiteTransport, trusting
 from tests.unit.doubles.named_server import named_server
 
 NAME, SOURCE = "shop.example", "127.0.0.9"
@@ -19,7 +19,7 @@ SECONDS = 5
 
 def fetch_as_check(line: Line) -> str:
     """Request a page as a health check does."""
-    load_balancer = LoadBalancer(line.address, line.port, line.begins_with)
+    load_balancer = LoadBalancerBackend(line.address, line.port, line.begins_with)
     transport = SiteTransport(load_balancer, trusting(line.certificate), line.source)
     with httpx.Client(transport=transport, timeout=SECONDS) as client:
         return client.get(f"{line.url}/image").text
