@@ -14,16 +14,16 @@ sys.dont_write_bytecode = bool(sys.flags.dont_write_bytecode)
 gc.set_threshold(100_000)
 atexit.register(gc.freeze)
 
-from session_cluster.shared.startup.own_modules import hide_operator_modules, show_operator_modules
+from session_cluster.shared.startup.own_modules import hide_own_modules, show_own_modules
 
-hide_operator_modules()
+hide_own_modules()
 
 from pyinfra import config, logger, state
 
 from roles.engine.pyinfra_internals import accept_any_text, before_connecting, cache_calculations
 from roles.engine.steps.failures import (
     keep_unreached_hosts,
-    prepare_shell_connections,
+    skip_unreached_hosts,
     stop_at_failures,
 )
 from roles.engine.steps.interruption import handle_interruptions
@@ -55,7 +55,7 @@ replace_pyinfra_readers()
 accept_any_text()
 cache_calculations()
 if runs_shell_command():
-    prepare_shell_connections(state)
+    skip_unreached_hosts(state)
     before_connecting(state, partial(warn_before_shell_command, state))
     report_failures(state)
 elif only_reads():
@@ -71,7 +71,7 @@ if is_quiet() and only_reads():
 elif is_quiet():
     replace_output(state, kit_command())
 # Inventories and group_data may import the operator's modules.
-show_operator_modules()
+show_own_modules()
 admit_own_roles()
 if not runs_own_code():
-    before_connecting(state, hide_operator_modules)
+    before_connecting(state, hide_own_modules)

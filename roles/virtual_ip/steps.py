@@ -84,7 +84,10 @@ def configure_address(
 
 
 def apply(run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit) -> None:
-    """Queue both passes of `configure_address`. A host reverts its change if `visit` returns an error."""
+    """Queue both passes of `configure_address`.
+
+    A host reverts its change if `visit` returns an error.
+    """
     name = "Configure the virtual address, and keep it if the site answers there"
     for newcomers in host.loop((False, True)):
         which = " (new load balancers)" if newcomers else ""

@@ -100,8 +100,8 @@ def configuration_of(
 ) -> Configuration:
     """Return the old app's effective properties, with `documents` as its configuration files."""
     of_the_jvm = {"user.home": process.home, "user.dir": process.folder, "user.name": process.user}
-    # Include the variables that `read_launch_configuration` omits, because a ${...} placeholder in a property
-    # may refer to them.
+    # Include the variables that `read_launch_configuration` omits, because a ${...} placeholder in
+    # a property may refer to them.
     variables = {n: value for n, value in process.variables.items() if n not in OPTION_VARIABLES}
     given = variables | of_the_jvm | read_launch_configuration(process).given
 

@@ -175,14 +175,14 @@ class Vm:
                     os.killpg(master.pid, signal.SIGKILL)
 
 
-def adopt(vm, nginx_site_text, app_port):
+def adopt(vm, own_file, app_port):
     """Write nginx's files as `init --adopt` and the first deploy do."""
     printed = vm.ask("-T")
     old = find_site([Host(java(), nginx=files_in(printed))], ())
     routes = old.routes[old.front]
-    nginx_site_text.write_text(old.front.nginx_site_text(routes, "image-studio"))
+    own_file.write_text(old.front.nginx_site_text(routes, "image-studio"))
     settings = lb_settings(
-        nginx_site=str(nginx_site_text),
+        nginx_site=str(own_file),
         adopt_nginx=old.front.files_of(routes),
         connections_per_address=0,
         uploads_per_address=0,
