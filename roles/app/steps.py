@@ -198,6 +198,11 @@ def create_app_folders(run: AppRun, member: Member) -> Commands:
 
 @step("Give the app access to the old app's folders")
 def share_old_folders(run: AppRun, member: Member) -> Commands:
+    """Add ACLs that let the app write to the folders in the setting `adopt_folders`.
+
+    The ACL makes a folder appear group-writable. logrotate therefore skips the logs in that folder,
+    unless the logrotate rule has `su USER GROUP`.
+    """
     folders = {"folders": " ".join(run.settings.adopt_folders)}
     if not run.ask(member, "share_folders", {**folders, "shares": ""}, FOLDER_SECONDS).succeeded:
         yield script_step(run, "share_folders", {**folders, "shares": "yes"})

@@ -76,6 +76,8 @@ def redis_tls_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str
         return None
     several = group.replicates or facts.sentinel_primary is not None
     has_tls = bool(found)
+    # While TLS is being turned on or off, some app servers need the plain port and others need the
+    # TLS port. Sentinel can announce only one port, so the change requires a single Redis host.
     if several and facts.redis is not None and settings.own_redis_tls != has_tls:
         current = "TLS" if found else "no TLS"
         as_before = "the TLS settings of the last deploy" if found else settings.options_without_tls

@@ -1,10 +1,13 @@
 #!/bin/sh
-# Made by the deploy. Sentinel runs this script with the arguments EVENT DETAILS when a host becomes unreachable or
-# reachable again.
-# A Sentinel that is cut off from the majority can't know the current primary, and would direct apps to a Redis that
-# rejects writes. So this script disables the apps' users in that Sentinel until the majority is reachable again, which
-# makes the apps query the next Sentinel. If only the other Sentinels are down and most Redis servers are reachable,
-# this Sentinel still knows the primary, and the users remain enabled.
+# Made by the deploy. Keeps the apps from using this host's Sentinel while a network partition isolates the host.
+# Sentinel runs this script with the arguments EVENT DETAILS when another host becomes unreachable or reachable again.
+#
+# An isolated Sentinel doesn't learn of a failover, so it would direct the apps to a Redis that rejects writes. To
+# prevent that, this script disables the apps' ACL users in the local Sentinel, and disconnects the clients of the local
+# Redis. The apps then query the next Sentinel. When the partition ends, the script enables the users again.
+#
+# The host counts as isolated ("alone") only if its Sentinel reaches neither a quorum of Sentinels nor a majority of the
+# Redis servers. If only the other Sentinels are down, the local Sentinel still knows the primary.
 case $1 in
 +sdown | -sdown) ;;
 *) exit 0 ;;
@@ -17,7 +20,8 @@ port=$(setting monitor | cut -d' ' -f3)
 user=$(setting "auth-user $group")
 REDISCLI_AUTH=$(setting "auth-pass $group")
 export REDISCLI_AUTH
-# If TLS is enabled, both Redis and Sentinel require it. The certificate file also contains the hosts' shared CA.
+# The TLS options of redis-cli, for both Redis and Sentinel; empty without TLS. The host's certificate file can serve as
+# --cacert, because the file also contains the CA that all Redis hosts share.
 tls=$(sed -n 's/^tls-cert-file "*\([^"]*\)"*$/--tls --cacert \1/p' "$conf")
 sentinel_port=$(sed -n 's/^\(tls-\)*port \([1-9].*\)/\2/p' "$conf")
 # shellcheck disable=SC2086
@@ -42,8 +46,8 @@ find_state() {
     esac
 }
 
-# If several hosts fail at once, one instance of this script runs for each of them, and the last instance to act may
-# have read an outdated state. So each instance checks the state again after it has acted.
+# Repeat until the state no longer changes. If several hosts fail at once, Sentinel runs one instance of this script for
+# each failed host. Without the repeated check, the last instance to finish could leave an outdated state in effect.
 done=none
 until state=$(find_state) && [ "$state" = "$done" ]; do
     case $state in

@@ -1,14 +1,18 @@
 #!/bin/sh
-# Made by the deploy. Sentinel runs this script on each Redis host after a failover, with the arguments
-# GROUP ROLE STATE FROM_ADDRESS FROM_PORT TO_ADDRESS TO_PORT. The script acts only on the former primary.
+# Made by the deploy. Turns the former primary into a replica right after a failover, and disconnects its clients.
+# Sentinel would reconfigure the former primary only ten or more seconds later. Any writes that the former primary
+# accepted in that time would be lost.
 #
-# Until Sentinel reconfigures it, ten or more seconds later, the former primary would accept writes that are then lost.
-# So this script makes it a replica at once, and disconnects its clients. A hung Redis would never close its clients'
-# connections, so the script kills it, and systemd restarts it.
+# If the former primary hangs, this script kills it, because a hung Redis never closes its clients' connections. systemd
+# then restarts Redis.
+#
+# Sentinel runs this script on every Redis host, but the script acts only on the host of the former primary.
+# Arguments: GROUP ROLE STATE FROM_ADDRESS FROM_PORT TO_ADDRESS TO_PORT
 conf="{{ redis_settings }}"
 grep -qxF "replica-announce-ip $4" "$conf" || exit 0
-# Do nothing while hand-over.sh holds this lock. hand-over.sh demotes the primary itself, but first waits until all
-# Sentinels know the new primary, because a disconnected app may query any of them.
+# Exit if hand-over.sh, the script for planned failovers, has locked the configuration file. hand-over.sh demotes the
+# former primary itself, once all Sentinels know the new primary. If the app were disconnected earlier, an outdated
+# Sentinel could send the app back to the former primary.
 exec 8<"$conf"
 flock -n 8
 [ $? -ne 1 ] || exit 0
@@ -17,7 +21,8 @@ redis_cli="{{ redis_cli }}"
 user=$(sed -n "s/^sentinel auth-user $1 \(.*\)/\1/p" "$sentinel_conf" | tr -d '"')
 REDISCLI_AUTH=$(sed -n "s/^sentinel auth-pass $1 \(.*\)/\1/p" "$sentinel_conf" | tr -d '"')
 export REDISCLI_AUTH
-# If TLS is enabled, both Redis and Sentinel require it. The certificate file also contains the hosts' shared CA.
+# The TLS options of redis-cli, for both Redis and Sentinel; empty without TLS. The host's certificate file can serve as
+# --cacert, because the file also contains the CA that all Redis hosts share.
 tls=$(sed -n 's/^tls-cert-file "*\([^"]*\)"*$/--tls --cacert \1/p' "$sentinel_conf")
 port=$5
 ask() { # ask [COMMAND]: sends COMMAND, or else standard input, to the local Redis; kills Redis if it hangs
@@ -26,8 +31,9 @@ ask() { # ask [COMMAND]: sends COMMAND, or else standard input, to the local Red
         kill -9 "$(cat "{{ redis_pid_file }}")"
 }
 
-# Skip SLAVEOF if the former primary has a full disk (MISCONF). It would request a full resync every second, and delay
-# the resyncs of the other replicas. Sentinel makes it a replica ten seconds later, after those resyncs.
+# Skip SLAVEOF if the former primary has a full disk (MISCONF). A replica with a full disk requests a full resync every
+# second, which would delay the resyncs of the other replicas. Sentinel demotes the former primary ten seconds later,
+# after those resyncs.
 case $(ask ping) in
 *MISCONF*) follow= ;;
 *) follow="SLAVEOF $6 $7" ;;

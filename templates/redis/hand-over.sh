@@ -1,15 +1,20 @@
 #!/bin/sh
 # Made by the deploy. Makes another Redis host the primary without losing writes.
 # Usage: hand-over.sh [ADDRESS of the new primary]
-# systemd runs this script without an address before it stops Redis. In that case, the script acts only if this host is
-# the primary. A plain SENTINEL FAILOVER would lose the writes that the old primary accepts until it is demoted.
+# systemd runs this script without an address before it stops Redis. The script then acts only if this host is the
+# primary, and lets Sentinel choose the new primary.
+#
+# After a plain SENTINEL FAILOVER, the old primary would accept writes until it is demoted, and those writes would be
+# lost. So this script pauses writes, waits for the replicas to catch up, and only then starts the failover.
 set -u
 conf="{{ sentinel_conf }}"
-# The script locks this file during the failover, so that demoted.sh doesn't interfere.
+# This script locks the following file during the failover. Sentinel runs another script, demoted.sh, after every
+# failover. Without the lock, demoted.sh would demote the old primary before all Sentinels know the new primary.
 lock="{{ redis_settings }}"
 redis_cli="{{ redis_cli }}"
 limit=15
-# The pause of writes must outlast the failover. A paused write may time out, but no acknowledged write is lost.
+# The maximum time for which the old primary pauses writes. The pause must outlast the failover, or the old primary
+# would acknowledge writes that are then lost. The app's writes may time out during the pause.
 pause_ms=20000
 chosen=${1:-}
 required=
@@ -19,7 +24,8 @@ setting() { sed -n "s/^sentinel $1 //p" "$conf" | tr -d '"'; }
 group=$(setting monitor | cut -d' ' -f1)
 [ -n "$group" ] || exit 0
 port=$(setting monitor | cut -d' ' -f3)
-# If TLS is enabled, both Redis and Sentinel require it. The certificate file also contains the hosts' shared CA.
+# The TLS options of redis-cli, for both Redis and Sentinel; empty without TLS. The host's certificate file can serve as
+# --cacert, because the file also contains the CA that all Redis hosts share.
 tls=$(sed -n 's/^tls-cert-file "*\([^"]*\)"*$/--tls --cacert \1/p' "$conf")
 sentinel_port=$(sed -n 's/^\(tls-\)*port \([1-9].*\)/\2/p' "$conf")
 user=$(setting "auth-user $group")
@@ -42,8 +48,10 @@ is_primary() { ask "$1" role | head -n 1 | grep -qx master; } # is_primary ADDRE
 
 primary_of_sentinel() { ask_sentinel get-master-addr-by-name "$group" | head -n 1; }
 
-# Sets `sentinels` to all Sentinels that respond, since the app may query any of them. Sets `sentinel` to the first of
-# them, which is the local Sentinel unless that is down, and `primary` to the address that it reports.
+# Queries the Sentinels, and fails if none responds. Sets three variables:
+# - `sentinels`: the addresses of all Sentinels that respond.
+# - `sentinel`: the Sentinel that ask_sentinel uses. This is the local Sentinel if it responds.
+# - `primary`: the address of the current primary, according to that Sentinel.
 find_sentinels() {
     sentinels=
     for sentinel in 127.0.0.1 $(setting "known-sentinel $group" | cut -d' ' -f1); do
@@ -65,7 +73,8 @@ await() { # await SECONDS COMMAND...: retries COMMAND until it succeeds, for up 
     done
 }
 
-# Exits if no replica responds. When all hosts stop at once, waiting for a replica would only prolong the outage.
+# Exits with an error if none of the given replicas responds. When all hosts shut down at once, waiting for a replica
+# would only prolong the outage.
 fail_if_all_are_down() { # fail_if_all_are_down REPLICA_ADDRESSES
     for each in $1; do
         [ -z "$(ask "$each" role)" ] || return 0
@@ -73,8 +82,10 @@ fail_if_all_are_down() { # fail_if_all_are_down REPLICA_ADDRESSES
     [ -z "$1" ] || fail "no other Redis is left to take over from $primary"
 }
 
-# Succeeds if Sentinel knows a replica that it can promote. Sentinel promotes the replica with the lowest
-# replica-priority. So if the caller has chosen a replica, Sentinel must already have seen that replica's priority of 1.
+# Succeeds if Sentinel knows a replica that it can promote. If the script was given an ADDRESS, only that replica
+# counts. The caller has then set the replica's replica-priority to 1, because Sentinel promotes the replica with the
+# lowest value. This function fails until Sentinel has read the new value, as Sentinel could otherwise promote another
+# replica.
 can_promote() {
     listed=$(ask_sentinel replicas "$group")
     replicas=$(echo "$listed" | sed -n '/^ip$/{ n; p; }')
@@ -149,23 +160,25 @@ await "$limit" can_promote || fail "no replica can take over from $primary"
 if [ "$answers" = 1 ]; then
     ask "$primary" client pause "$pause_ms" write >/dev/null
     await 2 replicas_have_all_writes || fail "the replicas can't keep up with $primary"
-    # The old primary is about to lose its replicas. With min-replicas-to-write above 0, it would then reject writes
-    # instead of pausing them. A replica rejects writes too, so the old primary is demoted last.
+    # Set min-replicas-to-write to 0 during the failover, and remember the previous value. The old primary is about to
+    # lose its replicas. With a value above 0, the app's writes would then fail instead of waiting.
     required=$(ask "$primary" config get min-replicas-to-write | sed -n '2 { /^[0-9]/p; }')
     require_replicas 0
 fi
 reply=$(ask_sentinel failover "$group")
 [ "$reply" = OK ] || fail "Sentinel did not start a failover ($reply)"
 await "$limit" has_been_promoted || fail "no replica became the primary within $limit s"
-# Point the other replicas at the new primary now. Sentinel would do so a second later, but a replica that has received
-# anything more from the old primary by then, even a PING, would need a full resync.
+# Point the other replicas at the new primary now. Sentinel would do so only a second later. In that second, a replica
+# could receive more data from the old primary, if only a PING. The new primary lacks that data, so the replica would
+# need a full resync.
 others=$(echo "$replicas" | grep -vxF "$promoted")
 for other in $others; do
     ask "$other" slaveof "$promoted" "$port" >/dev/null &
 done
 wait
-# Writes stay paused until all Sentinels know the new primary: the app asks one of them when its connections
-# are closed.
+# Wait until all Sentinels know the new primary. Only then demote the old primary and disconnect its clients. The
+# disconnected app may query any Sentinel for the primary's address. An outdated Sentinel would send the app back to the
+# old primary, which rejects writes once it is a replica.
 await "$limit" sentinels_know_promoted
 known=$?
 printf '%s\n' MULTI "SLAVEOF $promoted $port" "CLIENT KILL TYPE normal" "CLIENT KILL TYPE pubsub" \

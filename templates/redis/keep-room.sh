@@ -1,13 +1,18 @@
 #!/bin/sh
-# Made by the deploy. Deletes cache entries before Redis runs out of memory, checking five times a second.
+# Made by the deploy. Deletes cache entries before Redis runs out of memory. Without this script, a full Redis would
+# evict sessions and keep the cache. The volatile-ttl policy evicts only keys with a TTL, and most cache entries have no
+# TTL.
+#
+# Five times a second, this script makes Redis run a Lua script. The Lua script deletes the entries, and returns any new
+# maxmemory-policy that this script must set.
+#
 # Usage: keep-room.sh TLS_FOLDER [end]
-# Most cache entries have no TTL, so Redis's volatile-ttl policy would evict sessions and keep the cache. With the
-# argument `end`, the script only restores the configured maxmemory-policy.
+# With `end`, this script only restores the configured maxmemory-policy. systemd passes `end` when the service stops.
 set -u
 redis_cli="{{ redis_cli }}"
 export REDISCLI_AUTH
 
-setting() { # setting DIRECTIVE: prints its configured value; the last one counts
+setting() { # setting DIRECTIVE: prints the last value that the configuration files give DIRECTIVE
     cat "{{ redis_settings }}" "$tls"/*.conf 2>/dev/null | sed -n "s/^$1 //p" | tail -n 1
 }
 
@@ -18,9 +23,9 @@ connection_options() {
     esac
 }
 
-# Prints the key prefixes in the ACL file that belong to caches: those that end in "::", as Spring's default cache
-# prefixes do, and those that contain "cache". Each user's first prefix is skipped: it is the namespace of the app's
-# sessions, which may contain "cache" too.
+# Prints the key prefixes of the apps' caches, taken from the ACL file. A prefix counts as a cache prefix if it contains
+# "cache", or ends in "::" like Spring's default cache prefixes. The first prefix of each ACL user is skipped, because
+# that prefix is the app's session namespace. Otherwise sessions would be deleted if their namespace contained "cache".
 cache_prefixes() {
     sed 's/ ~[^ ]*//' "{{ redis_users }}" | tr ' ' '\n' | sed -n 's/^~\(.*\)\*$/\1/p' | sort -u | grep -i '::$\|cache'
 }
@@ -32,7 +37,7 @@ if [ "${2:-}" = end ]; then
     exec "$redis_cli" $(connection_options) config set maxmemory-policy "$(setting maxmemory-policy)"
 fi
 while :; do
-    # redis-cli is restarted every 5 s, to notice new apps and a new password.
+    # Restart redis-cli every 5 s, so that a changed password and the cache prefixes of new apps take effect.
     REDISCLI_AUTH=$(cat "{{ redis_admin_password_file }}")
     # shellcheck disable=SC2046
     timeout --foreground 5 "$redis_cli" $(connection_options) -r -1 -i 0.2 \

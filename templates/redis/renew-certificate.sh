@@ -1,8 +1,9 @@
 #!/bin/sh
 # Made by the deploy. Creates Redis's certificate, and renews it before it expires. Deploys and a daily timer run this
 # script with the arguments CERTIFICATE AUTHORITY ADDRESS PORT PASSWORD_FILE.
-# App servers trust the CA (AUTHORITY) that signs the certificate, so a renewal needs no change on them. The files
-# CERTIFICATE and AUTHORITY also contain the private keys, which are stored only on the Redis hosts.
+# AUTHORITY is the file of the CA that signs CERTIFICATE. The app servers trust this CA, so they accept a renewed
+# certificate without any change. Each of the two files also contains its private key. The keys are stored only on the
+# Redis hosts.
 set -eu
 certificate=$1 authority=$2 address=$3 port=$4 password_file=$5
 authority_days=7300
@@ -75,7 +76,8 @@ if uses_another "$port"; then
         config set tls-cert-file "$certificate" tls-key-file "$certificate" tls-ca-cert-file "$certificate" |
         grep -x OK
 fi
-# With several Redis hosts, Sentinel uses the certificate too, but loads it only at startup.
+# Restart Sentinel if it still presents an old certificate, because Sentinel loads the certificate only at startup.
+# Sentinel runs only on sites with several Redis hosts.
 sentinel_port=$(sed -n 's/^tls-port //p' "{{ sentinel_conf }}" 2>/dev/null) || true
 if [ -n "$sentinel_port" ] && uses_another "$sentinel_port"; then
     systemctl restart "{{ sentinel_service }}"

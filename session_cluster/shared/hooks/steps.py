@@ -73,7 +73,11 @@ def run_hook(run: Run, hook: Hook, outcome: HookOutcome, reason: str = "") -> st
 
 
 def after_deploy(run: Run, ended: Outcome) -> None:
-    """Run the after_deploy command; if it fails, print a warning."""
+    """Run the after_deploy command; if it fails, print a warning.
+
+    A failed hook doesn't change the kit's exit code, so that a CI pipeline doesn't revert a
+    successful deploy.
+    """
     failure = ended.failure
     if not ended.changed_or_failed or not command_of(run, "after_deploy"):
         return

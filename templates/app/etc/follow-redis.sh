@@ -1,45 +1,53 @@
 #!/bin/bash
-# Made by the deploy. Closes the app's connections to a Redis that hangs or is no longer the primary: they may
-# stay open, and the app would continue to use them.
+# Made by the deploy. Closes the app's connections to a former Redis primary after a failover. If the former primary
+# hangs or is unreachable, these connections may stay open, and the app would continue to use them.
 #
-# It asks all Sentinels for the primary several times a second. Once a majority agrees on one, it closes the
-# connections to the other Redis hosts, and the app asks Sentinel where to connect. The app asks one Sentinel
-# after the other, so connections to a Sentinel that hangs are closed too.
+# This script queries all Sentinels for the primary's address several times a second. Once a majority reports the same
+# address, the script closes the connections to all other Redis hosts. The app then looks up the primary and reconnects.
+#
+# The script also closes connections to Sentinels that don't respond. The app queries the Sentinels one at a time, so a
+# hung Sentinel would delay the lookup.
 set -u
 IFS=, read -ra nodes <<<"${SPRING_DATA_REDIS_SENTINEL_NODES:-}"
 set -- "${nodes[@]}"
 count=$#
-# With a single Redis, the primary never changes.
+# Exit if there are no Sentinels. The site then has a single Redis, so the primary never changes.
 [ "$count" -gt 0 ] || exit 0
 export REDISCLI_AUTH=$SPRING_DATA_REDIS_SENTINEL_PASSWORD
-# The app's environment has the Redis hosts' authority in one line, which redis-cli can't read.
+# With TLS, write the certificate of the Redis hosts' CA to a PEM file. The app's environment variable holds the
+# certificate on a single line, and redis-cli can't parse that format.
 authority=${SPRING_SSL_BUNDLE_PEM_SESSIONCLUSTER_TRUSTSTORE_CERTIFICATE:-} tls=()
 if [ -n "$authority" ]; then
     tls=(--tls --cacert /tmp/authority.pem)
     printf '%s\n' "$authority" | sed 's/ *\(-----[A-Z ]*-----\) */\n\1\n/g' | fold -w 64 >"${tls[2]}"
 fi
-# Seconds between two queries; redis-cli prints each answer only when it sends the next query.
+# The seconds between two queries to a Sentinel. Each response also reaches this script that much later, because
+# redis-cli prints a response only when it sends the next query.
 pause=0.25
-# In microseconds: the time between two checks, how long a Sentinel may stay silent before it counts as down,
-# and how long a connection to a wrong Redis may stay open. Each closed connection fails a request, so
-# hand-over.sh gets the time to close them properly first. The app may also know the new primary before this
-# script does.
+# The following durations are in microseconds.
+# - check_interval: the time between two evaluations of the Sentinels' responses.
+# - max_silence: a Sentinel counts as down if it hasn't responded for this long.
+# - grace_period: how long a connection to a wrong host may stay open. Closing a connection by force makes a request
+#   fail. In a planned failover, the delay lets hand-over.sh on the Redis host disconnect the app cleanly first. The
+#   delay also protects the connections of an app that has found the new primary before this script has.
 check_interval=500000 max_silence=1000000 grace_period=1000000
-# After a failover, the app may connect to a wrong Redis until all Sentinels know the new primary. So each
-# check during the alert period searches for such connections. Later this happens less often, because it
-# starts processes.
+# - alert_period: for this long after the primary or the set of responding Sentinels has changed, every evaluation
+#   searches for connections to close. The app may reconnect to a wrong Redis until all Sentinels know the new primary.
+# - search_interval: the time between two searches outside the alert period. Searches are less frequent then, because
+#   each search starts processes.
 alert_period=30000000 search_interval=5000000
 declare -A named heard wrong
 
-address_of() { # address_of NODE: sets `address`; a subshell would start a process each time
+address_of() { # address_of NODE: sets `address` to NODE's IP address; printing the result would need a subshell
     address=${1%:*}
     address=${address#[}
     address=${address%]}
 }
 
-ask() { # ask NODE: prints NODE and the primary's address for each answer
+ask() { # ask NODE: queries the Sentinel NODE forever, and prints `NODE PRIMARY_ADDRESS` for each response
     address_of "$1"
-    # One process sends many queries. It is restarted every 60 s, in case the host has disappeared meanwhile.
+    # A single redis-cli process repeats the query. Restart that process every 60 s, so that it doesn't keep waiting on
+    # a connection to a host that has disappeared.
     while :; do
         timeout --foreground 60 redis-cli "${tls[@]}" --csv -r -1 -i "$pause" --user "$SPRING_DATA_REDIS_SENTINEL_USERNAME" \
             -h "$address" -p "${1##*:}" \
@@ -51,7 +59,7 @@ ask() { # ask NODE: prints NODE and the primary's address for each answer
     done
 }
 
-find_primary() { # sets `primary`, and `silent` to the Sentinels that don't answer
+find_primary() { # sets `primary` to the address that a majority reports, and `silent` to the unresponsive Sentinels
     local -A votes=()
     primary='' silent=()
     for node in "${nodes[@]}"; do

@@ -2,6 +2,9 @@
 # Copies an app's sessions from a snapshot into the live Redis. A temporary Redis, which only this script can reach,
 # loads the snapshot and sends the keys in batches. So the live Redis needs no restart, and keeps its replicas and its
 # existing sessions.
+#
+# Caches and locks (the setting redis_key_prefixes) are not restored. The app refills its caches, and old locks would
+# block current work.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . commands/backups/scripts/parts/second_redis.sh

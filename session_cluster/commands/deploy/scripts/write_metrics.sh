@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Made by the deploy. Writes metrics from the same facts that the status reads.
+# Made by the deploy. Writes this host's Prometheus metrics to a file for node_exporter's textfile collector. A systemd
+# timer runs this script every minute. The metrics come from the same facts that `session-cluster status` collects.
 facts=$(mktemp)
 trap 'rm -f "$facts"' EXIT
 {
