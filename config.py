@@ -23,7 +23,7 @@ from pyinfra import config, logger, state
 from roles.engine.pyinfra_internals import accept_any_text, before_connecting, cache_calculations
 from roles.engine.steps.failures import (
     keep_unreached_hosts,
-    skip_unreached_hosts,
+    prepare_shell_connections,
     stop_at_failures,
 )
 from roles.engine.steps.interruption import handle_interruptions
@@ -55,7 +55,7 @@ replace_pyinfra_readers()
 accept_any_text()
 cache_calculations()
 if runs_shell_command():
-    skip_unreached_hosts(state)
+    prepare_shell_connections(state)
     before_connecting(state, partial(warn_before_shell_command, state))
     report_failures(state)
 elif only_reads():

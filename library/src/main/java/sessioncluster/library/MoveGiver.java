@@ -29,7 +29,7 @@ import sessioncluster.library.Visitors.Travel;
 final class MoveGiver {
     private static final int SAMPLE = 200;
     // How long a request waits while its session is being moved. After this time, the request gets status 503.
-    private static final Duration RESERVATION_TIMEOUT = OtherSlot.PATIENCE.multipliedBy(2);
+    private static final Duration RESERVATION_TIMEOUT = OtherSlot.TIMEOUT.multipliedBy(2);
     // The delay before retrying sessions that could not move.
     private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
     // The time limit for moving test sessions, which belong to the kit's scripted visitors. A request header marks a

@@ -46,7 +46,7 @@ final class OtherSlot {
     }
 
     static final String NO_ANSWER = "the slot that uses Redis does not answer. Deploy again when it does";
-    static final Duration PATIENCE = Duration.ofSeconds(15);
+    static final Duration TIMEOUT = Duration.ofSeconds(15);
     // How long to wait for the other slot to restart. By default, nginx waits equally long for an app that restarts.
     private static final Duration RESTART_WAIT_TIMEOUT = Duration.ofMinutes(2);
     private static final String END_OF_HEAD = "\r\n\r\n";
@@ -121,7 +121,7 @@ final class OtherSlot {
         Socket socket = Forwarding.newSocket();
         boolean isTunnel = false;
         try {
-            socket.connect(new InetSocketAddress(address(), order.otherPort), (int) PATIENCE.toMillis());
+            socket.connect(new InetSocketAddress(address(), order.otherPort), (int) TIMEOUT.toMillis());
             Forwarding forwarding = new Forwarding(request, socket);
             forwarding.run(order.secret + " 1 " + request.getRemoteAddr());
             isTunnel = forwarding.isTunnel();
@@ -153,8 +153,8 @@ final class OtherSlot {
         try (Socket socket = new Socket(java.net.Proxy.NO_PROXY)) {
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(address() instanceof Inet6Address ? "::1" : "127.0.0.1", 0));
-            socket.connect(new InetSocketAddress(address(), order.otherPort), (int) PATIENCE.toMillis());
-            socket.setSoTimeout((int) PATIENCE.toMillis());
+            socket.connect(new InetSocketAddress(address(), order.otherPort), (int) TIMEOUT.toMillis());
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
             socket.setTcpNoDelay(true);
             OutputStream out = new BufferedOutputStream(socket.getOutputStream());
             out.write(head.getBytes(StandardCharsets.ISO_8859_1));
