@@ -10,7 +10,7 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Raises the limit of Tomcat's thread pool by one while a request is forwarded to another JVM. A forwarded stream or
  * long poll blocks a thread for its whole duration. Without the higher limit, a few hundred such requests would leave
- * no thread for the app. The extra threads use memory: about 160 MB for 500 event streams (Spring Boot 4.1, Java 17).
+ * no thread for the app. Each extra thread uses memory for its stack.
  *
  * <p>Forwarding in Tomcat's asynchronous mode would block no thread, but has two problems. First, Tomcat would notify
  * the app's request listeners when a forwarded request ends, although they never saw it begin. Second, Tomcat could
