@@ -8,10 +8,10 @@ from pathlib import Path
 
 # Matches the non-executable archives that Maven and Gradle create next to the app's JAR.
 BY_PRODUCT = re.compile(r"-(plain|sources|javadoc|tests)(?=\.[jw]ar$)|(?<=ar)\.original$")
-# Matches the version in a file name, such as 1.2-SNAPSHOT in shop-1.2-SNAPSHOT.jar. A version
-# usually starts with a number or a commit hash. Everything from there to the file extension counts
-# as the version, because any of it may change with the next build. A word that merely contains a
-# digit, such as 2fa in shop-2fa.jar, is not a version.
+# Matches the version in a file name, such as 1.2-SNAPSHOT in shop-1.2-SNAPSHOT.jar. The match
+# usually starts at a number or a commit hash. It extends up to the file extension, because suffixes
+# may change with the next build too. A word that merely contains a digit, such as 2fa in
+# shop-2fa.jar, is not a version.
 VERSION = re.compile(
     r"(?<=[-_.])(?:(?:v|r|b|rc|build)?\d+|\d+\.\d\w*|\d{6}\w*|g?(?=[a-f]*\d)[\da-f]{7,40}"
     r"|[a-f]{7,8}|SNAPSHOT)(?:[-_.+~][^/]*)?(?=\.[jw]ar$)|(?<=[a-z])\d+\.\d[^/]*(?=\.[jw]ar$)",
@@ -34,13 +34,13 @@ DEEPEST_MODULE = 6
 
 
 def matching_jars(path: Path) -> list[Path]:
-    """Return the files that match a path with * wildcards, except for BY_PRODUCT matches."""
+    """Expand the * wildcards in `path`, and leave out by-products such as shop-sources.jar."""
     found = glob("*".join(map(escape, str(path).split("*"))))
     return [Path(each) for each in sorted(found) if not BY_PRODUCT.search(each)]
 
 
 def only_match(path: Path) -> Path:
-    """Return the only file that matches a path with *; the path itself if none or several match."""
+    """Expand the * wildcards in `path` if exactly one file matches; otherwise return `path`."""
     found = matching_jars(path) if "*" in str(path) else []
     return found[0] if len(found) == 1 else path
 

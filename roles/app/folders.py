@@ -6,7 +6,8 @@ from pathlib import PurePosixPath
 from roles.app.paths import AppPaths
 from roles.engine.setting_types import RESERVED
 
-# An absolute path without . or .. components, or characters that systemd or a shell interprets.
+# Matches an absolute path that has no . or .. components, and no characters that are special to
+# systemd or to a shell.
 PLAIN = re.compile(r"(/\w[\w.+-]*)+")
 # The folders that the app's systemd sandbox hides, or replaces with private ones.
 HIDDEN = re.compile(r"/(home|root|tmp|var/tmp)(/.*)?")
@@ -44,7 +45,7 @@ def checked_folder(given: str, paths: AppPaths) -> str:
 
 
 def checked_working_directory(given: str, paths: AppPaths) -> str:
-    """Validate the working directory of an app that runs as app_user, and return it normalised.
+    """Validate the setting app_working_directory, and return the normalised path.
 
     Raises ValueError with a text that describes the accepted values.
     """

@@ -27,7 +27,10 @@ class Property:
 def active_properties(
     documents: tuple[Document, ...], spring_profiles: str, *settings: Mapping[str, Any]
 ) -> list[Property]:
-    """Return the properties for profiles such as "prod,metrics", in ascending precedence."""
+    """Return the JAR's properties that apply to the active profiles, lowest precedence first.
+
+    `spring_profiles` is a comma-separated list, such as "prod,metrics".
+    """
     return _properties_for_profiles(
         documents, active_profiles(documents, spring_profiles, *settings)
     )

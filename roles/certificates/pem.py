@@ -47,9 +47,8 @@ def key_in(content: bytes) -> bytes:
 def chain_in(content: bytes, key: bytes) -> bytes:
     """Return the certificate that belongs to a key, followed by its chain of issuers.
 
-    If `content` lacks the certificate's issuer, the certificate is followed by all CA certificates
-    in `content`. Dropping these wrong CA certificates would hide the mistake from the later
-    validation of the chain.
+    If `content` lacks the certificate's issuer, no chain can be built. All CA certificates in
+    `content` are then appended, so that later validation can report that they don't match.
     """
     blocks = _blocks(content, "CERTIFICATE")
     try:
@@ -70,9 +69,11 @@ def chain_in(content: bytes, key: bytes) -> bytes:
 def missing_issuer(chain: bytes) -> str | None:
     """Return the name of an intermediate certificate that the chain lacks, or None.
 
-    In a complete chain, the last certificate is issued by a root that browsers trust. Any other
-    issuer is reported as missing. Nothing is reported if the last certificate is self-signed, or if
-    it lacks the Authority Information Access extension, which public CAs add.
+    The chain is complete if its last certificate is self-signed, or issued by a root that browsers
+    trust. Otherwise, the issuer of the last certificate is returned.
+
+    Only chains from public CAs are checked. They are recognised by the Authority Information Access
+    extension in the last certificate.
     """
     try:
         last = x509.load_pem_x509_certificates(chain)[-1]
@@ -101,8 +102,8 @@ def _blocks(content: bytes, kind: str) -> Sequence[bytes]:
 
 
 def _tidied(block: str) -> bytes:
-    # Drop empty lines, unless the block has header lines (name: value). An encrypted key may have
-    # such headers, and needs the empty line after them.
+    # An encrypted key may start with headers (name: value), which must be followed by an empty
+    # line. So remove empty lines only from blocks without headers.
     lines = [line.strip() for line in block.splitlines() if line.strip() or ":" in block]
     return "".join(f"{line}\n" for line in lines).encode()
 

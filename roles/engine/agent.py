@@ -84,7 +84,7 @@ def _fields(module: str) -> list[str]:
 
 
 def sources(entries: Iterable[str]) -> dict[str, str]:
-    """Return the source code, by module name, that entry points such as "steps.slot" need."""
+    """Return the source code of the entry points and the kit modules they import, by name."""
     found: dict[str, str] = {}
     wanted = [f"roles.agent.{name}" for name in ("entry", *entries)]
     while wanted:

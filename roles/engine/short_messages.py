@@ -12,7 +12,7 @@ LOGIN_IN_URL = re.compile(r"(?<=://)[^\s/]*@")
 
 
 def may_be_secret(key: str) -> bool:
-    """Return whether messages must hide a setting's value, in case a user put a password there."""
+    """Return whether a setting could contain a password, so that messages must hide its value."""
     names = ("app_secrets", "redis_address", "scratch_database_url")
     return key in names or key.endswith("_password_from")
 

@@ -32,9 +32,9 @@ def routes_to_slots(
     affinity = f"{COOKIE_START}{affinity_cookie}="
     yield from _routes_by_slot_id(in_memory, r"\.")
     if owners := [slot for slot in in_memory if slot.prefixes]:
-        # The routes to slots that use Redis must precede the routes by prefix. This matters when
-        # the site switches back to Redis. The ID of a new session in Redis may match a route by
-        # prefix too. That route could select an in-memory slot, which doesn't have the session.
+        # When the site switches back to Redis, the ID of a new session in Redis may start with one
+        # of an in-memory slot's `prefixes`. That slot doesn't have the session. So yield the routes
+        # to Redis first, to give them precedence over the prefixes.
         for slot in in_redis:
             if slot.families:
                 yield CookieRoute(slot.id, rf"\.{_id_in_families(slot)}")
@@ -50,8 +50,9 @@ def routes_to_slots(
 def _routes_by_slot_id(slots: Sequence[Backend], before_id: str) -> Iterator[CookieRoute]:
     """Yield the routes for cookies that contain a slot ID.
 
-    Each slot gets a route for its own ID. A slot that has taken over the sessions of earlier slots
-    also gets a route for the IDs of these slots (`families`).
+    Each slot gets a route for its own ID. If a slot has taken over sessions from earlier slots, the
+    cookies of these sessions still contain the earlier IDs. A second route matches the earlier IDs
+    by their first characters, which are listed in `families`.
     """
     for slot in slots:
         yield CookieRoute(slot.id, f"{before_id}{slot.id}(;|$)")
@@ -82,10 +83,10 @@ def _routes_by_prefix(slots: Sequence[Backend], cookies: SessionCookies) -> Iter
 
 
 def _encoded_uuid(prefixes: str) -> str:
-    """Return a pattern for the UUIDs in base64 that begin with one of these characters."""
-    # Compute the first two Base64 characters for each prefix. They encode the UUID's first
-    # character and the upper four bits of its second character. These bits have one value for all
-    # digits and another for a to f, so "0" and "a" cover every possible second character.
+    """Return a pattern for Base64-encoded UUIDs that, decoded, start with one of `prefixes`."""
+    # Match the first two Base64 characters. They encode the UUID's first byte (the prefix) and the
+    # upper four bits of the second byte. In ASCII, these bits are 3 for any digit, and 6 for the
+    # letters a to f. So "0" and "a" cover every possible second byte.
     starts = (b64encode(f"{first}{second}".encode())[:2] for first in prefixes for second in "0a")
     return f"(?={b'|'.join(starts).decode()}){ENCODED_UUID}"
 
@@ -98,6 +99,6 @@ def routes_to_redis(cookies: SessionCookies) -> list[CookieRoute]:
 
 
 def route_by_address(cookies: SessionCookies) -> CookieRoute:
-    """Return the route for in-memory sessions without a slot ID, which are routed by client IP."""
+    """Return the route that selects a slot by client IP if the session cookie has no slot ID."""
     name = re.escape(cookies.in_memory)
     return CookieRoute(BY_ADDRESS, rf"{COOKIE_START}{name}=(?![^;]*\.[0-9a-f]{{10}}(;|$))")

@@ -42,13 +42,13 @@ class FoundRedis:
 class FoundRedisTls:
     """The current TLS configuration of a Redis host.
 
-    `files` is the checksum of the TLS settings and of the files that renew the certificate.
-    `renews` is whether the host creates and renews the certificate itself. `chain` is Redis's
-    certificate, followed by the CA certificate.
+    `files` is one checksum over the TLS settings and the certificate renewal files. `renews` is
+    true if the host issues and renews Redis's certificate. `chain` is Redis's certificate, followed
+    by the CA certificate.
 
-    `protocols` records which connections Redis must accept for this app. The value is "tls" for
-    TLS, and "" for plain TCP. It is "both" while the app servers switch between TLS and plain TCP.
-    Any other value means that a change was interrupted.
+    `protocols` records which connections Redis must accept from this app: "tls", "" for plain TCP,
+    or "both" while the app servers switch protocol. Any other value means that a change was
+    interrupted.
     """
 
     files: str
@@ -117,16 +117,16 @@ class RedisFacts(SystemFacts):
     # The kernel's vm.overcommit_memory, if the kit has set it.
     overcommits: int | None = number()
     redis_version: str | None = text()
-    # Checksums of the kit's Redis settings and ACL file: `redis` as Redis last loaded the files,
-    # and `redis_files` as they are on disk now.
+    # Two checksums of the kit's Redis settings and ACL file. The field `redis` is for the version
+    # that Redis last loaded. The field `redis_files` is for the version that is on disk now.
     redis: str | None = text()
     redis_files: str | None = text()
     redis_answers: bool = flag()
     redis_listens: int | None = number()
     redis_memory_mb: int | None = number()
     redis_users: tuple[RedisUser, ...] = all_of("redis_user", _user)
-    # The checksum of the files of the service that deletes cache entries before Redis is full. The
-    # value is "stopped" if that service is installed but not running.
+    # The checksum of the cache eviction service's files, or "stopped" if the service is installed
+    # but not running. The service deletes cache entries so that Redis doesn't fill up.
     redis_room: str | None = text()
     # One checksum over the app's password and Sentinel's password. Every Redis host must report the
     # same checksum.

@@ -20,11 +20,12 @@ def _share_mb(memory_mb: int, percent: int) -> int:
 def redis_memory_mb(memory_mb: int, percent: int, found_mb: int | None) -> int:
     """Return `percent` of the host's memory as Redis's limit.
 
-    If the current limit (`found_mb`) is almost the same, return the current limit instead. A kernel
-    update changes the host's total memory by a few megabytes, which shouldn't reconfigure Redis.
+    A kernel update changes the host's total memory by a few megabytes, and Redis shouldn't be
+    reconfigured for that. So the current limit (`found_mb`) is kept if it is within 1 % of the
+    computed limit.
 
-    The tolerance is 1 % of the computed limit, but at most 0.5 % of the host's memory. This cap
-    ensures that a change of `percent`, even from 60 to 61, always exceeds the tolerance.
+    This tolerance is capped at 0.5 % of the host's memory, so that even a change of `percent` by
+    one point always takes effect.
     """
     wanted = _share_mb(memory_mb, percent)
     if found_mb is not None and abs(found_mb - wanted) < min(wanted / 100, memory_mb / 200):
@@ -38,9 +39,8 @@ def redis_share_mb(
     """Return Redis's memory limit, according to the setting `redis_memory_percent`.
 
     Without that setting, the limit is DEFAULT_PERCENT of the host's memory, or less if the app runs
-    on the same host. However, an existing limit (`found_mb`) is not lowered to make room for the
-    app, because Redis could then evict sessions at once. An existing limit above DEFAULT_PERCENT is
-    still lowered to DEFAULT_PERCENT.
+    on the same host. This default never reduces an existing limit (`found_mb`) to less than
+    DEFAULT_PERCENT, because Redis could then evict sessions at once.
     """
     configured = group.settings.redis_memory_percent
     if configured is not None:

@@ -47,9 +47,9 @@ def redis_variables(
 ) -> dict[str, str]:
     """Return the variables of redis.sh, without the secrets that several hosts share.
 
-    `is_last` is true once all app servers have been updated. It affects whether the app's Redis
-    user may run CONFIG GET. During the rollout, the user has that permission if the old or the new
-    JVMs need it. With `is_last`, only the new JVMs count.
+    `is_last` is true once all app servers have been updated. Until then, the app's Redis user is
+    allowed to run CONFIG GET if either the old or the new JVMs need that command. Afterwards, the
+    permission is kept only if the new JVMs need it.
     """
     group, primary = redis.group, redis.primary().address
     return {

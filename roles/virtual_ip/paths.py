@@ -13,8 +13,9 @@ class VirtualIpPaths(EnginePaths):
     # The script that closes the connections to an address that has moved to another host.
     keepalived_let_go = "/etc/keepalived/session-cluster/let-go"
     keepalived_unit_options = "/etc/systemd/system/keepalived.service.d/session-cluster.conf"
-    # The folder with keepalived's previous files and a script that restores them. After a change to
-    # keepalived, the host runs that script unless the deploy confirms the change in time.
+    # The folder with keepalived's previous files and a script that restores them. The deploy must
+    # confirm each change to keepalived before a timeout. Without the confirmation, the host runs
+    # the script.
     virtual_ip_trial = "/run/session-cluster/virtual-ip"
 
 

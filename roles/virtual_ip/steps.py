@@ -1,7 +1,8 @@
-"""Configures the virtual address, which keepalived fails over between the load balancers.
+"""Configures the virtual IP address, which keepalived moves between the load balancers.
 
-A wrong address could lock out visitors or the operator. So each host reverts the change unless a
-new SSH connection and a request to the address succeed.
+A wrong address could lock out visitors or the operator. So after each change, the kit opens a new
+SSH connection and requests the site at the address. If either test fails, the host reverts the
+change.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -65,12 +66,12 @@ def configure_address(
 ) -> Commands:
     """Configure the virtual address on a load balancer, in one of two passes.
 
-    The first pass updates the hosts on which the address is already configured. That pass adds any
-    new hosts to their lists of VRRP peers. The second pass, with `newcomers`, sets up the new
-    hosts.
+    The first pass updates the hosts that are already configured for the address, and adds any new
+    hosts as VRRP peers. The second pass (`newcomers` is true) sets up the new hosts.
 
-    keepalived sends advertisements only to its listed peers. In the opposite order, a new host
-    would receive no advertisements, and would claim the address while another host still has it.
+    The order matters, because keepalived sends advertisements only to its listed peers. A new host
+    that was set up first would receive none, and would claim the address while another host still
+    has it.
     """
     found = run.facts(member).keepalived
     known = run.settings.virtual_ip in {each.address for each in found.addresses}

@@ -23,16 +23,16 @@ from session_cluster.shared.cluster.cluster import build_cluster
 def _path(inventory: str) -> str:
     """Return an inventory's absolute path, with symlinks resolved in the directory part only.
 
-    The file name is kept even if the file is a symlink. The inventory's file name selects the
-    settings file in group_data/, so the name of the link's target could select other settings.
+    The inventory's file name selects a settings file in group_data/. Resolving a symlinked
+    inventory file could change the name, and so select the wrong settings.
     """
     path = expanduser(inventory)
     return os.path.join(realpath(dirname(path)), basename(path))
 
 
 def _lines_of_inventory(lines: Sequence[str], inventory: str) -> list[str]:
-    # Also match the target of a symlinked inventory, because previous kit versions wrote that path
-    # into the crontab.
+    # Previous kit versions wrote the inventory's fully resolved path into the crontab, so match
+    # that path too.
     paths = (_path(inventory), realpath(_path(inventory)))
     return [line for line in lines if inventory_in(line) in paths]
 

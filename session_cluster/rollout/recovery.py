@@ -95,8 +95,8 @@ class Recovery:
     def _restore(self, failed: Goal, rolls_back: bool, stays: str | None) -> str:
         """Carry out a recovery, and describe its result; raises StepError.
 
-        With `rolls_back`, the servers that the deploy has updated are rolled back, unless `stays`
-        gives a reason to keep the new release.
+        `rolls_back` requests a rollback of the servers that the deploy has updated. `stays` is a
+        reason to keep the new release, or None. If a reason is given, no server is rolled back.
         """
         self.observer.read_again()
         revisions = self.observer.previous_revisions() if rolls_back and not stays else {}

@@ -7,8 +7,7 @@ from xml.etree import ElementTree
 
 from roles.engine.errors import RefusedError
 
-# The checks store their findings (sentences about what they observed) in JUnit properties with this
-# name.
+# The name of the JUnit property that holds a finding: a sentence about what a check has observed.
 FINDING_PROPERTY = "saw"
 
 

@@ -1,8 +1,8 @@
-"""Moves the JVMs that a previous kit version started into slots, without restarting them.
+"""Moves running JVMs from the systemd unit of a previous kit version into slots.
 
 A slot is one of the app's two systemd units, blue or green. Kit versions with the state formats 1
 and 2 (see roles/engine/version.py) ran all of the app's JVMs in a single unit instead. These JVMs
-can't save their sessions, so a restart would lose the sessions.
+can't save their sessions, so they must be moved without a restart.
 """
 
 import signal
@@ -36,8 +36,8 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
     jvms = machine.commands.output("pgrep", "-u", layout.app_name, "-f", "--", PORT_OPTION)
     for stray in set(map(int, jvms.split())) - {each.process for each in found}:
         machine.processes.send(stray, signal.SIGKILL)
-    # Rename the unit's private /tmp folder (format 1 only). systemd would otherwise delete the
-    # folder when the unit stops, although the JVM keeps running and still uses the folder.
+    # In state format 1, the unit has a private /tmp folder, which systemd deletes when the unit
+    # stops. The JVM will still need the folder, so rename the folder to prevent the deletion.
     for name in files.names("/tmp"):
         if fnmatch(name, f"systemd-private-*-{layout.unit}-*"):
             files.move(f"/tmp/{name}", f"/tmp/{name}.kept")
@@ -46,8 +46,8 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
     files.link(layout.active_link, found[-1].slot.name)
     old_files = (f"{layout.state}/{name}" for name in ("old-instance", "starting", "started-from"))
     files.remove(f"{layout.configuration}/instance.env", *old_files)
-    # The deploy history must list only revisions (releases stored with their settings). Drop the
-    # entries without a dot, which name only a release.
+    # Keep only revisions in the deploy history. A revision is a release plus its settings, and has
+    # a dot in its name. Entries without a dot are releases without stored settings.
     revisions = [name for name in read_list(files, layout, "history") if "." in name]
     write_list(files, layout, "history", revisions)
     return [OldJvm(read_slot(files, layout, slot.name), process) for slot, process in found]

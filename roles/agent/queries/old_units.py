@@ -1,7 +1,7 @@
 """Prints the systemd unit of each Java process.
 
-If the process has a dedicated unit, also print the names of the unit's options, such as ExecStart.
-If the process runs inside another program's unit, such as cron.service, print only the unit's name.
+If the unit is dedicated to the process, the output includes the names of the unit's options, such
+as ExecStart. For another program's unit, such as cron.service, the output has only the unit's name.
 """
 
 import re

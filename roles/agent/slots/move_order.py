@@ -1,9 +1,9 @@
-"""Writes the "order" file that tells a server's JVMs to move sessions, and reads their responses.
+"""Writes the "order" file, which tells a server's JVMs to move sessions. Reads their responses.
 
 into_redis.py and out_of_redis.py issue the orders when a site switches between sessions in memory
-and sessions in Redis. During the switch, one JVM on the server keeps sessions in memory, and the
-other JVM uses Redis. While an order exists, the in-memory JVM forwards the requests of sessions in
-Redis to the other JVM.
+and sessions in Redis. During the switch, the server runs two JVMs: one keeps sessions in memory,
+and one uses Redis. The in-memory JVM may receive a request whose session is in Redis. While an
+order exists, it forwards that request to the JVM that uses Redis.
 
 The file is stored on disk, so that it survives a reboot during the switch. library/README.md
 describes the protocol.
@@ -39,10 +39,10 @@ class MoveOrder(NamedTuple):
 
 
 class Moved(NamedTuple):
-    """The numbers of moved and remaining sessions.
+    """The number of moved sessions (`sessions`) and of remaining sessions (`staying`).
 
-    `reason` explains why the remaining sessions can't move. If it is empty, they can move as soon
-    as their open requests have ended.
+    `reason` explains why the remaining sessions can't move. An empty `reason` means that these
+    sessions are only waiting for their open requests to end.
     """
 
     sessions: int = 0
@@ -88,10 +88,9 @@ def adjust_to_active(machine: Machine, active: HostSlot) -> None:
     # The slot that uses Redis is now active. If a move out of Redis had already begun, tell the
     # in-memory slot to stop fetching sessions, but to keep forwarding requests.
     #
-    # Forwarding is needed because nginx routes by the first character of the session ID. It sends
-    # the characters in `prefixes` to the in-memory slot. A new session in Redis has a random ID,
-    # which may begin with one of those characters. That session's requests then reach the in-memory
-    # slot, which doesn't have the session.
+    # nginx still routes a request to the in-memory slot if the session ID starts with a character
+    # in `prefixes`. New sessions in Redis get random IDs, so some of them match too. The in-memory
+    # slot doesn't have these sessions, and must forward their requests.
     if other.record.profile.saves_sessions and (other.record.prefixes or is_importing):
         give(machine, "follow", other, active)
 

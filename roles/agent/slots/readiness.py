@@ -12,9 +12,9 @@ from roles.agent.slots.slot import HostSlot
 
 # A generous timeout, so that a busy server isn't mistaken for a dead one.
 PROBE_SECONDS = 10
-# How long to retry after an unexpected status below 500, such as 404. The time is short because
-# such a status rarely changes, as Spring opens its port only when the app has started. A few
-# retries are still needed, because some apps serve a placeholder page at first.
+# How long to retry after an unexpected status below 500, such as 404. Spring opens its port only
+# when the app has started, so a longer wait would rarely change the status. The brief retry is for
+# apps that serve a placeholder page at first.
 STATUS_RETRY_SECONDS = 3
 READINESS_ENDPOINT = "/health/readiness"
 READY, NOT_READY = ProbeResponse(200), ProbeResponse(503)
@@ -32,18 +32,19 @@ class Readiness(NamedTuple):
 def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) -> ProbeResponse:
     """Return the response that determines whether the app is ready.
 
-    Normally this is `answer`, the response from the readiness URL. But the default readiness URL is
-    an Actuator endpoint, which may be missing or require a login. In that case, fall back to the
-    readiness that the kit's Java library reports from inside the app, as a status of 200 or 503.
+    Normally this is `answer`, the response from the readiness URL. But the default URL is an
+    Actuator endpoint, which may be missing or require a login. The kit's Java library inside the
+    app also reports readiness, and serves as the fallback. The library's report is returned as a
+    response with status 200 or 503.
     """
     app, environment = read_description(files, slot), files.text(slot.environment)
     default = comment_in(environment, "Actuator") + READINESS_ENDPOINT
     if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
         return answer
     is_guarded = answer.is_from_app and answer.status != 200
-    # An app with Actuator gets the fallback only if Actuator is at the requested URL and has
-    # rejected the request. If Actuator is at another URL, the check is meant to fail. nginx blocks
-    # only the expected URL, so visitors might be able to reach that Actuator.
+    # If the app has Actuator, fall back only if the request reached Actuator and was rejected. An
+    # Actuator at an unexpected URL must fail the check. nginx blocks only the expected URL, so that
+    # Actuator could be exposed to visitors.
     if app.actuator and not (is_guarded and url.endswith(app.actuator + READINESS_ENDPOINT)):
         return answer
     return READY if app.is_ready else NOT_READY

@@ -39,7 +39,8 @@ class Snapshot(BaseModel):
     format: Annotated[str, StringConstraints(pattern=r"^REDIS[0-9]{4}$")]
     redis: str
     memory: int
-    # The number of sessions that a test restore recovered; None if the test was skipped.
+    # The number of sessions found when the snapshot was restored as a test. None if that test was
+    # skipped.
     restored: int | None = None
 
 
@@ -87,7 +88,7 @@ class HashingReader:
         self.content, self.sum = content, sha256()
 
     def read(self, size: int = -1, /) -> bytes:
-        """Return `size` bytes, or the rest."""
+        """Return up to `size` bytes; by default, all remaining bytes."""
         sleep(0)
         data = self.content.read(size)
         self.sum.update(data)
@@ -145,8 +146,8 @@ def _entries(file: Path, private_key: Path | None) -> Iterator[Iterator[tuple[st
                 )
         except tarfile.TarError as error:
             fault = error
-        # Read the rest, because the decryption program `age` reports damage only at the end of the
-        # stream.
+        # Read the stream to its end. The decryption program, `age`, doesn't report a damaged file
+        # any earlier.
         while content.read(CHUNK):
             sleep(0)
     if fault:
@@ -156,7 +157,7 @@ def _entries(file: Path, private_key: Path | None) -> Iterator[Iterator[tuple[st
 def read_archive(file: Path, private_key: Path | None) -> tuple[Manifest, dict[str, bytes]]:
     """Read a whole backup; return its manifest and the certificates of each load balancer.
 
-    Raises RefusedError if its content doesn't match the manifest.
+    Raises RefusedError if a file in the backup doesn't match the checksum in the manifest.
     """
     manifest, sums, certificates = None, dict[str, str](), dict[str, bytes]()
     with _entries(file, private_key) as entries:

@@ -24,9 +24,10 @@ READ_SECONDS = 120
 def applied(
     migrations: Sequence[Migration], settings: Settings, arguments: Sequence[str]
 ) -> list[Migration]:
-    """Return the `migrations` that the scratch database has applied; raises RefusedError.
+    """Return those of `migrations` that have been applied to the scratch database.
 
-    `arguments` are the JVM arguments that start the app.
+    `arguments` are the JVM arguments that start the app. Raises RefusedError if the database can't
+    be read.
     """
     if not migrations:
         return []

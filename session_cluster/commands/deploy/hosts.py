@@ -46,7 +46,8 @@ def _forwarding_error(server: tuple[Run, Member]) -> str | None:
     Several greenlets may need the result at the same time. `@once` makes them share one test per
     server, because paramiko mixes up the errors of SSH channels that are opened concurrently.
     """
-    # Imported here because the HTTP client loads slowly, and most runs restart no server.
+    # Import lazily, because the HTTP client is slow to load. This check is needed only if an app
+    # server will be restarted.
     from session_cluster.shared.visits.forwarding import forwarding_refusal
 
     run, member = server
@@ -59,8 +60,8 @@ def _host_errors(run: Run, member: Member) -> list[str]:
     if member == run.members[0] and (error := destruction_error(run)):
         return [error]
     if not run.command.revision:
-        # A command that doesn't start the app installs nothing new, but it does rewrite files of
-        # the app and of nginx. So check only that the kit may overwrite these files.
+        # This command installs nothing new and doesn't start the app. It does rewrite files of the
+        # app and of nginx, so check only that the kit is allowed to overwrite them.
         return [*ownership_errors(cluster, member, facts), *adoption_errors(run, member)]
     upload = None if run.decision.release in facts.whole else run.decision.artifact
     reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
@@ -72,9 +73,9 @@ def _host_errors(run: Run, member: Member) -> list[str]:
         reasons.append(redis_move_error(cluster, member, run.facts))
         reasons.append(lockout_error(run.settings, services(cluster, member), facts))
         reasons.append(run.redis.replication_error(member))
-        # Check that no host outside the cluster uses the virtual IP. The check needs the facts of
-        # every load balancer, so skip it if the setting `without` excludes a load balancer. If the
-        # excluded load balancer held the IP, it would be mistaken for an outside host.
+        # Check that no host outside the cluster uses the virtual IP. Skip the check if a load
+        # balancer is excluded from this command (`--data without=HOST`). That load balancer might
+        # hold the IP, and would then be mistaken for an outside host.
         if member in cluster.lb and cluster.lb == cluster.every_lb:
             reasons.append(
                 address_in_use_error(run.settings.virtual_ip, map(run.facts, cluster.lb))
@@ -132,12 +133,11 @@ def check(run: Run, member: Member) -> None:
         error := address_error(member, facts)
     ):
         host.log_styled(error, fg="yellow", log_func=logger.warning)
-    # If the kit has never run on this host, raise preflight errors now, so that the host remains
-    # untouched. The step `check_host` would be too late: with the option -y, it runs after the
-    # deploy lock has created files on the host.
+    # Preflight errors are normally raised by the step `check_host`. With the option -y, that step
+    # runs under the deploy lock, so the failure is recorded in a report and in the audit log.
     #
-    # On any other host, leave the errors to `check_host`. A command that fails after taking the
-    # lock writes a report and an audit entry, whereas a failure at this point leaves no record.
+    # But taking the lock creates files on the host. If the kit has never run on this host, raise
+    # the errors now instead, so that the host remains untouched.
     if not has_run(run.paths, facts.entries) and _host_errors(run, member):
         raise RefusedError(preflight_refusal(run))
     check_host(run, member)
@@ -169,7 +169,10 @@ def install_python(run: Run, member: Member) -> Commands:
 
 
 def inventory_name(run: Run) -> str:
-    """Return the inventory's name, taken from the group that pyinfra names after the file."""
+    """Return the inventory's name.
+
+    pyinfra puts all hosts into a group that has the name of the inventory file.
+    """
     shared = set.intersection(*(set(each.groups) for each in run.inventory)) - {"all", *GROUPS}
     return re.sub(r"[^\w.-]", "_", "+".join(sorted(shared)))
 

@@ -132,19 +132,18 @@ def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> Non
 def print_new_plan(run: Run, member: Member) -> Commands:
     if member != run.members[0] or run.stage != StateStage.Execute:
         return
-    # Normally, `apply` has printed the plan before the deploy lock was taken. Two cases need a new
-    # plan now.
+    # `apply` normally prints the plan before this command takes the deploy lock. Print an
+    # up-to-date plan now in two cases.
     #
-    # First, this command may have waited for the lock. Another command may have changed the hosts
-    # in the meantime.
+    # 1. This command had to wait for the lock, so another command may have changed the hosts.
     #
-    # Second, `apply` prints no plan if a preflight check fails. That check may pass now, and the
-    # command would then continue without having shown a plan.
+    # 2. `apply` printed no plan, because a preflight check failed. If the check passes now, this
+    # command continues, and the user must see a plan first.
     if not has_waited(run) and not preflight_refusal(run):
         return
     try:
-        # Plan with a temporary Run object, because a Run caches its decision on what to deploy. The
-        # real `run` must not make that decision until the hosts' packages are installed.
+        # Plan with a temporary Run object. Planning decides what to deploy, and a Run caches that
+        # decision. For the real `run`, the decision must wait until the packages are installed.
         replanned = Run(run.inventory, run.command)
         if not preflight_refusal(replanned):
             logger.info("    The lock is free now, but the hosts may have changed. The new plan:")
@@ -195,7 +194,7 @@ def _roll_out(run: Run, runner: Runner) -> None:
         reason = f"health check failed: {first.reason}" if is_check else first.reason
         details = [reason, *first.lines]
         state = "\n".join(_recover(run, runner, error))
-        # Check the sessions that test visitors created before the rollout, so that the final output
+        # Test sessions were created before the rollout. Check them now, so that the final output
         # shows whether sessions survived the recovery.
         runner.checks.returning.finish()
         advice = f"{state} Read the log: {_log_of(run, error)} on {first.host}."
@@ -226,7 +225,7 @@ def _join(state: State, host: Host, run: Run) -> bool:
 
 @step(ROLLOUT_STEP)
 def roll_out(run: Run, member: Member) -> Commands:
-    """Start the shared rollout or wait for its result, if the rollout changes this host."""
+    """Run the rollout. The first affected host starts it, and the rest wait for the result."""
     if member in _planned(run, run.stage).get()[1]:
         yield FunctionCommand(_join, (run,), {})
 

@@ -1,6 +1,6 @@
-"""The failures that `drill` causes.
+"""The failures that the `drill` command causes on purpose, to test that the site survives them.
 
-The hosts recover from each failure unaided, so an interrupted drill leaves a healthy site.
+The hosts recover from each failure automatically, even if the command is interrupted.
 """
 
 from collections.abc import Callable, Sequence
@@ -74,8 +74,8 @@ def _wait_for_recovery(run: Run) -> None:
 def _kill_server(run: Run, visitors: Sequence[Visitor]) -> str:
     """Kill the active JVM of one app server, and wait for the site to recover.
 
-    Chooses the server to which most test visitors are pinned by their affinity cookie. Without such
-    cookies, chooses the first server.
+    Chooses the server with the most test visitors, according to their affinity cookies. If no
+    visitor has an affinity cookie, chooses the first server.
     """
     cluster, cookies = run.cluster, [value for each in visitors for value in each.cookies.values()]
     slots = {each: run.facts(each).slot("active") for each in cluster.app}

@@ -39,7 +39,7 @@ STOP_TIMEOUT = 180
 
 @dataclass(frozen=True)
 class AppTraces:
-    """What retire.sh has found of an app on a host: what is in use, and what can be removed."""
+    """The parts of an app that retire.sh found on a host, and whether they are still in use."""
 
     user: str
     serves: tuple[str, ...]
@@ -167,7 +167,7 @@ def announce(retirement: RetireSettings) -> None:
 
 @operation()
 def retire(retirement: RetireSettings) -> Commands:
-    """Stop an app's services on a host and delete its secrets; its data stays."""
+    """Stop the app's services on a host and delete the app's secrets, but keep the app's data."""
     paths = Paths(retirement.app_name)
     traces = _find_traces(host, paths)
     if reason := traces.refusal(retirement.app_name):
@@ -178,8 +178,9 @@ def retire(retirement: RetireSettings) -> Commands:
 
 def apply(retirement: RetireSettings) -> None:
     """Remove the app from a host; called once per host."""
-    # Print the plan before any operation is executed. The `retire` operation can't do that itself,
-    # because with -y pyinfra skips planning, and evaluates an operation only when executing it.
+    # Print the plan here, so that it appears before any host is changed. Printing inside the
+    # `retire` operation would be too late: with the option -y, pyinfra calls an operation's
+    # function only during execution.
     announce(retirement)
     retire(name=f"Stop {retirement.app_name} and delete its secrets", retirement=retirement)
 

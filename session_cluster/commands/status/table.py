@@ -34,7 +34,10 @@ def status_table(rows: Sequence[StatusRow]) -> Table:
 
 
 def _sessions(row: StatusRow) -> str:
-    """Return the session count, split into active and draining if an old JVM keeps sessions."""
+    """Return the text of the "sessions" column.
+
+    If the previous JVM is draining and still holds sessions, each JVM gets a separate count.
+    """
     for slot in row.slots:
         if slot.state == "draining" and slot.sessions and not slot.is_shared:
             active = [] if row.sessions is None else [f"{row.sessions} active"]

@@ -12,9 +12,8 @@ from roles.lb.syntax import Directive, parse
 from session_cluster.shared.comparison.app_changes import listed_changes
 
 ANY_NAME = "any name"
-# Maps each compared directive of the kit's nginx site file to a label, which is usually the name of
-# the setting behind the directive. If the directive changes, the deploy prints the label in its
-# list of planned changes.
+# The nginx directives to compare, each with a label. If a directive changes, the deploy's plan
+# shows the label. Most labels are the names of the kit's corresponding settings.
 SETTINGS = {
     "client_max_body_size": "upload_limit_mb",
     "proxy_read_timeout": "read_timeout",
@@ -50,7 +49,7 @@ def _front_of(servers: Iterable[Directive], paths: LbPaths) -> Front:
 
 
 def running_front(paths: LbPaths, facts: LbFacts) -> Front | None:
-    """Return the deployed site's `Front`; None if nginx lacks the site or can't read its config."""
+    """Return the deployed site's `Front`; None if the site is missing or `nginx -T` failed."""
     text = facts.nginx_files.get(paths.own_site_link) or facts.nginx_files.get(paths.site_link, "")
     front = _front_of(http_blocks(parse(text), "server"), paths)
     return front if front.ports else None

@@ -24,8 +24,8 @@ LITERALS = {"true": "True", "false": "False", "null": "None", "yes": "True", "no
 # The kit's groups, and pyinfra's group of all hosts.
 ROLES = ("lb", "app", "redis", "all")
 HOST = 'a host is a name, "app1", or a name with its data, ("app1", {"ssh_hostname": "…"})'
-# Users' copies of group_data/all.py from previous kit versions import `transport` by these old
-# module names, so register the names as aliases.
+# Keep two former module names of `transport` working. An operator may still use a group_data/all.py
+# from a previous kit version, and that file imports the module by a former name.
 sys.modules.update(dict.fromkeys(("roles.transport", "roles.connection.transport"), transport))
 
 
@@ -81,9 +81,9 @@ def settings_of(names: dict[str, Any]) -> dict[str, Any]:
 def _is_helper(name: str) -> bool:
     """Return whether a name is a private variable of the operator's file, and so not a setting.
 
-    Private names begin with an underscore, but so do some of pyinfra's settings, such as _sudo. A
-    name that resembles one of those settings counts as a setting too. Validation can then report a
-    misspelling such as _sudoo.
+    A leading underscore normally marks a private variable. The exceptions are pyinfra's settings,
+    such as _sudo, and close misspellings of them, such as _sudoo. Misspellings count as settings so
+    that validation reports them.
     """
     if not name.startswith("_"):
         return False
@@ -136,7 +136,7 @@ def groups_of(path: Path, names: Mapping[str, Any]) -> dict[str, Any]:
         name: _group(path, name, value)
         for name, value in names.items()
         if not name.startswith("_") and isinstance(value, list | tuple)
-        # A list that isn't named after a role is a group only if it looks like a list of hosts.
+        # The lists named in ROLES are always groups. Any other list must look like a list of hosts.
         if name in ROLES or (name not in Settings.model_fields and _names_hosts(value))
     }
 

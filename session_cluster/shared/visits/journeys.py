@@ -49,14 +49,14 @@ class Journeys:
         )
 
     def may_have_wrong_journey(self, member: Member, revision: str) -> bool:
-        """Return whether the revision is tested first with a journey that may not fit it.
+        """Return whether the first journey to try may have been written for another revision.
 
-        The revision's stored journey is normally tried first, because the configured journey may
-        have been written for a newer release. In two cases, the configured journey comes first, and
-        this method returns True.
+        Normally the revision's stored journey is tried first, and the result is False. The result
+        is True in two cases, in which the configured journey is tried first.
 
-        In the first case, the revision has no usable stored journey. In the second case, the
-        configured journey can detect a lost session but the stored journey can't. The second case
+        1. The revision has no usable stored journey.
+
+        2. The configured journey can detect a lost session, but the stored journey can't. This case
         is common, because users often write a journey only after their first deploy.
         """
         own = self._own_journey(member, revision)
@@ -74,7 +74,10 @@ class Journeys:
         self._settled[revision] = self.today
 
     def use_stored_journey(self, member: Member, revision: str) -> None:
-        """From now on, test the revision only with its stored journey, or else the start page."""
+        """From now on, test the revision only with its stored journey.
+
+        If no usable journey is stored, the test requests only the start page.
+        """
         start_page = StartPageStep.model_validate({"get": f"{self._run.settings.actuator.site}/"})
         self._settled[revision] = self._own_journey(member, revision) or [start_page]
 
@@ -116,10 +119,9 @@ class Journeys:
 
     def _usable(self, text: str) -> list[JourneyStep]:
         journey = restored(text, self.today)
-        # Allow only the {env:NAME} placeholders that the configured journey also uses. The
-        # placeholders are filled in from the control machine's environment. A compromised host
-        # could otherwise add a placeholder for any secret to its stored journey, and would then
-        # receive that secret in a test request.
+        # A journey's {env:NAME} placeholders are filled in from the control machine's environment.
+        # A compromised host could add a placeholder to the stored journey, and then receive any
+        # secret in a test request. So allow only the variables that the configured journey uses.
         allowed = variables(self.today)
         if others := [name for name in variables(journey) if name not in allowed]:
             raise UnusableJourneyError(

@@ -20,8 +20,8 @@ from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
 # The names of the checks in a run's report.
 MOVED, SHARED, RETURNING = "moved session", "shared session", "returning visitor"
-# The request header that marks a test session as one to move when a new JVM takes over the
-# in-memory sessions. The kit's Java code inside the app normally leaves test sessions behind.
+# When a new JVM takes over the in-memory sessions, test sessions are normally left behind. This
+# request header tells the kit's Java code inside the app to move the test session too.
 AS_MOVING = {TEST_HEADER: "moving"}
 
 
@@ -35,8 +35,8 @@ def get_session(visits: Visits, seconds: int) -> Visitor | None:
 
     def arrive(visitor: Visitor) -> None:
         visitor.client.headers.update(AS_MOVING)
-        # Close the connection afterwards, because the kit waits for open connections before it
-        # stops a slot.
+        # Don't leave the connection open. Before the kit stops a slot, it waits for the slot's
+        # connections to close.
         with closing(visitor.client):
             visitor.arrive()
 
@@ -73,9 +73,9 @@ def _use_with_either_journey(visitor: Visitor, visits: Visits, cookies: Mapping[
     try:
         use_session(visitor, visits, cookies)
     except StepFailedError as error:
-        # Retry with the journey of the release under test. Each release can have its own journey,
-        # and the visitor may have got its session with another release's journey. The last step may
-        # then fail only because the page's path or text differs between the releases.
+        # The session may be intact despite this failure. The visitor may have used a journey
+        # written for another release, in which the last page has a different URL or text. So retry
+        # with the journey of the release under test.
         journey = visits.journeys[0]
         if (
             error.is_retryable
@@ -118,14 +118,13 @@ def _server_error(visitor: Visitor, seconds: int) -> str | None:
 
 
 def cookies_after_loss(visitor: Visitor, visits: Visits, seconds: int) -> dict[str, str] | None:
-    """Return the session cookies that the app would set for a visitor who has lost its session.
+    """Simulate a lost session, and return the session cookies that the app sets in response.
 
-    The loss is simulated by sending the journey's last step without cookies. The caller uses the
-    result to recognise a real loss later.
+    The simulation sends the journey's last step without cookies. The result tells the caller how to
+    recognise a real loss later.
 
-    Returns None if the step fails without cookies, because such a failure already reveals a loss.
-    Also returns None if the journey sends a token in a request header, because the session may then
-    not depend on cookies.
+    Returns None if the step fails without cookies. Also returns None if the journey sends a token
+    in a request header, because removing the cookies may then not lose the session.
     """
     if visitor.walk.has_token:
         return None

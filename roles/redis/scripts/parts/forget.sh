@@ -5,12 +5,12 @@
 # `client` is $redis_cli with its options. No option or key contains a space, so word splitting is safe.
 delete_key() { printf '%s' "$1" | $client -x del; }
 
-# Deletes each session in `keys`. An ordinary session is deleted at once.
+# Deletes each session in `keys`.
 #
-# A session of Spring Session's indexed repository gets a short TTL instead. Such a session has an additional `expires`
-# key, which this function deletes first. Redis notifies the app of that deletion. The app then reads the session, in
-# order to remove it from the index of sessions by user name. If the session were already gone, the index entry would
-# remain.
+# Spring Session's indexed repository needs special handling. It keeps an index of sessions by user name, and an extra
+# `expires` key for each session. When the `expires` key is deleted, Redis notifies the app. The app then reads the
+# session to find the index entry to remove, so the session must still exist. If a session had an `expires` key, this
+# function therefore sets a short TTL instead of deleting the session at once.
 forget_sessions() {
     for key in $keys; do
         case $(delete_key "${key%:*}:expires:${key##*:}") in

@@ -10,8 +10,8 @@ import org.springframework.core.serializer.support.SerializingConverter;
 import org.springframework.util.ClassUtils;
 
 /**
- * Describes how the app's Spring Session repository saves attributes. For an app without Spring Session, describes a
- * repository with the default configuration.
+ * Describes how the app's Spring Session repository saves attributes. If the app doesn't use Spring Session yet, this
+ * class assumes Spring Session's default configuration.
  */
 class Store {
 
@@ -27,16 +27,18 @@ class Store {
     }
 
     /**
-     * Returns whether an attribute is saved when the app modifies it without calling setAttribute. The kit adds this
-     * behaviour by wrapping Spring Session's repository in a RepositoryProxy. Also returns true for an app without
-     * Spring Session, because the app will get the proxy once Spring Session is added.
+     * Returns whether an attribute is saved when the app modifies it without calling setAttribute. Saving these changes
+     * requires RepositoryProxy, the kit's wrapper around Spring Session's repository. If the app doesn't use Spring
+     * Session yet, the result is true, because the kit will wrap the repository once it exists.
      */
     boolean savesChanges() {
         return filter == null || Libraries.field(filter, "sessionRepository") instanceof Proxy proxy
             && Libraries.field(Proxy.getInvocationHandler(proxy), "serializer") != null;
     }
 
-    /** Returns whether the write to Redis is skipped when a request sets this value again unchanged. */
+    /**
+     * Returns whether the write to Redis is skipped if the app calls setAttribute although this value hasn't changed.
+     */
     boolean skipsUnchanged(Object value) {
         boolean isPlain = value instanceof String || value instanceof Enum
             || ClassUtils.isPrimitiveWrapper(value.getClass());

@@ -25,8 +25,8 @@ tls_options() {
         "--tls-key-file $certificate --tls-ca-cert-file $certificate"
 }
 
-# Runs a command as the system user of Redis. That user owns the folder of the temporary Redis, and could replace any
-# file in it with a symlink. A command that ran as root would follow the symlink with root privileges.
+# Runs a command as Redis's system user instead of root. That user owns the temporary Redis's folder, and could plant a
+# symlink in the folder to make root access any file.
 as_redis() { setpriv --reuid "$redis_account" --regid "$redis_account" --clear-groups "$@"; }
 
 ask_second() { as_redis "$redis_cli" -s "$folder/socket" "$@" 2>&1; }

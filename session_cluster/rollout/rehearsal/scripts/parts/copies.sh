@@ -11,8 +11,8 @@ give_up() { # give_up REPLY
     exit 1
 }
 
-# Loads copies.lua if this host's Redis is the primary. On a replica, ends the whole script with status 0. The kit runs
-# the script on every Redis host, because a failover can change the primary at any time.
+# Loads copies.lua into this host's Redis if that Redis is the primary. On a replica, exits the shell with status 0. The
+# kit runs this code on every Redis host, because a failover can change the primary at any time.
 connect_if_primary() {
     REDISCLI_AUTH=$(sh -c "$password")
     [ -z "$REDISCLI_AUTH" ] || export REDISCLI_AUTH

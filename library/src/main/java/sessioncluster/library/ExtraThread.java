@@ -40,7 +40,7 @@ final class ExtraThread {
     }
 
     private void addTo(Executor executor) {
-        // Virtual threads have no limit, and an app's custom executor is left unchanged.
+        // Enlarge only Tomcat's standard pool. Skip virtual threads, which have no limit, and custom executors.
         if (!(executor instanceof ThreadPoolExecutor)) {
             return;
         }

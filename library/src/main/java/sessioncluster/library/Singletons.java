@@ -20,10 +20,11 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Assigns names to the objects that exist once per JVM, so that they aren't copied along with a session. If a session
- * refers to such an object, only the name is serialized. The JVM that loads the session resolves the name to its own
- * instance.
+ * refers to a named object, only the name is serialized. The JVM that loads the session replaces the name with the
+ * corresponding object in that JVM.
  *
- * <p>Spring's singleton beans get names. So do stateful objects in final fields of the app's beans and classes.
+ * <p>Two kinds of object get names: Spring's singleton beans, and stateful objects that the app's beans and classes
+ * hold in final fields.
  */
 final class Singletons {
 
@@ -36,8 +37,9 @@ final class Singletons {
 
         // The lookup key, such as "the bean cartService". It also appears in messages.
         final String text;
-        // How the loading JVM can create the singleton if it doesn't exist yet. `bean` names a lazy bean to create. For
-        // a singleton in a static field, `type` names the class to initialize instead. The unused field is null.
+        // These fields let the loading JVM create a singleton that doesn't exist yet. Exactly one of them is non-null.
+        // `bean` is the name of the Spring bean to create. `type` is the class to initialize, for a singleton in a
+        // static field.
         final String bean;
         final String type;
 
@@ -65,8 +67,8 @@ final class Singletons {
     }
 
     /**
-     * Names the beans that Spring has created since the last call. Destroyed beans keep their names. At shutdown,
-     * Spring may destroy a bean before the sessions that refer to it are saved.
+     * Assigns names to the beans that Spring has created since the last call. Names are never removed, because at
+     * shutdown a session may be saved after Spring has destroyed a bean that the session refers to.
      */
     synchronized void update() {
         int count = contexts.stream().filter(ConfigurableApplicationContext::isActive)
@@ -82,8 +84,8 @@ final class Singletons {
                 addBeansOf(context, found, beans);
             }
         }
-        // Name the values of the beans' fields after all beans, because an object keeps its first name. Otherwise an
-        // injected bean could be named after the field that holds it.
+        // Scan the beans' fields only now that every bean has a name. An object keeps the first name that it gets, so
+        // an earlier scan could register an injected bean as a mere field of another bean.
         beans.forEach((bean, name) -> addFieldsOf(bean, name, found));
         names = found;
     }
@@ -117,7 +119,10 @@ final class Singletons {
         return byName.get(name.text);
     }
 
-    /** Creates the bean, or initializes the class, behind a name. Not synchronized, because it runs the app's code. */
+    /**
+     * Creates a missing singleton, by requesting the bean from Spring or by initializing the declaring class. This
+     * method isn't synchronized, because it runs the app's code.
+     */
     private void make(Name name, ClassLoader classes) throws ClassNotFoundException {
         if (name.type != null) {
             registerConstants(Class.forName(name.type, true, classes));
@@ -189,8 +194,8 @@ final class Singletons {
     private void addConstantsOf(Class<?> type, Map<Object, Name> found) {
         for (Field field : code.shapeOf(type).constants) {
             Object value = Shape.read(field, null);
-            // Also name a constant that is an instance of its own class, such as `static final Role ADMIN` in Role.
-            // Apps compare such constants with ==, which would fail for a copy.
+            // Enum-like constants get names too, such as `static final Role ADMIN` in the class Role. Apps compare
+            // these constants with ==, so a deserialized copy would never match.
             if (value != null && !(value instanceof Enum) && (needsName(value) || field.getDeclaringClass().isInstance(value))) {
                 put(value, new Name("the field " + Obstacle.nameOf(field), null, field.getDeclaringClass().getName()), found);
             }
@@ -198,9 +203,9 @@ final class Singletons {
     }
 
     /**
-     * Returns whether the value needs a name, because it is mutable or not Serializable. An immutable value, such as a
-     * String constant, is serialized normally. If it were saved by name, a release that changes the constant would also
-     * change the value in existing sessions.
+     * Returns whether the value must be saved by name. This is true of mutable values, and of values that aren't
+     * Serializable. Immutable values, such as String constants, are serialized normally. Existing sessions therefore
+     * keep the old value when a new release changes the constant.
      */
     private boolean needsName(Object value) {
         Shape shape = code.shapeOf(value.getClass());
