@@ -100,8 +100,8 @@ def forget(files: Files, layout: Layout) -> None:
 
 
 def read(files: Files, layout: Layout) -> MoveOrder | None:
-    words, most = files.line(layout.move_order).split(), len(MoveOrder._fields)
-    return MoveOrder(*words) if len(words) in (most - 1, most) else None
+    words, field_count = files.line(layout.move_order).split(), len(MoveOrder._fields)
+    return MoveOrder(*words) if len(words) in (field_count - 1, field_count) else None
 
 
 def write(files: Files, layout: Layout, order: MoveOrder | None) -> None:

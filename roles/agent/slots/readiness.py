@@ -41,11 +41,11 @@ def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) 
     default = comment_in(environment, "Actuator") + READINESS_ENDPOINT
     if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
         return answer
-    is_guarded = answer.is_from_app and answer.status != 200
+    is_rejected = answer.is_from_app and answer.status != 200
     # If the app has Actuator, fall back only if the request reached Actuator and was rejected. An
     # Actuator at an unexpected URL must fail the check. nginx blocks only the expected URL, so that
     # Actuator could be exposed to visitors.
-    if app.actuator and not (is_guarded and url.endswith(app.actuator + READINESS_ENDPOINT)):
+    if app.actuator and not (is_rejected and url.endswith(app.actuator + READINESS_ENDPOINT)):
         return answer
     return READY if app.is_ready else NOT_READY
 

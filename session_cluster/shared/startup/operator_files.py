@@ -57,11 +57,13 @@ def run_file(path: Path) -> dict[str, Any]:
         raise
     except Exception as error:
         frames = extract_tb(error.__traceback__)
-        own_lines = [frame.lineno for frame in frames if frame.filename == str(path)]
+        line_numbers = [frame.lineno for frame in frames if frame.filename == str(path)]
         problem = f"fails ({type(error).__name__}: {error})"
         literal = LITERALS.get(getattr(error, "name", None) or "")
         hint = f" In Python, write {literal}." if literal else ""
-        raise _error(path, lines, own_lines[-1] if own_lines else None, problem, hint) from None
+        raise _error(
+            path, lines, line_numbers[-1] if line_numbers else None, problem, hint
+        ) from None
     imported = set(_imported(tree))
     return {name: value for name, value in names.items() if name not in imported}
 
@@ -137,7 +139,7 @@ def groups_of(path: Path, names: Mapping[str, Any]) -> dict[str, Any]:
         for name, value in names.items()
         if not name.startswith("_") and isinstance(value, list | tuple)
         # The lists named in ROLES are always groups. Any other list must look like a list of hosts.
-        if name in ROLES or (name not in Settings.model_fields and _names_hosts(value))
+        if name in ROLES or (name not in Settings.model_fields and _is_host_list(value))
     }
 
 
@@ -146,7 +148,7 @@ def stray_settings(names: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in names.items() if name in Settings.model_fields}
 
 
-def _names_hosts(value: Any) -> bool:
+def _is_host_list(value: Any) -> bool:
     hosts = value[0] if _has_data(value) else value
     return all(isinstance(host, str) or _is_pair(host) for host in hosts)
 

@@ -13,7 +13,7 @@ final class OtherCookies {
     private static final Pattern DELETION = Pattern.compile("(?i)^[^=]*=(\"\")?(;|$)|; *max-age=0 *(;|$)");
 
     private final Context context;
-    private volatile boolean hasSeenOne;
+    private volatile boolean hasSeenSessionCookie;
 
     OtherCookies(Context context) {
         this.context = context;
@@ -24,14 +24,14 @@ final class OtherCookies {
     }
 
     void inspect(Response response) {
-        if (!hasSeenOne && !tomcatHadSessions()
+        if (!hasSeenSessionCookie && !tomcatHadSessions()
                 && response.getHeaders("Set-Cookie").stream().anyMatch(OtherCookies::startsSession)) {
-            hasSeenOne = true;
+            hasSeenSessionCookie = true;
         }
     }
 
     Optional<String> reason() {
-        return hasSeenOne && !tomcatHadSessions()
+        return hasSeenSessionCookie && !tomcatHadSessions()
                 ? Optional.of("the app sets a session cookie that is not Tomcat's")
                 : Optional.empty();
     }

@@ -151,7 +151,7 @@ final class Singletons {
         knownClasses.add(type);
     }
 
-    private void addBeansOf(ConfigurableApplicationContext context, Map<Object, Name> found, Map<Object, Name> own) {
+    private void addBeansOf(ConfigurableApplicationContext context, Map<Object, Name> found, Map<Object, Name> beans) {
         ConfigurableListableBeanFactory factory = context.getBeanFactory();
         // Number the contexts, because a parent and a child context may use the same bean names.
         int number = contexts.indexOf(context);
@@ -167,7 +167,7 @@ final class Singletons {
                 Name name = new Name(text, bean, null);
                 if (!(layer instanceof Enum) && (!AppCode.isJdk(layer.getClass()) || needsName(layer))) {
                     put(layer, name, found);
-                    own.putIfAbsent(layer, name);
+                    beans.putIfAbsent(layer, name);
                 }
                 layer = AopProxyUtils.getSingletonTarget(layer);
             }
