@@ -1,8 +1,8 @@
 """Settings of the load balancers."""
 
-# A file on this machine with your own nginx server blocks, such as "nginx/shop.conf"; "" generates
-# them. Locations reach the app with `proxy_pass http://<app_name>;`. The site's ports, name and
-# certificate are then taken from your file. See docs/own-nginx.md.
+# A file on this machine with your own nginx server blocks, such as "nginx/shop.conf". The site's
+# ports, name and certificate are taken from this file. Locations reach the app with `proxy_pass
+# http://<app_name>;`. With "", the kit generates the server blocks. See docs/own-nginx.md.
 nginx_site = ""
 
 # A folder on this machine with files that nginx serves itself, such as "frontend/dist". To serve
@@ -19,7 +19,7 @@ server_names: list[str] = []
 
 # An unused address in the load balancers' network, such as "192.0.2.10", to point DNS at. One load
 # balancer has the address, and keepalived fails over to another within seconds (docs/nginx.md).
-# Leave it "" in clouds, where addresses can't move like this, and behind another load balancer.
+# Use "" behind another load balancer. Also use "" in clouds, where keepalived can't move addresses.
 virtual_ip = ""
 
 # The ports for visitors. With TLS, http_port redirects to https_port; without, only http_port is

@@ -76,9 +76,9 @@ def render_environment(
 ) -> str:
     """Return the text of the environment file.
 
-    The file's comments include the checksum of the files in the app_files setting, and the version
-    of the static files (`static`). A revision's name is derived from this text, so a change to
-    either set of files creates a new revision.
+    A revision's name is derived from this text. A change to the files listed in `app_files`, or to
+    the static files, must create a new revision too. So the text has comments with the checksum of
+    `app_files` and the version of the static files (`static`).
     """
     environment = app_environment(settings, member, peers, artifact, secrets)
     return render(

@@ -26,9 +26,9 @@ from roles.engine.templates import render
 
 # How long certbot's renewal hook waits for a deploy that is changing nginx's files, in seconds.
 HOOK_BUSY_TIMEOUT = 300
-# The timeouts, in seconds, for requesting the certificate, and for checking that one of the site's
-# host names reaches the load balancer.
+# The timeout for requesting the certificate, in seconds.
 ACME_REQUEST_TIMEOUT = 300
+# The timeout for checking that a host name leads to the load balancer, in seconds per name.
 NAME_TIMEOUT = 60
 # The lifetime of a self-signed certificate. The CA/Browser Forum allows at most 398 days for public
 # certificates issued until March 2026. Some browsers apply that limit to self-signed certificates

@@ -1,8 +1,8 @@
 """Changes the passwords of Redis and Sentinel without an interruption.
 
-All hosts accept the new passwords before any client uses them, and reject the old passwords once no
-client uses them. The progress is stored on the hosts, so the next rotation or deploy completes a
-rotation that was interrupted.
+First, all hosts accept both the old and the new passwords. Next, the clients switch to the new
+passwords. Finally, the hosts disable the old passwords. The progress is stored on the hosts, so the
+next rotation or deploy completes an interrupted rotation.
 """
 
 from collections.abc import Iterable

@@ -125,9 +125,8 @@ class Router:
         """Return the revisions that a server will keep after this deploy, oldest first.
 
         A revision is a release with its settings. nginx's configuration depends on the session
-        profiles and cookie names of these revisions. If the list included a revision that this
-        deploy deletes, repeating the deploy would produce a shorter list. The repeated deploy could
-        then change nginx's configuration, although it should have nothing to do.
+        profiles and cookie names of the returned revisions. Revisions that this deploy will delete
+        are already left out, so that repeating the deploy renders the same configuration.
         """
         history, new = list(server.history), self.decision.revision
         if self.decision.artifact and server.revision != new:
@@ -155,9 +154,9 @@ class Router:
         version = self.static_by_revision().get(older[0], "")
         if all(version in facts.static_versions for facts in lbs):
             return version
-        # Some load balancer lacks the older revision's files. If every load balancer already serves
-        # static files, keep those files. Otherwise use the new version, because nginx needs static
-        # files to load the operator's server blocks (the setting `nginx_site`).
+        # The older revision's files are missing on a load balancer. Keep the current version if
+        # every load balancer has one. If not, use the new version, because nginx can't load the
+        # operator's server blocks (the setting `nginx_site`) without static files.
         return "" if all(facts.static for facts in lbs) else decision.static
 
 
@@ -189,17 +188,17 @@ class LoadBalancers:
     def load(self, routing: Routing) -> list[Problem]:
         """Load a routing on all load balancers.
 
-        Before any nginx reloads, the routing is announced: the load balancers get a copy of the new
-        upstream file. This is needed because they don't reload at the same instant. A visitor can
-        get a session on a new slot through one load balancer, and then reach another that hasn't
-        reloaded yet. The second load balancer finds the new slot in the copy.
+        The load balancers don't reload at the same instant. A visitor can get a session on a new
+        slot through one load balancer, and then reach another that doesn't know the slot yet. So
+        the routing is announced first: the load balancers get a copy of the new upstream file, in
+        which they can look up the new slot before they reload.
         """
         unaware = self._unaware_of(routing)
         problems = self._announce(unaware, routing) or self._load_with_bridge(routing)
         if problems and len(self._unaware_of(routing)) == len(self.cluster.lb):
-            # Withdraw the announcement. No load balancer has loaded the routing, so the new slots
-            # have no sessions. This cleanup can't be left to the recovery from the failure, which
-            # might not update the load balancers at all.
+            # Withdraw the announcement now, because the recovery from this failure might not update
+            # the load balancers. No load balancer has loaded the routing, so the new slots have no
+            # sessions.
             self._announce(unaware, None)
         return problems
 
@@ -228,9 +227,9 @@ class LoadBalancers:
     def _bridge_to(self, static: str) -> str | None:
         """Return the interim version of the static files to serve before `static`, if any.
 
-        The interim version has the current pages, and both the current and the new assets. Without
-        this version, a browser could get a new page from one load balancer, and then request the
-        page's assets from another that hasn't reloaded yet. Those assets would be missing.
+        A browser can get a new page from one load balancer, and then request the page's assets from
+        another that hasn't reloaded yet. So all load balancers must serve the new assets first. The
+        interim version consists of the current files plus the new assets.
         """
         if len(self._static) != 1:
             return None

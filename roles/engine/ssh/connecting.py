@@ -32,9 +32,9 @@ from roles.engine.ssh.prompts import PROMPTS
 from roles.engine.ssh.route import SSH_PORT, SshRoute, read_route, unsupported_connector
 from roles.engine.ssh.transport import ProxyError, open_socket
 
-# Keys in `host.connector_data`. `LAST_ADVICE` holds the error message of the latest failed
-# connection attempt. The message is copied to `ADVICE` when pyinfra stops retrying, so a host with
-# `ADVICE` is unreachable.
+# The keys under which `host.connector_data` stores connection error messages. `LAST_ADVICE` is set
+# after each failed attempt. `ADVICE` is set only when pyinfra stops retrying, and so marks the host
+# as unreachable.
 ADVICE, LAST_ADVICE = "session_cluster_connection_advice", "session_cluster_last_advice"
 # Maps a key of ssh_paramiko_connect_kwargs to the pyinfra setting that the key overrides.
 SETTING_OF_OPTION = {

@@ -1,9 +1,9 @@
 # shellcheck shell=sh
 # Installs an app's firewall rules.
-#   action=open  installs them without confirmation, for changes that can't lock anyone out: the rules only
-#                allow more than before, or the host will have no firewall
-#   action=try   loads them on trial: the host reverts the change unless the kit confirms it through a new
-#                SSH connection within trial_seconds
+#   action=open  installs the rules at once. Used for changes that can't lock anyone out, because they only
+#                allow more traffic or remove the firewall.
+#   action=try   loads the rules on trial. The kit must confirm the change through a new SSH connection within
+#                trial_seconds, or the host reverts the change.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . firewall/scripts/parts/firewall.sh

@@ -1,4 +1,4 @@
-"""Reads a host's nginx configuration and running JVMs as root, for `init --adopt`."""
+"""Inspects a host's nginx configuration and JVMs for `init --adopt`, which needs root access."""
 
 import shlex
 from base64 import b64decode
@@ -30,9 +30,9 @@ def _words() -> Any:
 class Process:
     """A running JVM. `writes` lists the files that it has open for writing.
 
-    `user` is the name of the JVM's user, or "" if the UID has no account. `group` is the name of
-    the JVM's group, or "" if that is the user's primary group. `option_files` holds the name and
-    text of each argument file (`java @file`).
+    `user` and `group` name the account that the JVM runs as. `user` is "" if the UID has no
+    account. `group` is "" if the JVM runs with the user's primary group. `option_files` holds the
+    name and text of each argument file (`java @file`).
 
     `unit` is the JVM's own systemd unit. If the JVM runs inside another program's unit, such as
     cron.service, that unit is in `foreign_unit` instead.

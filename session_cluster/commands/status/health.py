@@ -31,7 +31,7 @@ def problems(run: Run, members: Collection[Member]) -> list[str]:
 def refuse_unhealthy(run: Run, members: Collection[Member]) -> None:
     """Raise RefusedError if one of `members` is unhealthy, or if restarting the app is unsafe.
 
-    A restart is unsafe if it would load files that were edited, or left by an unfinished deploy.
+    A restart is unsafe if the app's files have been edited, or come from an unfinished deploy.
     """
     require_running_revision(
         {each.name: run.facts(each) for each in run.cluster.app}, run.settings.session_profile

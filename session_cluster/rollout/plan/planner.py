@@ -1,8 +1,8 @@
 """Decides the steps of every rollout, as a pure function of the hosts' state.
 
 A rollout brings a revision (a release plus its settings) to one of each server's two slots (JVM
-instances, blue or green). A run of the kit may be killed after any step, so each step keeps these
-invariants:
+instances, blue or green). A run (one execution of a command) may be killed after any step, so each
+step keeps these invariants:
 1. Every nginx backend is running, has a fallback, or is held (nginx delays its requests).
 2. No visitor reaches a revision that hasn't passed its health checks.
 3. No session ends unless the plan reports the loss in `Plan.losses`.
@@ -11,7 +11,8 @@ invariants:
    breaks that revision.
 
 A slot's session profile determines where its sessions are: in memory (`sticky`) or in Redis
-(`clustered`).
+(`clustered`). A draining slot has been replaced by the active slot, but may still serve its
+existing visitors. The setting `linger` limits how long a slot drains.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -83,13 +84,13 @@ class Planner:
     def __init__(self, site: Site, goal: Goal) -> None:
         self.site, self.goal, self.plan = site, goal, Plan()
         self.slots = {slot.key: slot for slot in site.slots}
-        # The load balancers' backend lists after the steps added so far. The set has a single entry
-        # if all load balancers have the same list.
+        # The distinct backend lists that the load balancers have after the steps added so far. If
+        # all load balancers agree, the set contains one list.
         self.loaded = set(site.loaded)
         # The slots that are stopped for a migration, with their sessions saved and requests held.
         self.paused = set[str]()
-        # The future state of each slot that restarts in place from `clustered` to `sticky`, by slot
-        # key. nginx already routes requests by that future state before the slot restarts.
+        # The slots that restart in place from `clustered` to `sticky`, as they will be after the
+        # restart. nginx is configured with this future state before the restart begins.
         self.successors: dict[str, Slot] = {}
         for slot in self._slots_in_state("active"):
             if slot.server in goal.failing:
@@ -106,9 +107,9 @@ class Planner:
     def free_slots(self) -> None:
         """Stop the draining slots that block the rollout, if their visitors don't need them."""
         if self.goal.suspends:
-            # The server is about to be patched, and may reboot. A reboot would lose sessions if a
-            # handover (the move of in-memory sessions to the active JVM) were still in progress. So
-            # stop the draining slot now, which completes the handover.
+            # Complete any handover (the move of in-memory sessions to the active JVM) by stopping
+            # the draining slot. The server is about to be patched and may reboot. A reboot during a
+            # handover would lose sessions.
             draining = self._slots_in_state("draining", self.goal.suspends)
             self._stop([slot for slot in draining if slot.is_shared])
         # If the active JVM has crashed and the draining JVM serves its visitors, make the draining
@@ -221,7 +222,7 @@ class Planner:
         )
         if self._runs_as(new):
             return new
-        # A JVM reports whether it can move sessions only once it runs, so assume that it can.
+        # Assume that the new JVM can move sessions. Its capabilities are unknown until it starts.
         new = replace(
             new,
             can_share=profile.saves_sessions,
@@ -246,10 +247,10 @@ class Planner:
         # A prefix is the first character of a session ID. When sessions move out of Redis, the
         # prefixes are divided among the slots, and nginx routes each session by its prefix.
         #
-        # A slot that will use Redis keeps its prefixes while another, in-memory slot has prefixes.
-        # The prefixes restrict which session IDs the Redis slot creates. Without that restriction,
-        # a new ID could start with a prefix of the in-memory slot. nginx would then send the
-        # visitor to the in-memory slot, which doesn't have the session.
+        # A slot with prefixes creates only session IDs that start with one of them. A slot that
+        # will use Redis needs this restriction as long as some other slot has prefixes and keeps
+        # sessions in memory. If a new ID started with that other slot's prefix, nginx would send
+        # the visitor to a JVM that can't read the session from Redis.
         return (
             self._others_own_prefixes(slot)
             if next_profile.in_redis
@@ -260,12 +261,14 @@ class Planner:
         return any(each.prefixes and each.key != slot.key for each in self._in_memory())
 
     def _families_in_redis(self, slot: Slot, other: Slot) -> tuple[str, ...]:
-        """Return the families (slot ID prefixes) that a slot inherits when it starts to use Redis.
+        """Return the families that a slot inherits when it starts to use Redis.
 
-        A session that was created in memory has its slot's ID at the end of the session ID, even
-        after a move into Redis. nginx sends such a session to the slot with a matching family. If
-        no family matches, nginx routes by the first character of the session ID instead. That
-        character may belong to an in-memory slot, which can't read the session from Redis.
+        A family is the start of a slot ID. The ID of a session that began in memory ends with a
+        slot ID, even after a move into Redis. nginx sends the session to the slot that has the
+        matching family.
+
+        Without the inherited families, nginx would route by the first character of the session ID.
+        That could lead to an in-memory slot, which can't read the session from Redis.
         """
         if not self._others_own_prefixes(slot):
             return ()
@@ -284,8 +287,8 @@ class Planner:
         """Return the cost of restarting `old` as `new`, in lost sessions.
 
         A restart that preserves all sessions costs 0. Any other restart costs the expected loss
-        plus 1. The extra 1 matters for a slot that has no sessions now, because a visitor may still
-        log in before the restart.
+        plus 1. The extra 1 keeps the cost above 0 for a slot that has no sessions now, because a
+        visitor may still log in before the restart.
         """
         if old not in self._in_use(old.server):
             return 0
@@ -365,11 +368,10 @@ class Planner:
             if is_lost or self.goal.draining == "stop" or slot not in self._in_use(slot.server):
                 stopping.append(slot)
             elif moves and (is_forced or self._survives_restart(slot)):
-                # Predict whether the restarted JVM can export sessions from Redis. The restart
-                # loads the current version of the kit's Java library, which supports exports. The
-                # library must also be compatible with this app's Redis sessions, which a running
-                # JVM reports as `can_take`. This slot's JVM may have crashed and reported nothing,
-                # so a report from any slot counts.
+                # Predict whether the restarted JVM can export sessions from Redis. The JVM will
+                # load the kit's current Java library, which can export them if it supports the
+                # app's Redis sessions. Running JVMs report this support as `can_take`. Accept the
+                # report of any slot, because this slot's JVM may have crashed.
                 exports = slot.profile.in_redis and any(s.can_take for s in self.slots.values())
                 restarted = replace(slot, revision=revision, until=0, can_export=exports)
                 restarting.append(_running(restarted))
@@ -386,8 +388,8 @@ class Planner:
         for slot in untimed:
             self._note(replace(slot, until=AFTER_LINGER))
         self._stop(stopping, is_final=True)
-        # The step "drain" sends the deadline to the app servers, and must follow the reload.
-        # Otherwise a server could stop a draining slot that a load balancer still treats as active.
+        # Send the deadline to the app servers only after the nginx reload in `_stop`. A server that
+        # got the deadline earlier could stop a slot that nginx still treats as active.
         self._add("drain", [self.slots[slot.key] for slot in untimed])
 
     def _watched(self) -> list[Slot]:
@@ -440,9 +442,11 @@ class Planner:
     def _must_hand_over(self, slot: Slot) -> bool:
         """Return whether a draining slot that blocks the rollout must hand its sessions over.
 
-        The alternative is to restart the slot, which saves and reloads its sessions. Only a deploy
-        with `linger` and two ports uses that alternative, and only if the slot's session profile
-        doesn't change.
+        No handover is needed if all of these conditions hold:
+        - The command is a deploy, and `linger` is set.
+        - The server has a port for each slot.
+        - The slot's session profile doesn't change.
+        In that case the slot can be restarted instead, which saves and reloads its sessions.
         """
         is_two_port_deploy = self.goal.draining == "keep" and len(self.goal.ports) > 1
         return not (self.goal.lingers and is_two_port_deploy) or self._has_other_profile(slot)
@@ -484,7 +488,7 @@ class Planner:
         return is_swap and slot.runs and slot.can_give and self._moves_sessions
 
     def _refuse_unfit_swap(self, targets: Sequence[Slot]) -> None:
-        """Refuse a swap if the live sessions can't be stored in Redis, or don't fit into it.
+        """Refuse a swap if the live sessions are unsuitable for Redis, or Redis lacks the memory.
 
         A rollback is not refused: it lets the sessions drain instead.
         """
@@ -524,10 +528,10 @@ class Planner:
             s.answers and s.key not in self.paused for s in pair
         ):
             return False
-        # Move the sessions only if every active JVM will be able to find them in Redis. This
-        # depends on the kit version that started each JVM. A current JVM stores a moved session
-        # under its original ID. A JVM from kit 0.4.0 (`can_export` is false) searches under a UUID
-        # derived from that ID, and so would miss the sessions that a current JVM stored.
+        # Move the sessions only if every active JVM will find them in Redis. A JVM started by the
+        # current kit stores a moved session under the original ID. A JVM started by kit 0.4.0
+        # (`can_export` is false) would miss that session, because it looks up a UUID derived from
+        # the ID.
         return all(
             each.profile.in_redis and each.can_take and (each.can_export or not pair[1].can_export)
             for each in self._slots_in_state("active")
@@ -589,12 +593,12 @@ class Planner:
     def _move_out_of_redis(self) -> None:
         """Route visitors with a session in Redis to the `sticky` slots, then move the sessions.
 
-        Until a session has moved, the `sticky` slot forwards its requests to the draining slot that
-        uses Redis.
+        If a request's session is still in Redis, the `sticky` slot forwards the request to the
+        draining slot, which uses Redis.
 
-        The routing changes even if the sessions will be left to expire in Redis. Otherwise nginx
-        would still send a visitor with an expired session to the draining slot. The visitor would
-        log in again on that slot, and the new session would keep the slot running.
+        The routing changes even if the sessions are left to expire in Redis. With the old routing,
+        a visitor whose session had expired would log in again on the draining slot. The new session
+        would keep that slot running.
         """
         exporters = [slot for slot in self._exporters() if not slot.is_vacant]
         importers = list(map(self._other, exporters))
@@ -635,10 +639,10 @@ class Planner:
         for slot in changed:
             if (other := self._other(slot)).profile.in_redis:
                 self._note(replace(other, prefixes=slot.prefixes))
-        # Count a loss if nginx will send some sessions to a server that can't import them. A slot
-        # without prefixes has created session IDs with arbitrary first characters. Another server
-        # may already own some of these characters, and so gets the requests of those sessions. But
-        # that server has completed its change to `sticky`, and no longer reads from Redis.
+        # Count a loss if nginx will send some sessions to a server that can't import them. This
+        # happens when another server has already changed to `sticky`. That server owns some
+        # prefixes, but no longer reads from Redis. If one of `slots` had no prefixes until now, its
+        # session IDs may start with any character, including that server's prefixes.
         servers = {slot.server for slot in slots}
         has_other_owner = any(s.prefixes and s.server not in servers for s in self._in_memory())
         if has_other_owner and not all(slot.prefixes for slot in slots):
@@ -665,10 +669,9 @@ class Planner:
 
     def _as_successor(self, new: Slot) -> Slot:
         old = self.slots[new.key]
-        # Keep the slot's old ID routable, by adding it to the slot's families (the slot ID prefixes
-        # that lead to the slot). During the restart, nginx asks the kit's hold service where to
-        # send each delayed request. nginx workers that started before the last reload still refer
-        # to the slot by its old ID.
+        # Keep the slot's old ID routable, by adding the ID to the slot's families. During the
+        # restart, the kit's hold service delays each request, and then tells nginx where to send
+        # it. nginx workers from before the last reload still pass the old ID to that service.
         families = families_of([old.id, *old.families])
         return replace(new, loads_exported=True, prefixes=old.prefixes, families=families)
 
@@ -771,17 +774,17 @@ class Planner:
             if not new.profile.in_redis and not new.loads_exported:
                 self._count_share_in_redis(old)
         if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
-            # Skip the reload, which is unnecessary because the restarting slots get no requests.
-            # The first server has already started the new release in order to migrate the database.
-            # A reload would send visitors to that release too early, before the other servers are
-            # updated and the watch begins.
+            # Skip the reload, because it would send visitors to the new release too early. The
+            # first server already runs that release in order to migrate the database. The cutover
+            # must wait until the other servers are updated and the watch can begin. Skipping is
+            # safe, because the restarting slots get no requests.
             return
-        # If requests are held, don't wait for open requests to finish before the restart. Otherwise
-        # one visitor's long download would prolong the delay for all held requests.
+        # Wait for open requests to finish only if no requests are held. During a hold, waiting for
+        # one visitor's long download would delay all held requests.
         self._route(slots, drains=not (waiting or self.paused) and any(slot.runs for slot in slots))
 
     def _leave_redis_to_others(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
-        """Take the slots that stop using Redis out of nginx, if other slots still use Redis.
+        """Take slots out of rotation before they stop using Redis, if other slots still use Redis.
 
         Holding the slots' requests would not be enough, because a hold ends if the run is killed.
         nginx could then send visitors with a session in Redis to a JVM that no longer uses Redis.
@@ -897,7 +900,7 @@ class Planner:
         return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]
 
     def _in_use(self, server: str) -> list[Slot]:
-        """Return a server's active slot, plus its draining slot if nginx must route to it."""
+        """Return a server's active slot, and also its draining slot if that needs a backend."""
         active = self._slots_in_state("active", server)
         draining = self._slots_in_state("draining", server)
         return active + [slot for slot in draining if active and _needs_backend(slot, active[0])]
@@ -911,7 +914,7 @@ class Planner:
         return old.runs and is_same
 
     def _loss(self, slot: Slot, next_profile: Profile) -> int | None:
-        """Return how many sessions in memory end if a slot restarts with a profile."""
+        """Return how many in-memory sessions end if a slot restarts with `next_profile`."""
         # If the slot's sessions have already failed to move to another JVM during this run, assume
         # that none of them would survive a restart.
         return slot.loss() if slot.key in self.goal.staying else slot.loss(next_profile)

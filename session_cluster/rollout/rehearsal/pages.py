@@ -34,10 +34,11 @@ class AppAddress:
 class PageRequester:
     """Requests one page of the app with different sessions.
 
-    `classes` names the Java classes that the app could not deserialize during the latest call of
-    `request`. If the cause was a changed serialVersionUID, `stored_versions` pairs the class name
-    with the UID found in the stored session. `issued` holds the Redis keys of the new sessions that
-    the app has created in response to the requests.
+    The method `request` records its findings in these attributes:
+    - `classes`: the Java classes that the app could not deserialize during the latest call.
+    - `stored_versions`: the name and stored serialVersionUID of each class in `classes` whose UID
+      has changed.
+    - `issued`: the Redis keys of the new sessions that the app has created during all calls.
     """
 
     def __init__(self, run: Run, path: str, cookie: str | None, is_encoded: bool) -> None:

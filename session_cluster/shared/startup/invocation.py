@@ -30,10 +30,9 @@ UNCONFIRMED = (
     "Nothing was changed: the run needs a confirmation, but there is no terminal. Add -y, or --dry "
     "for a dry run."
 )
-# The reasons why a deploy must not run with the current command line, such as the use of --serial.
-# A user's own pyinfra script may later call the kit's deploy, and `refuse_unsafe_inclusion` then
-# reports the first reason. The list is filled at start-up, because click's parsed options are no
-# longer available while that script runs.
+# Error messages about options that would break a deploy, such as --serial. If a user's pyinfra
+# script calls the kit's deploy, `refuse_unsafe_inclusion` raises the first error. click's parsed
+# options are no longer available by then, so the list is filled at start-up.
 _saved_deploy_errors: list[str] = []
 _inventory = ["INVENTORY"]
 
@@ -67,7 +66,7 @@ def runs_kit_script() -> bool:
 
 
 def only_reads() -> bool:
-    """Return whether all scripts on the command line only read the hosts."""
+    """Return whether every script on the command line is a read-only command of the kit."""
     return all(each and not each.changes_hosts for each in _commands())
 
 
@@ -115,9 +114,8 @@ def _calls_deploy_site() -> bool:
 def is_quiet() -> bool:
     """Return whether to hide pyinfra's output and print the kit's output instead.
 
-    That is the default for the kit's commands. A flag such as -v, --debug or --json restores
-    pyinfra's output. The exception is --json with a read-only command such as `status`, which still
-    prints the kit's output.
+    The kit's commands hide pyinfra's output unless a flag such as -v, --debug or --json is given.
+    Read-only commands such as `status` hide it even with --json.
     """
     parameters = click.get_current_context().params
     requested = {name for name in DETAILS if parameters[name]}

@@ -1,8 +1,8 @@
 """Tells the library (the kit's Java code inside the app) to keep, move or end a test session.
 
 Such an instruction is called an order, and is sent as a header on an OPTIONS request (see
-library/README.md). The request is harmless to an app without the library. The visitor's HTTP client
-must be open.
+library/README.md). The request is harmless to an app without the library. Call these functions
+before closing the test visitor's HTTP client.
 """
 
 from collections.abc import Iterator
@@ -18,12 +18,11 @@ from session_cluster.shared.visits.visitor import Visitor, rebuild_cookie_header
 from session_cluster.shared.visits.walk import CSRF_FIELD
 
 SECONDS = 10
-# Orders are retried, because they often follow a restart or reload, which closes idle connections.
+# How often to try sending an order. A restart or reload may just have closed the idle connection.
 ATTEMPTS = 3
-# The start of a JVM's response to the "end" order if the session is not in that JVM's
-# SessionRegistry (Spring Security's in-memory list of logins). The rest of the response identifies
-# the JVM. Any JVM can delete a session from Redis, but the order must also reach the one JVM that
-# has the registry entry.
+# The response to the "end" order from a JVM whose SessionRegistry (Spring Security's in-memory list
+# of logins) lacks the session. The JVM appends its ID to this text. The session is now deleted from
+# Redis, but the order must be repeated until it reaches the JVM that lists the login.
 NOT_LISTED = "end unlisted "
 # The retry limit for the "end" order: `log_out` gives up after this many NOT_LISTED responses from
 # the same JVM. The retries rely on nginx's round robin to reach the JVM with the registry entry.
@@ -75,7 +74,8 @@ def _is_acknowledged(visitor: Visitor, order: str) -> bool:
 def _best_effort() -> Iterator[None]:
     """Suppress all errors in the block, and limit its duration.
 
-    Orders are also sent to clean up after a failure, and must neither hide nor delay that error.
+    Orders are also sent to clean up after a failure. A failed or slow order must not hide or delay
+    the report of the original failure.
     """
     with suppress(Exception), Timeout(SECONDS, TimeoutError()):
         yield

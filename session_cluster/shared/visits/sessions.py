@@ -19,10 +19,9 @@ SESSION = re.compile(r"[0-9A-Za-z._-]+")
 # and the ID of the slot (the blue or green JVM). The visitor keeps this cookie after the session
 # moves into Redis.
 SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
-# How long a test session remains in Redis after the kit has ended it, if the app uses Spring
-# Session's indexed repository. That repository keeps an index of sessions by user name. To remove
-# an ended session from the index, the app must still be able to read the session. So the kit sets
-# this TTL instead of deleting the session at once.
+# The TTL that the kit gives a finished test session if the app uses Spring Session's indexed
+# repository. The app must read an ended session in order to remove it from the index of sessions by
+# user name. Deleting the session at once would leave a stale index entry.
 ENDED_SESSION_TTL_SECONDS = 2
 
 

@@ -2,8 +2,8 @@
 # Functions for changing the configuration of keepalived, which all apps on a host share. Several apps may use the same
 # virtual IP address. The address is removed only when no app uses it any more.
 
-# Takes the lock for changing keepalived, and waits until no earlier change is pending. A change is pending until the
-# deploy that made it confirms it, or until the host reverts it after a timeout (see virtual_ip.sh).
+# Takes the lock for changing keepalived, and waits until any earlier change has been confirmed or reverted. Each deploy
+# must confirm its change before a timeout, or the host reverts the change (see virtual_ip.sh).
 lock_keepalived() {
     mkdir -p "$(dirname "$virtual_ip_trial")"
     exec 7>"$virtual_ip_trial.step"

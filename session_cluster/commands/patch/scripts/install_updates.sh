@@ -27,8 +27,8 @@ apt_get() {
         -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"
 }
 
-# --fix-missing makes apt skip packages that it cannot download, instead of failing. This happens when a package source
-# is unreachable but its packages are still in the cached package lists.
+# --fix-missing makes apt skip packages that it cannot download, instead of failing. The cached package lists may still
+# offer packages from a source that is unreachable.
 # shellcheck disable=SC2086
 update() { apt_get $with_phased $updating --fix-missing $1; }
 

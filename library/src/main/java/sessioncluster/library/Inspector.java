@@ -25,7 +25,7 @@ final class Inspector {
     }
 
     void start() throws IOException {
-        // If the file already exists, treat it as answered. The kit wrote it for the JVM that ran before this one.
+        // Ignore an inspection request that already exists at startup, because it was meant for the previous JVM.
         answered = question();
         Tasks.every(Tasks.IDLE_POLL_INTERVAL, "inspect the sessions", () -> {
             // This thread also checks whether the kit has begun to move sessions into or out of Redis (see Swap). A

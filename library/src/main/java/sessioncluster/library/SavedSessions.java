@@ -29,9 +29,9 @@ import sessioncluster.library.Visitors.Travel;
  * <p>All real visitors' sessions are serialized into one object stream, as in Tomcat's format. With one stream per
  * session, an object that many sessions share would be loaded once for each session, which could fill the heap.
  *
- * <p>The kit's test visitors can request that their sessions are saved too. Each test session is serialized into its
- * own nested stream, so that a failure to load it affects no other session. The test sessions come last in the file.
- * Kit version 0.4.0 stops reading after the real sessions, and so can still load the file.
+ * <p>The session of a test visitor (one of the kit's scripted HTTP clients) is saved only on request. Each test session
+ * has its own nested stream, so that a failure to load it affects no other session. The test sessions come last in the
+ * file. Kit version 0.4.0 stops reading after the real sessions, and so can still load the file.
  */
 final class SavedSessions {
 
@@ -99,7 +99,7 @@ final class SavedSessions {
 
     /**
      * Returns a file's real sessions without adding them to the manager, and passes test sessions to `tests`. Throws an
-     * Obstacle if a real session is incomplete.
+     * Obstacle if a real session has lost a field's value.
      */
     static List<StandardSession> read(Path file, Manager manager, Slot slot, TestTaker tests) throws IOException {
         List<StandardSession> sessions = new ArrayList<>();
@@ -121,9 +121,9 @@ final class SavedSessions {
         slot.singletons.update();
         SessionInput stream = new SessionInput(content, slot, manager.getContext().getLoader().getClassLoader());
         try {
-            // The stream starts with the number of sessions, whose type identifies the format. A Long means that this
-            // class wrote the file. Each session is then followed by a list of the fields that serialization skipped.
-            // An Integer means that Tomcat wrote the file under a previous kit version, without such lists.
+            // The stream starts with the session count. The count's Java type identifies the format:
+            // - Long: this class wrote the file. After each session comes a list of the fields that weren't serialized.
+            // - Integer: Tomcat wrote the file, under a previous kit version. There are no lists of fields.
             Number count = (Number) stream.readObject();
             for (long left = count.longValue(); left > 0; left--) {
                 StandardSession session = (StandardSession) manager.createEmptySession();

@@ -12,9 +12,9 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Wraps a session from Redis for one request, so that the session behaves like a Tomcat session in two ways. If the app
- * modifies an attribute object without calling setAttribute again, the change is still saved. A timeout of zero or less
- * means that the session never expires.
+ * Wraps a session from Redis for one request, and adds two behaviours of Tomcat's sessions. First, a change to an
+ * attribute object is saved even if the app doesn't call setAttribute again. Second, a timeout of zero or less means
+ * that the session never expires.
  */
 final class SessionProxy implements InvocationHandler {
     // The timeout (68 years) that is stored when the app sets a timeout of zero or less. Tomcat never expires such a
@@ -114,9 +114,9 @@ final class SessionProxy implements InvocationHandler {
     }
 
     /**
-     * Takes the lock `saving`, or returns false after one second. The timeout prevents a deadlock. This thread may be
-     * synchronized on an attribute object. The thread that holds `saving` may be waiting to synchronize on the same
-     * object.
+     * Takes the lock `saving`, or returns false after one second. Without the timeout, two threads could deadlock. One
+     * would hold an attribute object's monitor and wait for `saving`. The other would hold `saving` and wait for the
+     * monitor.
      */
     private boolean tryLockForSave() {
         try {

@@ -27,17 +27,16 @@ final class TestOrders {
     private static final String KEEP = "keep";
     private static final Set<String> ORDERS = Set.of(KEEP, "move-first", END);
     private static final String SPRING = "org.springframework.session.";
-    // A random ID for this JVM, sent in the response "end unlisted". That response means that this JVM has deleted the
-    // session, but that the login may be in another JVM's Spring Security registry. The test visitor then repeats the
-    // order through the load balancer to reach that other JVM. It uses the ID to count the responses from each JVM, and
-    // gives up if the same JVM responds too often.
+    // A random ID that identifies this JVM in the response "end unlisted". The response means that the session is
+    // deleted, but that Spring Security may still list the login in another JVM. The test visitor repeats the order
+    // through the load balancer to reach that other JVM. The visitor gives up if it receives the same ID too often.
     private static final String THIS_JVM = UUID.randomUUID().toString();
     private static final int NO_CONTENT = 204;
     // The maximum number of sessions that one `end` order deletes. A request can carry many session cookies.
     private static final int MAX_IDS = 3;
     // The maximum number of `keep` and `move-first` orders in progress. Further orders are ignored. Each order scans
-    // the app's beans, and the scans run one at a time. A flood of orders can therefore occupy only one core and this
-    // many Tomcat threads.
+    // the app's beans, and waits until no other scan is running. Without this limit, a flood of waiting orders could
+    // occupy all Tomcat threads.
     private static final int MAX_CONCURRENT_KEEP_ORDERS = 4;
     private static final Duration BUSY_SESSION_TIMEOUT = Duration.ofSeconds(2);
 
@@ -81,8 +80,8 @@ final class TestOrders {
         if (open == null || session == null || slot.reasonToStay.isPresent() || slot.report.hidden().isPresent()) {
             return "";
         }
-        // Mark a new test session now. The request that created the session may still be in progress, and may not have
-        // marked the session yet.
+        // If a test visitor has just created the session, mark it as a test session now. The request that created the
+        // session normally sets this mark, but may still be in progress.
         slot.visitors.noteIfTest(open.request);
         if (!slot.visitors.isTest(session) || !waiting.tryAcquire()) {
             return "";
@@ -115,9 +114,10 @@ final class TestOrders {
     }
 
     /**
-     * Ends the request's session, and returns the acknowledgement or "". The session is ended first, and is then
-     * removed from Spring Security's registry. A session that was removed but still valid would not count towards
-     * maximumSessions, so a user could evade that limit.
+     * Ends the request's session, and returns the acknowledgement or "".
+     *
+     * <p>The session must end before it is removed from Spring Security's registry. Only registered sessions count
+     * towards maximumSessions, so a valid but unregistered session would let a user exceed that limit.
      */
     private String end(Request request, Session session) {
         if (session != null) {
@@ -128,8 +128,8 @@ final class TestOrders {
         if (springSessionFilter != null) {
             return endInSpringSession(request);
         }
-        // Don't acknowledge the order if another framework, such as Shiro, may store the sessions. Only the app's own
-        // logout can end such a session.
+        // If another framework, such as Shiro, may store the sessions, send no acknowledgement. The test visitor then
+        // uses the app's logout, which is the only way to end that framework's sessions.
         return slot.report.hidden().isPresent() ? "" : END;
     }
 

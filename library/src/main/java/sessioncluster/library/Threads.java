@@ -29,16 +29,16 @@ final class Threads {
             "^java\\.net\\.(Socket[.$].*(read|write|connect)|Socket(In|Out)putStream|InetAddress\\.get)"
                     + "|^sun\\.nio\\.ch\\.SocketChannelImpl\\.|^java\\.lang\\.Process\\w*\\.waitFor"
                     + "|\\.(getConnection|borrowObject|awaitOrCancel)$");
-    // Frames that wait for a Future. Such a thread is assumed to be waiting for another server, because with an
-    // asynchronous client, such as the JDK's HttpClient, no stack trace shows the pending network call.
+    // Frames that wait for a Future. They count as waiting for another server. The Future may belong to an asynchronous
+    // client, such as the JDK's HttpClient, whose pending network call appears in no stack trace.
     private static final Pattern AWAITS_RESULT = Pattern.compile(
             "(Future|Promise)\\w*\\.(get|join|await\\w*|sync\\w*)$|\\.blockingGet$");
     // The frame of the thread with which Spring keeps a reactive app alive. That thread waits for the web server's
     // shutdown the whole time, so it must not count as waiting for another server.
     private static final Pattern AWAITS_SHUTDOWN = Pattern.compile("\\.NettyWebServer\\$");
-    // Frames of network clients, Tomcat's socket I/O and retries. A request with such a frame is not stuck. Idle
-    // background threads have these frames too, so the pattern is applied only to request threads and to the owners of
-    // locks that requests wait for.
+    // Frames of network clients, of Tomcat's socket I/O, and of retry libraries. A request with one of these frames is
+    // not stuck. Idle background threads have these frames too. So the pattern is applied only to request threads, and
+    // to threads that block a request by holding a lock.
     private static final Pattern IN_CLIENT = Pattern.compile(
             "\\.(lettuce|redisson|mongodb|grpc|kafka)\\.|\\.NioEndpoint\\$NioSocketWrapper\\.|\\.retry\\.");
     // The CPU time between two dumps above which a thread counts as busy. Any busy thread counts as progress, because
@@ -78,9 +78,9 @@ final class Threads {
     }
 
     /**
-     * Returns whether most requests wait for a lock that a deadlocked thread owns. The kit restarts a JVM that reports
-     * such a deadlock. A deadlock among unrelated threads is ignored. The requests may then be waiting for a server
-     * that is down, and a restart would not help them.
+     * Returns whether most requests wait for a lock that a deadlocked thread owns. If so, the kit restarts the JVM. A
+     * deadlock among unrelated threads doesn't justify a restart, because the requests may only be waiting for a server
+     * that is down.
      */
     private boolean isDeadlocked() {
         long[] found = threads.findDeadlockedThreads();
@@ -93,9 +93,9 @@ final class Threads {
     }
 
     /**
-     * Returns whether the thread waits for something outside the JVM. The caller checks background threads too. A
-     * request may be waiting on a latch or a queue for a background thread's result, and a thread dump doesn't show
-     * which thread will deliver that result.
+     * Returns whether the thread waits for something outside the JVM. This check is applied to all threads, because a
+     * request may be waiting on a latch or a queue for any background thread's result. A thread dump doesn't show which
+     * thread the request depends on.
      */
     private boolean waitsOutside(ThreadInfo thread) {
         return has(thread, WAITS_OUTSIDE) || has(thread, AWAITS_RESULT) && !has(thread, AWAITS_SHUTDOWN);
