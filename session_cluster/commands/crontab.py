@@ -14,7 +14,7 @@ CRON_PATH = ("/usr/bin", "/bin")
 # The maximum length of a crontab line in bytes. Some cron implementations silently truncate a
 # longer command.
 LONGEST_LINE = 990
-OWN_LINE = re.compile(
+GENERATED_LINE = re.compile(
     r"[^#]\S* .* output=\$\(cd .* -m session_cluster backup (.+) 2>&1\) \|\| echo "
 )
 ANY_BACKUP = re.compile(r"\s*[^#\s].*session[-_]cluster'? backup ")
@@ -44,7 +44,7 @@ def backup_line(hour: int, minute: int, folder: str, inventory: str, age: str | 
 
 def inventory_in(line: str) -> str | None:
     """Return the inventory path in a line that `backup_line` rendered; None for any other line."""
-    found = OWN_LINE.match(line)
+    found = GENERATED_LINE.match(line)
     try:
         words = shlex.split(found[1].replace(r"\%", "%")) if found else []
     except ValueError:
@@ -71,7 +71,7 @@ def write_crontab(lines: Sequence[str]) -> None:
 
 def _crontab(option: str, content: bytes = b"") -> bytes:
     try:
-        ended = subprocess.run(
+        result = subprocess.run(
             ["crontab", option],
             input=content,
             capture_output=True,
@@ -80,7 +80,7 @@ def _crontab(option: str, content: bytes = b"") -> bytes:
         )
     except FileNotFoundError:
         raise RefusedError("This machine has no crontab: install the package cron.") from None
-    error = ended.stderr.decode(errors="replace").strip()
-    if ended.returncode and "no crontab for" not in error:
-        raise RefusedError(f"`crontab {option}` failed with exit code {ended.returncode}: {error}")
-    return ended.stdout
+    error = result.stderr.decode(errors="replace").strip()
+    if result.returncode and "no crontab for" not in error:
+        raise RefusedError(f"`crontab {option}` failed with exit code {result.returncode}: {error}")
+    return result.stdout

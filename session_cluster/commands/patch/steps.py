@@ -39,8 +39,8 @@ def _up_to_date(run: Run) -> str:
 def _plan(run: Run) -> dict[Member, Updates]:
     """Print the plan, and return the hosts to patch, in order; raises RefusedError."""
     cluster = run.cluster
-    finding = {each: Once(partial(find_updates, run, each)) for each in run.members}
-    updates = {each: job.get() for each, job in finding.items()}
+    update_queries = {each: Once(partial(find_updates, run, each)) for each in run.members}
+    updates = {each: job.get() for each, job in update_queries.items()}
     refuse_unhealthy(run, [each for each in run.members if not updates[each].unfinished])
     run.inspect_sessions(
         [each for each in cluster.app if updates[each].interrupts("app")], Profile.NONE
@@ -71,8 +71,8 @@ def _plan(run: Run) -> dict[Member, Updates]:
 def _patch_member(state: State, host: Host, run: Run, member: Member) -> bool:
     plan = _plan(run)
     try:
-        if closed := run.settings.window_error(datetime.now(UTC)):
-            raise RefusedError(closed)
+        if outside_window := run.settings.window_error(datetime.now(UTC)):
+            raise RefusedError(outside_window)
         # Read the revision (the release plus its settings) now, so that the value is cached. The
         # audit log needs the revision at the end of the command, when this host may be unreachable
         # after a failed reboot.

@@ -308,8 +308,8 @@ class Planner:
             targets.sort(key=serves)
             yield [targets.pop(0)]
         waiting = list(filter(serves, targets))
-        if spare := [slot for slot in targets if slot not in waiting]:
-            yield spare
+        if out_of_rotation := [slot for slot in targets if slot not in waiting]:
+            yield out_of_rotation
         while waiting:
             size = max(1, min(self.goal.batch, len(self._serving()) - self.goal.keep))
             yield waiting[:size]
@@ -695,15 +695,15 @@ class Planner:
         routed = (self.successors.get(slot.key, slot) for slot in in_use)
         return [slot for slot in routed if slot.profile.pins_visitors]
 
-    def _serves_own_share(self, slot: Slot) -> bool:
+    def _has_exclusive_redis_sessions(self, slot: Slot) -> bool:
         """Return whether some of the sessions in Redis can be served only by this slot."""
         other = self._other(slot)
         is_behind_owner = other.profile.pins_visitors and bool(other.prefixes)
         return slot.profile.in_redis and (is_behind_owner or slot.key in self.successors)
 
-    def _count_share_in_redis(self, leaving: Slot) -> None:
+    def _count_exclusive_redis_loss(self, leaving: Slot) -> None:
         """Count the Redis sessions as lost if some of them can be served only by `leaving`."""
-        if self._serves_own_share(leaving) and not leaving.is_vacant:
+        if self._has_exclusive_redis_sessions(leaving) and not leaving.is_vacant:
             self._count_loss(IN_REDIS, self.site.sessions_in_redis)
 
     # Adding steps, together with the nginx reloads and the session losses that they cause.
@@ -740,7 +740,7 @@ class Planner:
         for slot in slots:
             if not (is_optional and slot.is_shared):
                 self._count_loss(f"on {slot}", slot.loss())
-                self._count_share_in_redis(slot)
+                self._count_exclusive_redis_loss(slot)
                 if slot.staying:
                     self.plan.cut_off.append(slot)
             self._note_stop(slot)
@@ -766,13 +766,13 @@ class Planner:
             slot
             for slot in slots
             if slot in self._in_use(slot.server)
-            if slot.profile not in served_elsewhere or self._serves_own_share(slot)
+            if slot.profile not in served_elsewhere or self._has_exclusive_redis_sessions(slot)
         ]
         self.plan.held += [slot for slot in waiting if slot.key not in self.paused]
         for old, new in zip(slots, next_states, strict=True):
             self._count_loss(f"on {old}", 0 if new.takes_saved else self._loss(old, new.profile))
             if not new.profile.in_redis and not new.loads_exported:
-                self._count_share_in_redis(old)
+                self._count_exclusive_redis_loss(old)
         if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
             # Skip the reload, because it would send visitors to the new release too early. The
             # first server already runs that release in order to migrate the database. The cutover

@@ -43,7 +43,7 @@ final class TestOrders {
     // Spring Session's filter; null unless the app uses Spring Session.
     volatile Object springSessionFilter;
     private final Slot slot;
-    private final Semaphore waiting = new Semaphore(MAX_CONCURRENT_KEEP_ORDERS);
+    private final Semaphore keepPermits = new Semaphore(MAX_CONCURRENT_KEEP_ORDERS);
 
     TestOrders(Slot slot) {
         this.slot = slot;
@@ -83,7 +83,7 @@ final class TestOrders {
         // If a test visitor has just created the session, mark it as a test session now. The request that created the
         // session normally sets this mark, but may still be in progress.
         slot.visitors.noteIfTest(open.request);
-        if (!slot.visitors.isTest(session) || !waiting.tryAcquire()) {
+        if (!slot.visitors.isTest(session) || !keepPermits.tryAcquire()) {
             return "";
         }
         try {
@@ -91,7 +91,7 @@ final class TestOrders {
                 return "";
             }
         } finally {
-            waiting.release();
+            keepPermits.release();
         }
         slot.visitors.change(session, order.equals(KEEP) ? Visitors.Travel.ALWAYS : Visitors.Travel.FIRST);
         return order;
