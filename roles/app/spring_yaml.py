@@ -1,7 +1,8 @@
 """Reads YAML into dictionaries, lists, strings and None.
 
-Scalars remain strings, because Spring converts types by its own rules. Only PyYAML's event parser
-is used, because its loader has no size limits, and fails on some keys that Spring accepts.
+Scalars remain strings, because Spring converts types by its own rules. This module uses PyYAML's
+event parser directly. PyYAML's loader has no size limits, and fails on some keys that Spring
+accepts.
 """
 
 from collections.abc import Iterator
@@ -25,9 +26,9 @@ def read_yaml(content: bytes | str, allowance: SizeBudget) -> list[Any] | None:
         try:
             return _Builder(yaml.parse(content, parser), allowance).documents()
         except (yaml.YAMLError, ValueError, OverflowError) as error:
-            # Turn libyaml's error about deep nesting into a LimitError, by calling check_depth with
-            # too great a depth. Otherwise the file would count as invalid YAML. The kit's nesting
-            # limit is lower than libyaml's, but libyaml reads ahead and so can fail first.
+            # Report excessive nesting as a LimitError, and not as invalid YAML. libyaml reads
+            # ahead, so it can reach its own nesting limit before the kit's lower limit is checked.
+            # The following call of check_depth always raises the LimitError.
             if "maximum nesting depth" in str(error):
                 check_depth(MOST_LEVELS + 1)
     return None

@@ -95,7 +95,7 @@ def certificate_error(
     """Validate a certificate; return an error message, or None if the certificate is usable.
 
     `what` names the certificate in the message. `key` is the public key (DER) derived from the
-    configured private key. If `key` is None, the check that the certificate matches is skipped.
+    configured private key. If `key` is None, the certificate's key isn't checked.
     """
     certificate = read_certificate(pem)
     if certificate is None:

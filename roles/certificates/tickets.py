@@ -33,8 +33,8 @@ def new_ticket_key(run: CertificateRun, lbs: Sequence[Member]) -> bytes | None:
     """Return a new key if the load balancers' keys are missing, unequal or too old; else None.
 
     If one load balancer lacks the key, all of them get a new key, because the kit never copies a
-    key from a host. The key is replaced regularly because it can decrypt recorded TLS 1.2
-    connections. A replacement costs each visitor one full handshake.
+    key from a host. The key is replaced regularly because a stolen key could decrypt recorded TLS
+    1.2 connections. A replacement costs each visitor one full handshake.
     """
     if not run.settings.uses_tls:
         return None

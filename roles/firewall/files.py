@@ -8,9 +8,9 @@ from roles.firewall.paths import FirewallPaths
 from roles.firewall.plan import Service
 from roles.firewall.settings import FirewallSettings
 
-# An app's rules file starts with this marker if the app enables the firewall. The kit's shell
-# scripts search for the marker. An app that doesn't enable the firewall has a rules file without
-# the marker. If any app on the host enables the firewall, the rules files of all apps are loaded.
+# Each app has a rules file, whether or not the app enables the firewall. If the app does enable it,
+# the file starts with this marker. The kit's shell scripts load the rules of all apps on the host
+# if at least one file has the marker.
 ENABLED_BY_MARKER = "# Asked for by "
 # The script that loads the firewall raises nf_conntrack_max to at least this value. Tracking that
 # many connections takes up to 80 MB of memory.

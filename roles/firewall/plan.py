@@ -29,9 +29,9 @@ def enables_firewall(
 ) -> bool:
     """Return whether this app enables the firewall on a host.
 
-    With firewall="auto", the kit checks for conflicts with the host's other services only until the
-    firewall is installed. From then on, the firewall remains enabled. A service that is added to
-    the host later is blocked until `firewall_open` allows it.
+    With firewall="auto", the kit installs the firewall only if it doesn't conflict with the host's
+    other services. Once installed, the firewall remains enabled, even if a conflict arises. So a
+    service that is added later is blocked until `firewall_open` allows it.
     """
     mode = settings.firewall
     return mode == "on" or (

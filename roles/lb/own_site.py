@@ -95,9 +95,8 @@ class OwnSite:
         The number comes from `large_client_header_buffers`. The size is the maximum over that
         directive (request headers) and `proxy_buffer_size` (response headers).
         """
-        # Also search the server blocks that don't proxy to the app. nginx may read a request's
-        # headers with the buffers of the port's default server, whichever block then handles the
-        # request.
+        # Also search the server blocks that don't proxy to the app. One of them may be the port's
+        # default server. nginx may read any request's headers with the default server's buffers.
         limits = [each.values for each in self.tree.below("large_client_header_buffers")]
         counts = [int(each[0]) for each in limits if each and each[0].isdecimal()]
         sizes = [each[-1] for each in limits if each]
@@ -129,7 +128,7 @@ def has_tls(server: Directive) -> bool:
 
 @cache
 def with_host_files(own: OwnSite, files: NginxFiles) -> OwnSite:
-    """Return a copy of `own` that includes and inherits from a load balancer's other `files`."""
+    """Return a copy of `own` that is parsed together with a load balancer's other nginx files."""
     return replace(own, files=files)
 
 

@@ -14,9 +14,9 @@ from roles.engine.steps.changes import command, required
 from roles.virtual_ip.plan import has_virtual_ip
 from roles.virtual_ip.steps import VirtualIpRun
 
-# How much longer than the setting drain_timeout the new holder forwards packets. The old holder
-# waits up to drain_timeout for its connections to close. Forwarding must also last through the
-# steps before and after that wait.
+# The new holder forwards packets for the setting drain_timeout plus this margin. The old holder
+# waits up to drain_timeout for its connections to close. The margin covers the steps before and
+# after that wait.
 SPARE_SECONDS = 60
 # The timeout for another load balancer to take the address. A keepalived that has only just started
 # needs a few seconds to do so.

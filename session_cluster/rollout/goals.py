@@ -67,9 +67,9 @@ def rehearses(settings: Settings, command: Command) -> bool:
 
 
 def reason_to_stay(settings: Settings, changes: Changes) -> str | None:
-    """Return why the new release must not be rolled back if it fails after the cutover.
+    """Return the reason, if any, that rules out a rollback after the cutover.
 
-    Returns None if the settings and the migrations give no such reason.
+    Only the settings and the database migrations are considered.
     """
     if changes.method == "breaking" and not proves_sessions(settings.journey):
         return WEAK_JOURNEY

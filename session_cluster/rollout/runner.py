@@ -1,8 +1,8 @@
 """Executes the steps of a rollout plan, and plans again if a step fails.
 
-The steps reload nginx, or act on slots (the two JVM instances of each app server). If no other plan
-can reach the goal, the runner raises StepError. recovery.py then starts a recovery, which is a
-second rollout that restores a working site.
+Each step either reloads nginx or acts on slots (the two JVM instances of each app server). If no
+plan can reach the goal after a failure, the runner raises StepError. recovery.py then starts a
+recovery, which is a second rollout that restores a working site.
 """
 
 from collections.abc import Callable, Collection, Iterable, Sequence
@@ -96,15 +96,15 @@ class Runner:
         if run.command.installs_jar and not is_recovery:
             pages = partial(start_pages_of, run)
             self.start_pages = StartPageCheck(pages, self.observer, self.progress)
-        # The keys of the slots whose restart was added after the plan had been printed. The user
-        # was not warned that these slots could lose sessions. So the restart of such a slot must
-        # fail if it would lose any session.
+        # The keys of the slots whose restart was added after the plan had been printed. These
+        # restarts must fail rather than lose sessions, because the printed plan didn't warn the
+        # user of that loss.
         self._unannounced_restarts = set[str]()
         self.plan = self._make_plan()
 
     @cached_property
     def checks(self) -> "Checks":
-        # Import lazily: the checks' HTTP client is slow to import, and most runs start no JVM.
+        # Import the checks only when they are needed, because their HTTP client is slow to import.
         from session_cluster.rollout.checks import Checks
 
         return Checks(self.run)
@@ -129,12 +129,12 @@ class Runner:
                 done += 1
             elif step.action in ("share", "move", "assign", "move_out"):
                 self._replan_after_refusal(step, problems)
-                # Count the step as done if only some servers have refused it. In the new plan, the
-                # step at this index covers just the servers on which it has already succeeded.
+                # Continue in the new plan. If the step has succeeded on some servers, the new plan
+                # still lists the step for those servers. Advance `done`, so as not to repeat it.
                 #
-                # "assign" is an exception, because it divides the sessions in Redis among all
-                # servers. After any refusal, the new plan has no "assign" step, so `done` already
-                # points to the next step.
+                # "assign" is an exception. That step divides the sessions in Redis among all
+                # servers, so a single refusal removes it from the plan. `done` then already points
+                # to the next step.
                 if len(problems) < len(step.slots) and step.action != "assign":
                     returning.note(self.plan.steps[done])
                     done += 1
@@ -207,7 +207,7 @@ class Runner:
         )
 
     def revert_unfinished(self) -> None:
-        """Return the slots whose restart never finished to their last healthy state.
+        """Restore the last healthy state of each slot whose restart never finished.
 
         A failure is only a warning, because the release being deployed may fix the cause.
         """
@@ -222,8 +222,8 @@ class Runner:
         """Test the old release while it still runs, to prepare the checks after the restart."""
         visitors, is_breaking = self.checks.visitors, self.goal.migrates == "breaking"
         # Find out whether the old release works before the migration, so that an existing fault
-        # isn't blamed on the migration. Once any new JVM has started, it is too late for this test,
-        # because that JVM may have migrated the database.
+        # isn't blamed on the migration. Skip the test if a new JVM has already started, and so may
+        # have migrated the database.
         if self.goal.migrates and not self.progress.record.started:
             for slot in filter(
                 self._still_answers, self.plan.replaced + self.plan.slots("recheck")
@@ -314,9 +314,9 @@ class Runner:
         On each server, the draining slot is the `giver` and the active slot is the receiver. A test
         visitor's session is copied first, and must work on the receiver.
 
-        Servers with the same old and new revision (a release plus its settings) share the result of
-        a single test. Testing on all servers at once could fail, because test visitors with the
-        same login could log each other out.
+        Concurrent tests could fail, because test visitors with the same login could log each other
+        out. So the servers are tested one at a time. Servers that have the same old and new
+        revision (a release plus its settings) share one test.
         """
         earlier = Plan(self.plan.steps[: self.plan.steps.index(step)])
         receivers = {slot.server: slot for slot in self.final_slots(earlier)}
@@ -358,7 +358,7 @@ class Runner:
         first case that applies:
 
         - The step is optional: the slot keeps running.
-        - Only open requests keep the sessions from moving: the stop is forced.
+        - The sessions could move, except that they have open requests: the stop is forced.
         - This rollout is a recovery: the stop is forced.
         - Any other case raises StepError.
         """
@@ -392,12 +392,14 @@ class Runner:
     def _watch_moved_sessions(self, began: int) -> None:
         """Run the watch (error monitoring) again after sessions have moved into or out of Redis.
 
-        During the first watch, right after the cutover, these sessions were still on the old JVM.
+        The first watch, right after the cutover, didn't cover these sessions. They were still on
+        the old JVM at that time.
         """
         has_moved = self.plan.emptied and any(self.progress.record.moved_sessions.values())
         if not (self.goal.watches and has_moved):
             return
-        # The watch uses the requests from before `unwatched_since` as its baseline.
+        # Set `unwatched_since`, so that the watch uses the traffic before the rollout as its
+        # baseline.
         slots = tuple(replace(s, unwatched_since=began) for s in self.final_slots(self.plan))
         self.progress.phase_begins(f"Watch the moved sessions: {listed(slots)}")
         if problems := self.checks.watch(slots, ()):
@@ -457,9 +459,9 @@ class Runner:
     def _replan_after_refusal(self, step: Step, problems: list[Problem]) -> None:
         """Plan again after some hosts have refused to move sessions; raises StepError.
 
-        The new plan is deliberately made from the same host state as the old plan. It therefore
-        begins with the steps that are already done, and `roll_out` can continue at the same index.
-        The new plan also keeps the step that monitors errors after the cutover.
+        The hosts are deliberately not read again. The new plan therefore begins with the steps that
+        are already done, so `roll_out` can continue at the same index. The new plan also retains
+        the "watch" step, which monitors errors after the cutover.
         """
         if failures := [each for each in problems if not each.is_refusal]:
             raise StepError(step, failures)
@@ -566,7 +568,7 @@ class Runner:
 
 
 def _refusals_as_failures(step: Step, problems: list[Problem]) -> list[Problem]:
-    """Turn refusals to move sessions into Redis into failures that advise how to proceed."""
+    """If a slot has refused to move its sessions into Redis, report a failure with advice."""
     slots = {slot.server: slot for slot in step.slots}
     return [
         Problem(each.host, unfit_for_redis(slots[each.host], _with_fix_first_advice(each.reason)))
@@ -606,10 +608,11 @@ def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> b
         return f"on {slot}" not in plan.losses and goal.draining != "stop"
     if slot.loads_exported:
         # This restart moves sessions from Redis into the JVM's memory. If some sessions can't move,
-        # a deploy ("keep") fails. A rollback continues, and counts the lost sessions.
+        # a deploy fails, whereas a rollback continues and counts the lost sessions. A deploy's goal
+        # has `draining` set to "keep".
         return goal.draining == "keep"
-    # A restart in place should fail if the server can fall back to starting a second JVM. A
-    # server's `drawback` is a reason to avoid a second JVM, but doesn't rule it out.
+    # A restart in place must not end sessions if the server could start a second JVM instead. A
+    # server with a `drawback` can start a second JVM, although the planner prefers not to.
     server = next(each for each in site.servers if each.name == slot.server)
     has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)
     return has_choice and slot in plan.methods.get("in place", []) and goal.migrates != "breaking"
@@ -618,7 +621,8 @@ def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> b
 def rehearsed_slots(site: Site, plan: Plan) -> list[Slot]:
     """Return the active slots that get another release or other settings, and keep using Redis.
 
-    The new JVM must read these slots' sessions, so it is rehearsed (tested on session copies).
+    The new JVM will have to read these slots' sessions. A rehearsal tests this beforehand, on
+    copies of the sessions.
     """
     started = {slot.server: slot for slot in plan.slots("start") if slot.state == "active"}
     return [

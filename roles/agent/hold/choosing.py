@@ -42,9 +42,9 @@ def rerouted(
         if each.id == target:
             return RoutingQuery(each.id)
         if target == IN_REDIS and each.profile.in_redis and each.state != "out":
-            # Any JVM that stores its sessions in Redis can serve this request, but this JVM may be
-            # down. Set `has_failed`, although no connection has failed, so that `address_for` tests
-            # the JVM's port. If the port is closed, `address_for` chooses another JVM.
+            # Any slot that uses Redis can serve this request, so pick the first. Because that slot
+            # may be down, pretend that connecting to it has failed. `address_for` then tests the
+            # slot's port, and chooses another slot if the port is closed.
             return RoutingQuery(each.id, has_failed=True)
     return None if question.slot in (BALANCED, BY_ADDRESS) else RoutingQuery(question.slot)
 
@@ -79,9 +79,9 @@ def _visitors_backend(
 ) -> UpstreamEntry | None:
     present = [each for each in backends if each.state != "removed" or now <= each.until]
     exact = [each for each in present if each.id == slot]
-    # If no backend has this slot ID, use the backend that has taken over the slot's sessions. That
-    # backend has a prefix of the ID in its `families`. Such an outdated ID can come from an nginx
-    # worker that still uses the routes from before a reload.
+    # An nginx worker from before a reload may send the ID of a slot that no longer exists. Fall
+    # back to the backend that has taken over that slot's sessions. A backend's `families` include
+    # the ID prefixes of its predecessors.
     heirs = [each for each in present if slot.startswith(each.families)]
     return next(iter(exact + heirs), None)
 

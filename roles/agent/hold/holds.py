@@ -72,9 +72,9 @@ def _for_run(
 ) -> Hold:
     if hold is None or moment.is_alive(backend.held_by):
         return Hold(moment.now)
-    # The run has died. Keep holding requests for STOP_SECONDS, even if the port is open. The port
-    # may belong to a new JVM that the run started, but that never passed the health checks. The app
-    # server needs time to kill that JVM, and visitors must not reach it meanwhile.
+    # The run has died. Keep holding requests for STOP_SECONDS, even if the port is open. Before
+    # dying, the run may have started a new JVM that never passed the health checks. Visitors must
+    # not reach that JVM, and the app server needs time to kill it.
     if moment.now < hold.since + STOP_SECONDS:
         return hold
     return _until_started(backend, hold, moment, start_seconds)

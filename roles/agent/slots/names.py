@@ -10,8 +10,9 @@ State = Literal["empty", "active", "draining"]
 # this prefix.
 #
 # An in-memory session's ID ends with the ID of the slot that created the session. nginx routes by
-# that slot ID. When a deploy moves the session to a new slot, the session ID doesn't change. By
-# matching the family, one nginx pattern covers the sessions of a slot and of all its predecessors.
+# that slot ID. When a deploy moves the session to a new slot, the session ID doesn't change. So
+# nginx matches only the family. A single pattern then covers the sessions of a slot and of all its
+# predecessors.
 FAMILY_LENGTH = 6
 
 

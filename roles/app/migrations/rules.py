@@ -2,6 +2,9 @@
 
 Statements are classified by their first words, because sqlglot can't parse many statements that
 migrations use. sqlglot is used only where the details of a statement matter.
+
+The results go into a `Batch`, which collects the risks of all pending migrations. The batch ignores
+risks to objects that these migrations create, because the running release can't be using them.
 """
 
 import re
@@ -44,8 +47,7 @@ UNIQUE_INDEX = _pattern(rf"CREATE UNIQUE INDEX .*?\bON {TARGET} ?(?:USING \w+ ?)
 RENAME = _pattern(rf"(?:RENAME TABLES? )?(?P<name>{NAME}) TO (?P<new>{NAME})")
 TRUNCATE = _pattern(r"TRUNCATE (?:TABLE )?(?P<names>.+)")
 # Each rule is a pattern, a risk and a reason. The first matching rule applies. The pattern's `name`
-# group captures the affected object. If a pending migration has created that object, the risk is
-# ignored, because the running release can't be using the object.
+# group captures the affected object.
 RULES: tuple[tuple[str, Risk, str], ...] = (
     (rf"INSERT (?:IGNORE )?(?:INTO )?{TARGET}.*\b(?:DO|KEY) UPDATE\b", "unknown", ROWS),
     (rf"(?:REPLACE|MERGE|INSERT OR REPLACE|INSERT OVERWRITE) (?:INTO )?{TARGET}", "unknown", ROWS),
@@ -117,8 +119,8 @@ def apply_script(batch: Batch, migration: Migration) -> None:
     for statement, switch in statements_and_switches(placeholders_as_names(script), mysql):
         if migration.has_own_schema or batch.history.schema != DEFAULT_SCHEMA:
             # The current schema is not `public`, so "public.loan" and "loan" are different tables.
-            # `plain` later strips one "public." from each name, which would make the two names
-            # equal. Double the prefix to keep them distinct.
+            # `plain` later strips the prefix "public.", which would turn "public.loan" into "loan".
+            # Double the prefix, so that one copy remains.
             statement = PUBLIC.sub("public.public.", statement)
         _apply(batch, statement, mysql)
         if switch is not None:
@@ -170,10 +172,10 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
 def _identity(name: str, kind: str) -> str:
     """Return the key under which the batch tracks an object.
 
-    The batch ignores risks to newly created objects. The keys of routines and views get a prefix,
-    so that two kinds of risk are still reported. First, a statement may change an existing table
-    that has the same name as a new routine. Second, a statement may write to a new view, and so
-    change the rows of an existing table.
+    The keys of routines and views have a prefix, so that neither is mistaken for a new table. The
+    batch ignores all risks to a new table. Without the prefix, a new routine would hide changes to
+    an existing table of the same name. Writes to a new view would be ignored too, although they
+    change the rows of the underlying table.
     """
     if kind.upper() in ROUTINES:
         return f"routine {name}"
@@ -187,9 +189,9 @@ def _drop_or_empty(batch: Batch, found: re.Match[str], verb: str) -> None:
         name = plain(target["name"]) if target else "something"
         if found.groupdict().get("perhaps") and _is_absent(batch, name, kind):
             batch.cleared.add(name)
-        # Dropping an object that a pending migration has created is normally harmless. But a new
-        # routine may be an overload of an old routine, and the DROP's parameter list may select the
-        # old routine. An empty `about` makes the batch report the risk in any case.
+        # Always report the DROP of a routine that may be overloaded. A pending migration may have
+        # created one overload, so that the name counts as new. But the DROP may remove an older
+        # overload. With an empty `about`, the batch reports the risk even for a new name.
         is_overloaded = kind in ROUTINES and "(" in part and batch.history.mentions(name)
         about = "" if is_overloaded or kind in CONTAINERS else _identity(name, kind)
         batch.report("breaking", f"{'drops' if verb == 'DROP' else 'empties'} {name}", about)
@@ -215,8 +217,8 @@ def _is_absent(batch: Batch, name: str, kind: str) -> bool:
 def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
     name, kind = plain(found["name"]), found["kind"].upper()
     if kind in CONTAINERS:
-        # Don't record a schema, database or extension as new. The batch ignores risks to new names,
-        # so it would also ignore risks to an existing table with the same name.
+        # Don't record a schema, database or extension as new. An existing table may have the same
+        # name, and the batch would then ignore the risks to that table.
         return
     identity = _identity(name, kind)
     if TEMPORARY.match(found.string) and not batch.history.lacks(name):
@@ -233,7 +235,7 @@ def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
         batch.create(name, kind == "TABLE", identity)
     elif kind == "TABLE":
         batch.report("breaking", f"replaces {name}", name)
-    # CREATE OR REPLACE VIEW counts as a risk only for MySQL. PostgreSQL rejects the statement if
-    # the new view lacks a column of the old view.
+    # CREATE OR REPLACE VIEW counts as a risk only for MySQL. In PostgreSQL, the statement can't
+    # remove a column from the view.
     elif mysql or kind != "VIEW":
         batch.report("unknown", f"may replace {name}", identity)

@@ -1,7 +1,7 @@
 """Authenticates a paramiko connection with the keys, certificates and prompts that ssh would use.
 
-By itself, paramiko neither prompts for passphrases nor reads PKCS#8 keys, and pyinfra passes it
-only one key file.
+By itself, paramiko neither prompts for passphrases nor reads PKCS#8 keys. In addition, pyinfra
+gives paramiko only one key file.
 """
 
 import os
@@ -99,9 +99,9 @@ class Authentication:
         if key := inventory_key(data):
             self._named_files = [key]
             return
-        # Tell configured key files from ssh's defaults. `route.options` is the output of `ssh -G`,
-        # which lists the default files if no IdentityFile is configured. So a list that includes
-        # all of DEFAULT_KEYS is taken to mean that the user has configured no key.
+        # Find out whether the user has configured any key files. `route.options` is the output of
+        # `ssh -G`, which lists the default files if no IdentityFile is configured. So a list that
+        # includes all of DEFAULT_KEYS is taken to mean that the user has configured no key.
         lists_defaults = set(DEFAULT_KEYS) <= set(route.options.get("identityfile", ()))
         files = route.paths("identityfile")
         self._named_files = [] if lists_defaults else files
@@ -146,9 +146,8 @@ class Authentication:
         # responds with its list of methods.
         yield "password", iter([partial(transport.auth_none, user)])
         if password := self._data["ssh_password"]:
-            # Both methods share one iterator, so only one attempt is made with the configured
-            # password. `auth_password` works for both, because it falls back to
-            # keyboard-interactive.
+            # Try the configured password only once, by giving "password" and "keyboard-interactive"
+            # the same iterator. paramiko's `auth_password` handles either login method.
             once = iter([partial(transport.auth_password, user, password)])
             yield from (("password", once), ("keyboard-interactive", once))
         yield "publickey", offers(self._unlocked_keys())
@@ -166,8 +165,8 @@ class Authentication:
     def _first_keys(self, agent_keys: Sequence[PKey]) -> Iterator[PKey]:
         """Yield the keys to try before any password, starting with the configured keys.
 
-        By default, sshd disconnects after six rejected keys. If an ssh-agent's other keys came
-        first, they could use up all six attempts.
+        By default, sshd disconnects after six rejected keys. If unrelated keys from the ssh-agent
+        came first, they could use up all six attempts.
         """
         yield from self._unencrypted_keys(self._named_files)
         named = {_fingerprint(file) for file in self._named_files if agent_keys}

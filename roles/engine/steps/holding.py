@@ -105,12 +105,12 @@ class HeldLocks:
             return
         self._released = True
         entry = self._entry(failure) if failure or _changed(state) else ""
-        # Delete the marker file `moved` if this run's rollout (the update of the app servers) has
-        # ended. A rollout creates that file on each server that it updates. After an interruption,
-        # the files tell the next run which servers were already updated.
+        # A rollout (the update of the app servers) creates the marker file `moved` on each server
+        # that it updates. If the rollout is interrupted, these files tell the next run which
+        # servers were already updated.
         #
-        # The rollout has ended if it succeeded, or if it recorded a failure in `run.failure`. After
-        # any other failure, keep the files, because the next run may still need them.
+        # So delete the files only if the rollout has reached its end. In that case, the rollout has
+        # either succeeded or recorded its failure in `run.failure`.
         rollout_ended = failure is None or self.run.failure is not None
         ended = self.run.paths.moved if rollout_ended and self.run.command.changes_revision else ""
         self._release_all(entry, ended)
@@ -121,8 +121,8 @@ class HeldLocks:
     def give_up(self) -> None:
         """Release the locks after an interruption such as Ctrl-C.
 
-        A host recovers from an interrupted JVM restart by itself, but not while it is locked. If
-        the lock weren't released, that recovery would have to wait for the lock to expire.
+        After an interrupted JVM restart, a host recovers by itself only once its deploy lock is
+        free. Releasing the lock lets the recovery start without waiting for the lock to expire.
 
         The marker files named `moved` are kept. They tell the next run which servers were updated.
         """
@@ -181,9 +181,9 @@ def under_own_lock(
     This is for commands without a `LockedRun`, such as `retire`. If another run holds the lock,
     `work` is not called.
 
-    The deploy lock isn't renewed, so it may expire during `work`, and another run may take it. The
-    two runs still can't change the host at the same time. A script that changes a host also holds a
-    separate flock, for which the other run's scripts wait.
+    The deploy lock isn't renewed, so it may expire during `work`, and another run may take it. Even
+    then, two scripts can't change the host at the same time. Each script that changes a host first
+    takes a separate lock with flock.
     """
     lock = new_lock(f"{what} of {paths.app_name}")
     taken = lock_script(

@@ -89,8 +89,8 @@ def wait_until_free(run: LockedRun, waiting: LockTimeout) -> None:
 class LockAcquirer:
     """Takes a run's deploy locks, always starting with the first host in `run.members`.
 
-    If several runs start at once, only the run that locks the first host goes on to the other
-    hosts. Otherwise each run could lock some of the hosts, and the runs would block each other.
+    Concurrent runs would block each other if each of them locked some of the hosts. So a run must
+    hold the first host's lock before it locks any other host.
     """
 
     def __init__(
@@ -109,9 +109,9 @@ class LockAcquirer:
         """
         first = self.run.members[0]
         if self._first is None:
-            # Whichever host's step gets here first starts a greenlet that locks the first host.
-            # Leaving this to the first host's own step could deadlock. The other hosts' steps could
-            # fill pyinfra's pool while they wait, and the first host's step would never start.
+            # Lock the first host now, whichever host this call is for. Waiting for pyinfra to call
+            # `take` for the first host could deadlock. The waiting calls could fill pyinfra's pool,
+            # so that the call for the first host would never start.
             self._first = spawn(self._take, first)
         result = self._first.get()
         if member == first:

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Connects to all `endpoints` (ADDRESS/PORT) in parallel, and prints `open`, `refused` or `blocked` for each. `refused`
-# means that nothing listens on the port yet, but that no firewall has dropped the packets.
+# means that the packets have passed the firewalls, but nothing listens on the port yet.
 for endpoint in $endpoints; do
     case "$(LC_ALL=C timeout 5 bash -c "exec 3<>/dev/tcp/$endpoint && echo connected" 2>&1)" in
     *connected) echo "open $endpoint" ;;

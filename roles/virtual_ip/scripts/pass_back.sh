@@ -1,9 +1,9 @@
 # shellcheck shell=sh
 # Keeps existing connections alive while the virtual address moves to another load balancer.
 #
-# Runs on each load balancer that may take over the address. For a limited time (`seconds`), an nftables rule forwards
-# the packets of existing connections to the previous holder of the address. A packet is forwarded if it has no SYN flag
-# and matches only a listening socket on this host. Without the rule, this host would reset the connection.
+# Runs on each load balancer that may take over the address. The new holder of the address doesn't know the existing
+# connections, and would reset them. So for a limited time (`seconds`), an nftables rule forwards their packets to the
+# previous holder. The rule selects the packets that have no SYN flag and match only a listening socket on this host.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

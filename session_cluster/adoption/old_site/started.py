@@ -81,7 +81,7 @@ def read_launch_configuration(process: Process) -> LaunchConfiguration:
     for each in process.java_command.arguments:
         name, _, value = each.removeprefix("--").partition("=")
         if each.startswith("--"):
-            # Spring makes a list of an argument that is repeated.
+            # If an argument is repeated, Spring joins its values with commas.
             arguments[name] = f"{arguments[name]},{value}" if name in arguments else value
     return LaunchConfiguration(variables, list(process.java_command.options), arguments)
 

@@ -1,4 +1,4 @@
-"""Pure functions that divide the sessions among the app servers when they move out of Redis.
+"""Pure functions that assign an app server to each session that moves out of Redis.
 
 A session that moves into memory keeps its ID and its cookie, and neither names a server. So nginx
 routes by the first character of the ID, the prefix (roles/lb/routes.py). Each server's slot (JVM
@@ -17,10 +17,10 @@ TOMCAT_ID = r"[0-9A-F]{16,}\.[0-9a-f]{8,10}"
 # Matches random (version 4) UUIDs. On a site with several servers, the sessions don't move out of
 # Redis if any session has another kind of UUID as its ID.
 #
-# Such a UUID may come from kit version 0.4.0. When that version moved a session into Redis, it
-# derived a UUID from Tomcat's session ID. The visitor's cookie may still hold the Tomcat ID. The
-# move would choose a server by the UUID, while nginx would route by the cookie, possibly to a
-# different server.
+# A non-random UUID may come from kit version 0.4.0, which derived a UUID from Tomcat's session ID
+# when it moved a session into Redis. The visitor's cookie may still hold the Tomcat ID. The kit
+# would then choose the session's server by the UUID, while nginx would route by the Tomcat ID. So
+# the visitor could reach a server that doesn't have the session.
 #
 # The check misses one in 64 derived UUIDs, which match this pattern by chance.
 RANDOM_UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
@@ -54,7 +54,7 @@ def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
 
 
 def reason_against_routing(session_ids: Collection[str], servers: int) -> str:
-    """Return why some of these IDs would not lead to their sessions after the move, or else ""."""
+    """Return why nginx couldn't route some of these sessions after the move, or else ""."""
     uuid = RANDOM_UUID if servers > 1 else PLAIN_UUID
     if all(re.fullmatch(f"{uuid}|{TOMCAT_ID}", each) for each in session_ids):
         return ""

@@ -22,7 +22,7 @@ class Routes:
     """The slots and nginx's backends, kept up to date without reading the hosts again."""
 
     run: Run
-    # The load balancers that test visitors use.
+    # The load balancers through which the test visitors send their requests.
     lbs: Sequence[Member] = ()
     has_cut_over: bool = False
     _slots: dict[str, Slot] = field(default_factory=dict)
@@ -95,7 +95,8 @@ class Routes:
             return [each for each in running if each.profile.in_redis or each.prefixes]
         # An in-memory session is normally still on its original server. However, a change to the
         # profile `clustered` moves the session into Redis, and a rollback can then move it to any
-        # server. So include the slots that import sessions from Redis, which have `prefixes` set.
+        # server. So include the slots with `prefixes`, because those slots import sessions from
+        # Redis.
         return [each for each in running if each.server == slot.server or each.prefixes]
 
     def known_process(self, slot: Slot) -> int:
@@ -110,15 +111,15 @@ class Routes:
         return Visits(self.run, self._server(slot), slot.port, revision=slot.revision)
 
     def for_new_visitors(self, slot: Slot) -> Visits:
-        """Return `Visits` that create sessions in a slot's store, through nginx where possible."""
+        """Return a client that creates sessions in the store of `slot`, via nginx if possible."""
         if slot.profile.in_redis and not self.servers_in_round_robin:
-            # nginx sends no new visitor to a draining slot that uses Redis.
+            # Bypass nginx, which currently sends no new visitors to any slot that uses Redis.
             return self.direct(slot)
         slot_id = slot.id if slot.profile.pins_visitors else ""
         return VisitsThroughNginx(self.run, self.lbs[0], self._server(slot), slot.revision, slot_id)
 
     def for_returning_visitors(self, slot: Slot) -> list[Visits]:
-        """Return `Visits` for each load balancer. nginx routes them by the visitor's cookies."""
+        """Return a client for each load balancer. nginx routes the requests by their cookies."""
         return [VisitsThroughNginx(self.run, lb, self._server(slot)) for lb in self.lbs]
 
     def _server(self, slot: Slot) -> Member:

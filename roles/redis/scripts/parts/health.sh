@@ -4,8 +4,8 @@
 
 # Prints a symptom line if Redis has evicted keys recently. Redis counts evictions, but doesn't record when they
 # happened. So each health check saves the count in a file, and compares it with the count of the previous check. Once
-# the count has grown, every check in the next five minutes prints the symptom. Raising maxmemory ends that period
-# early.
+# the count has grown, every check in the next five minutes prints the symptom. The symptom is cleared sooner if
+# maxmemory is raised.
 print_evictions() {
     sample=$redis_evictions_file.$$
     query_redis_with_password "$redis_admin_password_file" info | tr -d '\r' | awk -F: -v now="$(date +%s)" \
@@ -22,8 +22,8 @@ print_evictions() {
             # A restart and CONFIG RESETSTAT reset the count.
             if (last_process != info["run_id"] || count < last_count) { last_count = 0; last_time = now - uptime }
             added = count - last_count
-            # The first check has no saved count, so it cannot tell when the evictions happened. Assume that they are
-            # old, and ignore them, if Redis has free memory and has been running for more than a day.
+            # The first check has no saved count, so it cannot tell when the evictions happened. If Redis has free
+            # memory and has been running for more than a day, assume that the evictions are old, and ignore them.
             if (previous == "" && !is_full && uptime > 86400) added = 0
             is_raised = previous != "" && limit > last_limit
             if (is_raised && !is_full) added = 0

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# For each role in `roles`, restarts the services that still use files that an update has replaced, and starts the
-# enabled services that are stopped.
+# Restarts the outdated services of each role in `roles`. A service is outdated if it still uses a file that an update
+# has replaced. The script also starts any of these roles' services that are enabled but stopped.
 . engine/scripts/parts/common.sh
 . commands/patch/scripts/parts/restarts.sh
 

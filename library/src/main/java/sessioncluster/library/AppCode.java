@@ -23,7 +23,7 @@ final class AppCode {
         return type.getClassLoader() == null || type.getClassLoader() == ClassLoader.getPlatformClassLoader();
     }
 
-    /** Registers the class that has called Spring Boot as a main class of the app. */
+    /** Finds the class that has called Spring Boot, and adds that class to `mainClasses`. */
     void addCaller() {
         StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
                 .walk(frames -> frames.map(StackWalker.StackFrame::getDeclaringClass)

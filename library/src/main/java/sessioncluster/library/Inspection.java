@@ -13,7 +13,7 @@ import org.apache.catalina.Manager;
 import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardSession;
 
-/** Estimates how many sessions would be lost or altered by a move to another JVM, by serializing a sample. */
+/** Serializes a sample of the sessions, to estimate how many would be lost or altered by a move to another JVM. */
 final class Inspection {
 
     static final Duration LONGEST = Duration.ofSeconds(2);

@@ -104,9 +104,9 @@ final class RedisSessions {
     }
 
     /**
-     * Deletes the `expires` key that the indexed repository keeps for each session. The key is renamed first, so that
-     * no repository notices the deletion. Otherwise Redis would notify the repository on every server, and each
-     * repository would log the session's ID. That ID must stay secret, because the session remains valid in memory.
+     * Deletes the `expires` key that the indexed repository keeps for each session. After a plain deletion, Redis would
+     * notify the repository on every server, and each repository would log the session's ID. The ID must remain secret,
+     * because the session is still valid in memory. So the key is first given a name that the repositories ignore.
      */
     private void deleteExpiresKey(String id) {
         Object redis = Types.call(repository, "getSessionRedisOperations");

@@ -13,8 +13,8 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * This JVM's instance of a session that two JVMs share through a file. A replica remembers the session's state at the
- * last read or write of that file, in order to detect changes. It compares checksums, because apps modify attributes
- * without calling setAttribute.
+ * last read or write of that file, in order to detect changes. Changes are detected by checksum, because apps modify
+ * attributes without calling setAttribute.
  */
 final class Replica {
 
@@ -120,8 +120,8 @@ final class Replica {
     }
 
     /**
-     * Advances the session's last access time to `time`. The fields are set by reflection, because Tomcat's only setter
-     * for them also changes the creation time.
+     * Advances the session's last access time to `time`. The fields are set by reflection, because the only Tomcat
+     * method that sets the access time to a given value also changes the creation time.
      */
     void noteAccess(long time) {
         if (time > session.getThisAccessedTimeInternal()) {

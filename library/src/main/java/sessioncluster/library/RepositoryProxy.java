@@ -11,10 +11,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Wraps the Redis repository in Spring Session's filter, so that the filter gets each session in a SessionProxy.
+ * A proxy between Spring Session's filter and the Redis repository. It wraps each session in a SessionProxy.
  *
- * <p>This proxy also keeps probes (one-off test requests from the kit) from creating sessions in Redis. The kit may be
- * counting the sessions in Redis during a probe. It could mistake the probe's session for a visitor's, even if that
+ * <p>This proxy also prevents probes (one-off test requests from the kit) from creating sessions in Redis. The kit may
+ * be counting the sessions in Redis during a probe. The count could then include the probe's session, even if that
  * session were deleted right afterwards. If a probe uses an existing session, that session is read and saved as usual.
  */
 final class RepositoryProxy implements InvocationHandler {
@@ -37,7 +37,7 @@ final class RepositoryProxy implements InvocationHandler {
     // session_cluster/commands/check/probe/Store.java reads it by reflection.
     private final AttributeSerializer serializer;
     private final ThreadLocal<WeakReference<Object>> lastSaved = ThreadLocal.withInitial(() -> new WeakReference<>(null));
-    // The class of a probe's session. The Redis repositories use other classes, so this class identifies a probe.
+    // The class of a probe's session. The Redis repositories use other classes, so only a probe has a MapSession.
     private final Class<?> inMemory = ClassUtils.resolveClassName(SPRING + "MapSession", getClass().getClassLoader());
     private final Method create = Types.method(SPRING + "SessionRepository", "createSession");
     private final Method save = Types.method(SPRING + "SessionRepository", "save");
@@ -52,7 +52,7 @@ final class RepositoryProxy implements InvocationHandler {
         serializer = hasDefaultMode && !properties.savesOnlyOnSet() ? new AttributeSerializer(target) : null;
     }
 
-    /** Wraps the repository in Spring Session's filter. The app's bean is not replaced. */
+    /** Makes Spring Session's filter use a RepositoryProxy. The app's repository bean is not replaced. */
     static void addTo(Object filter, AppProperties properties, IdPrefixes prefixes) {
         DirectFieldAccessor fields = new DirectFieldAccessor(filter);
         Object bean = fields.getPropertyValue(FIELD);
@@ -119,8 +119,8 @@ final class RepositoryProxy implements InvocationHandler {
 
     /**
      * Wraps the session in a SessionProxy if the caller is Spring Session's filter. The app can also call this
-     * RepositoryProxy, through a request attribute. The app gets the plain session, because it may pass the session on
-     * to the repository bean, which would reject a SessionProxy.
+     * RepositoryProxy, through a request attribute. The app gets the plain session, because the app may pass the
+     * session on to the repository bean. That bean would reject a SessionProxy.
      */
     private Object wrapped(Object session) {
         return session != null && isCalledByFilter(anyMethod -> true) ? SessionProxy.around(session, serializer, prefixes) : session;
@@ -133,8 +133,8 @@ final class RepositoryProxy implements InvocationHandler {
 
     private void save(Object session) {
         if (inMemory.isInstance(session)) {
-            // A probe's session is not saved. This deletion only serves to contact Redis, so that the probe fails like
-            // a visitor's request if Redis is unreachable.
+            // A probe's session is not saved. But the probe must fail if Redis is unreachable, as a visitor's request
+            // would. So contact Redis by deleting the session, which Redis doesn't have.
             ReflectionUtils.invokeMethod(delete, repository, Types.call(session, "getId"));
             return;
         }

@@ -20,7 +20,8 @@ import org.apache.catalina.util.SessionConfig;
 
 /**
  * Implements the phases of one handover, which moves in-memory sessions between the server's two JVMs. The JVMs
- * exchange the sessions as files in a shared folder. Each session has a lock between the JVMs, called its turn.
+ * exchange the sessions as files in a shared folder. Each session has a lock, called its turn, which only one JVM can
+ * hold at a time.
  *
  * <p>This class works on all sessions in the background. SharedSessions handles single sessions and their turns.
  */
@@ -119,7 +120,7 @@ final class Sharing {
     }
 
     /**
-     * Reports the real visitors' sessions whose turn this JVM holds, and which the other JVM therefore can't serve yet.
+     * Reports the sessions that the other JVM can't serve yet, because this JVM holds their turn. Omits test sessions.
      * The report has the line "staying COUNT", followed by "stays REASON" if one of the sessions can't move.
      */
     String reportSessionsHeld() throws IOException {
@@ -171,8 +172,8 @@ final class Sharing {
     }
 
     /**
-     * Writes pending changes at shutdown, and removes the shared sessions from Tomcat. They continue in the other JVM,
-     * so this JVM must neither expire them nor save them for its next start.
+     * Writes pending changes at shutdown, and removes the shared sessions from Tomcat. The sessions continue in the
+     * other JVM, so this JVM must neither expire them nor save them for its next start.
      */
     void leave() {
         slot.requests.endFinished();
@@ -234,9 +235,8 @@ final class Sharing {
     }
 
     /**
-     * Returns the map's values, except the values for kept test sessions. A kept test session belongs to one of the
-     * kit's scripted visitors, but is moved like a real session. A problem with such a session must never make the
-     * handover fail.
+     * Returns the map's values, omitting those of "kept" test sessions. These sessions belong to the kit's scripted
+     * visitors, but are moved like real sessions. They are omitted so that they can't make the handover fail.
      */
     private <T> Stream<T> withoutKeptTests(Map<String, T> byId) {
         return byId.entrySet().stream().filter(each -> !folder.isKeptTest(each.getKey())).map(Map.Entry::getValue);
@@ -259,8 +259,8 @@ final class Sharing {
     }
 
     /**
-     * Expires the session if it has timed out. This JVM holds the session's turn meanwhile. Otherwise both JVMs could
-     * expire the session, and the app's session listeners would be called twice.
+     * Expires the session if it has timed out. If both JVMs expired the session, the app's session listeners would be
+     * called twice. To prevent that, this method first takes the session's turn.
      */
     private void endIfTimedOut(String id) throws IOException {
         Session session = manager.findSession(id);

@@ -19,8 +19,8 @@ import org.apache.catalina.session.StandardManager;
  * Redis.
  *
  * <p>The kit controls the swap by writing an order, a file that names the current phase (see MoveOrder). This class
- * polls that file. It lets MoveGiver move sessions into Redis, and RedisImport move sessions out of Redis. If a
- * request's session is in Redis, this class forwards the request to the other slot.
+ * polls that file. It calls MoveGiver to move sessions into Redis, and RedisImport to move them out. If a request's
+ * session is in Redis, this class forwards the request to the other slot.
  */
 final class Swap {
     private final StandardManager manager;
@@ -108,9 +108,9 @@ final class Swap {
     }
 
     private Place placeOfSession(OpenRequests.Open open, MoveOrder current) throws IOException {
-        // sessionInDoubt() returns the session whose save Redis has not confirmed yet. Call it before findSession().
-        // With the calls reversed, findSession() could return a session that is being saved. MoveGiver could then
-        // finish the save and clear sessionInDoubt. This method would return HERE for a session that is now in Redis.
+        // sessionInDoubt() returns the session that is being saved to Redis, until Redis confirms the save. It must be
+        // called before findSession(). In the opposite order, a save could finish between the two calls. The session
+        // would then appear to be in memory and not in doubt, although it has moved into Redis.
         Session doubtful = giver.sessionInDoubt();
         Session inMemory = manager.findSession(open.requestedId);
         if (inMemory != null) {
@@ -135,8 +135,8 @@ final class Swap {
 
     /**
      * Returns whether the request has a cookie whose session may be in Redis. Such a request is refused while Redis is
-     * down. Session IDs that this slot has issued are ignored. Otherwise a visitor whose in-memory session has expired
-     * would be refused too, and couldn't log in again.
+     * down. Session IDs that this slot has issued don't count. A visitor whose in-memory session has expired can
+     * therefore log in again, even while Redis is down.
      */
     private boolean mayHaveSessionInRedis(Request request, MoveOrder current) {
         String ownSuffix = "." + slot.ownId();
