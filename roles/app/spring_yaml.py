@@ -47,22 +47,22 @@ class _Builder:
         while isinstance(event := next(self._events), yaml.NodeEvent):
             yield event
 
-    def _value(self, event: yaml.NodeEvent, depth: int, name: int) -> Any:
+    def _value(self, event: yaml.NodeEvent, depth: int, key_length: int) -> Any:
         """Build the value that starts at `event`.
 
-        `name` is the total length of the keys that lead to the value. That length counts towards
-        the size limit.
+        `key_length` is the total length of the keys that lead to the value. That length counts
+        towards the size limit.
         """
         check_depth(depth)
         if isinstance(event, yaml.AliasEvent):
             if event.anchor not in self._anchors:
                 raise ValueError(event.anchor)
-            self._allowance.measure(self._anchors[event.anchor], depth, name)
+            self._allowance.measure(self._anchors[event.anchor], depth, key_length)
             return self._anchors[event.anchor]
         if isinstance(event, yaml.ScalarEvent):
-            self._allowance.spend(1, name + len(event.value))
+            self._allowance.spend(1, key_length + len(event.value))
             return self._scalar(event)
-        self._allowance.spend(1, name)
+        self._allowance.spend(1, key_length)
         # Reject a value that contains an alias to itself, such as `&a [*a]`. While the value is
         # being built, its anchor points to an endlessly nested list. An alias inside the value
         # resolves to that list, and measuring the list raises LimitError at the depth limit.
@@ -70,9 +70,9 @@ class _Builder:
         endless.append(endless)
         value: Any
         if isinstance(event, yaml.SequenceStartEvent):
-            value = [self._value(each, depth + 1, name) for each in self._children()]
+            value = [self._value(each, depth + 1, key_length) for each in self._children()]
         else:
-            value = self._mapping(depth + 1, name)
+            value = self._mapping(depth + 1, key_length)
         self._anchors[event.anchor] = value
         return value
 
@@ -81,15 +81,15 @@ class _Builder:
         value = self._anchors[event.anchor] = None if is_null else event.value
         return value
 
-    def _mapping(self, depth: int, name: int) -> dict[str, Any]:
+    def _mapping(self, depth: int, key_length: int) -> dict[str, Any]:
         merged: dict[str, Any] = {}
         own = {}
         for event in self._children():
             if isinstance(event, yaml.ScalarEvent):
                 key = str(self._scalar(event))
             else:
-                key = str(self._value(event, depth, name))
-            value = self._value(next(self._children()), depth, name + len(key))
+                key = str(self._value(event, depth, key_length))
+            value = self._value(next(self._children()), depth, key_length + len(key))
             if key != MERGE:
                 own[key] = value
                 continue

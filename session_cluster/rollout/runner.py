@@ -253,9 +253,9 @@ class Runner:
     def _check(self, step: Step) -> list[Problem]:
         blue_green = [s for s in self.plan.methods.get("blue-green", []) if s in step.slots]
         unreached = spawn(self.lbs.unreached, blue_green)
-        older = rehearsed_slots(self.site, self.plan) if self.rehearses else []
-        rehearses = bool(older) and step.slots[0].state == "active"
-        old = next(filter(self._still_answers, older), None)
+        rehearsed = rehearsed_slots(self.site, self.plan) if self.rehearses else []
+        rehearses = bool(rehearsed) and step.slots[0].state == "active"
+        old = next(filter(self._still_answers, rehearsed), None)
         problems = self.checks.check(step.slots, keys_of(self.plan.held), rehearses, old)
         return problems or unreached.get() or self._check_shared_session(step)
 
@@ -364,7 +364,7 @@ class Runner:
         """
         problems = self._act(Actions.stop, step.slots, self._declining(step))
         declined = {each.host: each for each in problems if each.is_refusal}
-        needed = []
+        must_stop = []
         for slot in step.slots:
             if not (problem := declined.get(slot.server)):
                 continue
@@ -376,11 +376,11 @@ class Runner:
                 )
             elif reason == HAVE_OPEN_REQUESTS or self.is_recovery:
                 logger.warning(f"    {slot} is needed, so {count} visitors wait for its stop.")
-                needed.append(slot)
+                must_stop.append(slot)
             else:
                 raise _would_end_sessions(step, problem, self.site)
         others = [each for each in problems if not each.is_refusal]
-        return others or self._act(Actions.stop, needed)
+        return others or self._act(Actions.stop, must_stop)
 
     def _check_sessions(self, check: Callable[[Step], None], step: Step) -> None:
         try:
@@ -451,9 +451,9 @@ class Runner:
         self._continue_with(self._make_plan())
 
     def _continue_with(self, plan: Plan) -> None:
-        known, self.plan = self.plan.losses, plan
+        announced_losses, self.plan = self.plan.losses, plan
         self.checks.returning.follow(self.site, plan)
-        for where in self.plan.losses.keys() - known.keys():
+        for where in self.plan.losses.keys() - announced_losses.keys():
             logger.warning(f"    Sessions that end {where}: {self.plan.losses[where] or 'all'}.")
 
     def _replan_after_refusal(self, step: Step, problems: list[Problem]) -> None:

@@ -140,7 +140,7 @@ class Authentication:
                 for each in (*self._certified(key), key):
                     yield partial(transport.auth_publickey, user, each)
 
-        yield "publickey", offers(self._first_keys(agent_keys))
+        yield "publickey", offers(self._keys_before_password(agent_keys))
         # Find out which login methods the server accepts, so that the user isn't prompted in vain.
         # `auth_none` tries to log in without credentials. A server that rejects this attempt
         # responds with its list of methods.
@@ -162,7 +162,7 @@ class Authentication:
             return ""
         return os.environ.get(path, "") if path == "SSH_AUTH_SOCK" else path
 
-    def _first_keys(self, agent_keys: Sequence[PKey]) -> Iterator[PKey]:
+    def _keys_before_password(self, agent_keys: Sequence[PKey]) -> Iterator[PKey]:
         """Yield the keys to try before any password, starting with the configured keys.
 
         By default, sshd disconnects after six rejected keys. If unrelated keys from the ssh-agent
