@@ -29,8 +29,8 @@ OPTIONS = """
 `session-cluster pyinfra --help` lists pyinfra's other options, which work too."""
 CHECK = "\n--check            one line, and an exit code for monitoring"
 # pytest's options for `verify`. -W hides Python warnings, which only concern the kit's developers.
-# -c selects the kit's configuration. Otherwise pytest searches for a configuration near the tests,
-# and may find another project's file if the user adds a folder of checks.
+# -c selects the kit's pytest configuration. Without -c, pytest could pick up another project's
+# configuration when the user passes a folder of extra tests.
 PYTEST_OPTIONS = ("-q", "-W", "ignore", "-c", str(KIT / "pyproject.toml"))
 Run = Callable[[Sequence[str]], None]
 

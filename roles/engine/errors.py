@@ -13,7 +13,7 @@ class RefusedError(PyinfraError):
 
     @property
     def __traceback__(self) -> TracebackType | None:
-        """Hide the traceback, or pyinfra would print a file and line as if this were a bug."""
+        """Hide the traceback, so that pyinfra doesn't print a file and line as for a bug."""
         return None
 
     @__traceback__.setter

@@ -1,8 +1,10 @@
 """Runs the agent's read-only queries on the control machine, for a host that lacks Python.
 
-The agent is the kit's Python code that normally runs on the hosts. A host may lack Python because
-previous kit versions didn't install it. The `status` command and the planning stage of a deploy
-need to query such a host, but must not install anything. So the query's code runs locally, and
+The agent is the kit's Python code that normally runs on the hosts. A query is an agent function
+that prints facts about a host.
+
+Previous kit versions didn't install Python on the hosts. The `status` command and the planning
+stage of a deploy need the facts, but must not install anything. So the query runs locally, and
 makes one SSH round trip for each file that it reads and each command that it executes.
 """
 

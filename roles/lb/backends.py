@@ -13,11 +13,11 @@ ID_LENGTH = 10
 # The state of an app that was started by hand before the kit took over the site. Such a backend
 # gets only the visitors whose sessions it has.
 ADOPTED = "adopted"
-# Precedes `Backend.prefixes` in a serialized Backend. The line's first word combines the fields
-# `id`, `families` and `prefixes`, as in 3fa85f6457+9b1c2d+@0123.
+# Precedes `Backend.prefixes` in a serialized Backend. For example, 3fa85f6457+9b1c2d+@0123 combines
+# the fields `id` (3fa85f6457), `families` (9b1c2d) and `prefixes` (0123).
 #
-# The hold service (see Backend) splits that word at "+", and so misreads "@0123" as another family
-# (the start of a slot ID). This is harmless, because no slot ID starts with "@".
+# The hold service (see Backend) splits this text at "+", and so misreads "@0123" as an entry of
+# `families`. That entry has no effect, because no slot ID starts with "@".
 PREFIXES_SEPARATOR = "+@"
 
 
@@ -46,9 +46,9 @@ class Backend:
     until: int = 0
     # The ID of the run (execution of a command) that is restarting the slot; "" if there is none.
     held_by: str = ""
-    # Identifies the earlier slots whose sessions this slot has taken over. Each entry (a family) is
-    # the first six characters of such a slot's ID. If the slot ID in a visitor's cookie starts with
-    # an entry, nginx routes the visitor to this slot.
+    # The earlier slots whose sessions this slot has taken over. Each entry (a family) is the first
+    # six characters of an earlier slot's ID. If the slot ID in a visitor's cookie starts with an
+    # entry, nginx routes the visitor to this slot.
     families: tuple[str, ...] = ()
     # When sessions move from Redis into memory, this slot gets the sessions whose IDs begin with
     # one of these characters.

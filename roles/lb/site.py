@@ -23,8 +23,8 @@ from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 RETRY_AFTER_SECONDS = 60
 ERROR_PAGES = (413, 429, 502, 503)
 # How long nginx's old workers get to finish open requests after a reload, as a multiple of the
-# setting drain_timeout. The limit applies to all requests, not only to those for the app server
-# that is being drained. A factor of 1 would therefore abort long uploads to the other app servers.
+# setting drain_timeout. When the time is up, the old workers abort all their requests. With a
+# factor of 1, draining one app server would therefore abort long uploads to the other app servers.
 WORKER_SHUTDOWN_FACTOR = 10
 # How long a WebSocket may be idle.
 STREAM_SECONDS = 3600
@@ -75,9 +75,9 @@ def error_page(status: int, own: Mapping[PageStatus, str]) -> str:
     try:
         return content.decode("utf-8")
     except UnicodeDecodeError:
-        # The page isn't UTF-8, so convert it to ASCII with HTML character references. The kit
-        # writes all files as UTF-8, but the page's <meta> tag may still declare the original
-        # charset. ASCII displays correctly whichever of the two charsets the browser uses.
+        # The page isn't UTF-8, and its <meta> tag may declare its charset. The kit writes all files
+        # as UTF-8, so a browser that follows the tag would garble the text. Convert the page to
+        # ASCII with HTML character references, which is correct in either charset.
         return decoded(content).encode("ascii", "xmlcharrefreplace").decode("ascii")
 
 
@@ -85,8 +85,8 @@ def error_page(status: int, own: Mapping[PageStatus, str]) -> str:
 class SiteState:
     """The inputs of the site's templates that don't come straight from the settings.
 
-    `actuators` are Actuator's paths, which nginx blocks. `static` is the version of the static
-    files (the setting static_folder) to serve.
+    `actuators` are Actuator's URL paths, which nginx blocks. `static` selects the version of the
+    static files that nginx serves (see the setting static_folder).
 
     `certificate_sum` and `ticket_sum` are the checksums of the certificate and the TLS ticket key.
     Both are written into the site's file. A new certificate or key thus changes that file, which
@@ -126,9 +126,9 @@ def _own_site(settings: LbSettings, nginx: HostNginx) -> OwnSite | None:
 def _inner_values(own: OwnSite) -> dict[str, object]:
     """Return the extra template variables for a site with the operator's nginx file (nginx_site).
 
-    On such a site, the operator's server blocks proxy requests to an inner server block that the
-    kit renders. The inner block needs limits at least as high as those in the operator's file.
-    Otherwise it would reject requests that the operator allows.
+    The operator's server blocks proxy requests to an inner server block that the kit renders. The
+    inner block must accept every request that the operator allows. Its limits are therefore at
+    least as high as the limits in the operator's file.
     """
     count, size_kb = own.header_buffers
     return {
@@ -208,11 +208,11 @@ def _host_pattern(names: Collection[str]) -> str:
 
 
 def _actuator_pattern(actuators: Collection[str], public: Collection[str]) -> str:
-    """Return a regular expression for the paths to block: Actuator's paths and all below them.
+    """Return a regular expression that matches Actuator's URL paths and their subpaths.
 
-    The expression also matches variants that the app treats as the same path, such as //actuator
-    and /actuator;x. It doesn't match longer names, such as /actuators. An endpoint listed in
-    `public` is allowed under its exact path, but the variants of that path remain blocked.
+    nginx blocks the matching requests. The expression also matches variants that the app treats as
+    the same path, such as //actuator and /actuator;x. It doesn't match longer names, such as
+    /actuators. An endpoint listed in `public` is allowed, but only under its exact path.
     """
     parameters = "(;[^/]*)?"
     slash = f"{parameters}(/{parameters})+"

@@ -27,8 +27,8 @@ TEMPLATES = (
 )
 # The suffix of upstreams without keepalive connections.
 NO_KEEPALIVE_SUFFIX = "-once"
-# The suffix of the upstream through which the operator's server blocks (the setting nginx_site)
-# proxy to the kit's server block.
+# The suffix of the upstream that points to the kit's server block. If the operator supplies server
+# blocks (the setting nginx_site), those blocks proxy to this upstream.
 INNER = "-inner"
 # Appended to INNER for the variant of that upstream with keepalive connections.
 KEEPALIVE_SUFFIX = "-kept"
@@ -61,11 +61,13 @@ def variable_name(settings: LbSettings) -> str:
 
 
 def _oldest(backends: Sequence[Backend], server: Backend) -> Backend:
-    """Return the oldest slot with in-memory sessions on the host of `server`, or else `server`.
+    """Return the oldest slot that has in-memory sessions and is on the same host as `server`.
 
-    A session ID normally contains the ID of its slot, by which nginx routes the request. For a
-    session ID without a slot ID, nginx picks a host by the client's address. nginx then uses that
-    host's oldest slot, which is the most likely to have the session.
+    If there is no such slot, return `server`.
+
+    nginx normally routes a request by the slot ID inside the session ID. If the session ID has no
+    slot ID, nginx picks a host by the client's address. nginx then uses that host's oldest slot,
+    which is the most likely to have the session.
     """
     slots = [each for each in backends if each.host == server.host and each.profile.pins_visitors]
     own = [each for each in slots if each == server or each.state == "draining"]
@@ -77,9 +79,9 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     adopted = [each for each in backends if each.state == ADOPTED]
     with_assets = [e for e in backends if e.state not in ("out", "removed") and not e.held_by]
     cookies = SessionCookies(backends, app.cookies, settings.session_cookie)
-    # `first` determines where new visitors go. It is preferably a server in rotation, and new
-    # visitors are then load-balanced. The second choice is a restarting server (`held_by` is set),
-    # and the requests of new visitors then wait for that server.
+    # Decide where new visitors go. If any server is in rotation, they are load-balanced. If no
+    # server is in rotation but a server is restarting (`held_by` is set), they wait for that
+    # server.
     first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
     in_memory = [each for each in backends if each.profile.pins_visitors and each.state != STANDBY]
     in_redis = [each for each in backends if each.profile.in_redis and each.state != "out"]
@@ -93,10 +95,10 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     render_part = partial(
         render,
         app_name=settings.app_name,
-        # `pool` is the name of the main upstream. The name differs from app_name if the operator
-        # supplies server blocks (nginx_site). In those blocks, the kit rewrites each `proxy_pass
-        # http://<app_name>` to go through the kit's server block. If the upstream were named
-        # app_name, a `proxy_pass` that the kit has missed would reach the app directly.
+        # `pool` is the name of the main upstream, normally app_name. The operator's server blocks
+        # (nginx_site) contain `proxy_pass http://<app_name>`, which the kit rewrites to point to
+        # the kit's server block. A `proxy_pass` that the kit has missed must not reach the app
+        # directly. With nginx_site, the upstream therefore gets a different name.
         pool=f"{settings.app_name}-servers" if settings.nginx_site else settings.app_name,
         variable=variable_name(settings),
         v=f"${variable_name(settings)}",

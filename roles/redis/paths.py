@@ -5,7 +5,7 @@ from roles.site import SitePaths
 
 
 class RedisPaths(SitePaths):
-    """The paths and names of Redis and Sentinel. All apps share them, except for each AppPath."""
+    """The paths and names of Redis and Sentinel. Only the AppPath values differ between apps."""
 
     # Debian's names for Redis's packages, service, programs and system user.
     redis_server = "redis-server"
@@ -63,14 +63,16 @@ class RedisPaths(SitePaths):
     sentinel_unit_options_file = "/etc/systemd/system/redis-sentinel.service.d/session-cluster.conf"
     # After a failover, Sentinel runs this script to make the former primary a replica at once.
     sentinel_script_file = "/etc/redis/demoted.sh"
-    # This script makes a Sentinel reject the apps while it is cut off from most other Redis hosts.
+    # While this host is cut off from most Redis hosts, this script makes the local Sentinel reject
+    # the apps.
     alone_script_file = "/etc/redis/alone.sh"
-    # Before systemd stops the primary, it runs this script to make another host the primary.
+    # systemd runs this script before stopping the primary, to make another host the primary.
     handover_script_file = "/etc/redis/hand-over.sh"
 
     # The folder of the TLS settings and certificates, owned by root.
     redis_tls = "/var/lib/session-cluster/redis/tls"
-    # Redis reads this file after its other configuration files, so the TLS settings override them.
+    # The TLS settings. Redis reads this file after its main settings, so this file takes
+    # precedence.
     redis_tls_settings = "/var/lib/session-cluster/redis/tls/redis.conf"
     # This file closes Redis's plain TCP port. It exists only while Redis accepts nothing but TLS.
     redis_only_tls = "/var/lib/session-cluster/redis/tls/only-tls.conf"

@@ -201,8 +201,8 @@ def port_change_error(group: RedisGroup, member: Member, facts: RedisFacts) -> s
 def _sentinel_conflict(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:
     """Return an error if the inventory lists only one Redis host, but that host runs Sentinel.
 
-    The kit sets up a single Redis host without Sentinel. But the other apps that use this Redis
-    (`names`) may still need Sentinel.
+    The deploy would set up this Redis without Sentinel. That could break the other apps that use
+    the same Redis (`names`), because they may still need Sentinel.
     """
     if group.replicates or facts.sentinel_primary is None:
         return None

@@ -41,8 +41,8 @@ def _text(version: Version) -> str:
 def replication_error(facts: RedisFacts, primary: str, primaries: RedisFacts) -> str | None:
     """Return an error if a host's Redis is too old to replicate from the primary.
 
-    `facts` describes the host to check. `primary` is the name of the primary, and `primaries` holds
-    the facts of that one primary.
+    `facts` describes the host to check, and `primaries` describes the primary. `primary` is the
+    primary's name.
     """
     own, its = redis_version(facts), redis_version(primaries)
     if own is None or its is None or own >= its:
@@ -97,8 +97,7 @@ class RedisState:
     `is_primary` is whether the host's Redis reports itself as a primary. The value is None if the
     kit hasn't set up Redis on the host, or if Redis doesn't respond. `sentinel_primary` is the
     primary's address according to the host's Sentinel. `keys` is the number of sessions.
-    `has_password` is whether the host already stores the password with which the app logs in to
-    Redis.
+    `has_password` is whether the host already has the app's Redis password.
     """
 
     name: str
@@ -177,8 +176,8 @@ def redis_order(states: Sequence[RedisState], primary: str) -> list[str]:
     The usual order is the existing replicas, the primary, and then the new hosts. New hosts come
     after the primary because they need a configured primary to replicate from.
 
-    After any new hosts, the primary is configured a second time. Its min-replicas-to-write can be
-    raised only once the new replicas are connected.
+    If there are new hosts, the primary is listed again at the end. The primary's
+    min-replicas-to-write can be raised only once the new replicas are connected.
 
     The primary moves to the front if it doesn't have the app's Redis password yet. The password is
     generated on the primary, and is then copied to the other hosts.

@@ -9,17 +9,16 @@ from roles.engine.templates import render
 from roles.redis.group import RedisGroup
 from roles.redis.paths import RedisPaths
 
-# The ACL rules in Redis for the user that replicas and Sentinels log in as. The rules allow the
-# commands that Redis's documentation lists for replicas and Sentinels. They also allow the commands
-# of hand-over.sh, the script for planned failovers. That script pauses clients, so that no writes
-# are lost.
+# Replicas and Sentinels log in to Redis as one shared user, which has these ACL rules. The rules
+# allow the commands that Redis's documentation lists for replicas and Sentinels. They also allow
+# the commands of hand-over.sh, which pauses clients during a planned failover.
 REDIS_RIGHTS = (
     "resetkeys resetchannels &__sentinel__:hello nocommands +psync +replconf +ping +info +role "
     "+multi +exec +slaveof +config|rewrite +client|setname +client|kill +client|pause "
     "+client|unpause +config|get +config|set +script|kill +publish +subscribe"
 )
-# The ACL rules in Sentinel for the same user. They allow the commands that Sentinels send to each
-# other, and that the failover scripts send to Sentinel.
+# The same user's ACL rules in Sentinel. They allow the commands that a Sentinel receives from other
+# Sentinels and from the failover scripts.
 SENTINEL_RIGHTS = (
     "resetkeys resetchannels nocommands +auth +hello +ping +client|setname "
     "+sentinel|is-master-down-by-addr +sentinel|get-master-addr-by-name +sentinel|master "

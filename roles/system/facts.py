@@ -94,7 +94,8 @@ class SystemFacts:
     )
     listeners: tuple[Listener, ...] = facts(_listeners)
     neighbours: tuple[Neighbour, ...] = all_of("neighbour", _neighbour)
-    # The existing files, folders and links that are named after the app, such as /etc/APP, by path.
+    # Existing files, folders and links that are named after the app, such as /etc/APP. The keys are
+    # their paths.
     entries: Entries = facts(read_entries)
     addresses: tuple[HostAddress, ...] = all_of("address", _host_address)
     # The address on which the host accepted the kit's SSH connection. Behind NAT, it differs from
@@ -105,8 +106,8 @@ class SystemFacts:
     lock_age: int = number(0)
     # The version of the kit that last changed the host, if the audit log has it.
     kit_version: str | None = text()
-    # The format version of the kit's state files on the host, or 0 if the host stores no version.
-    # The version has been stored only since format 3, so older formats also appear as 0.
+    # The format version of the kit's state files on the host, or 0 if the host has recorded no
+    # version. Formats older than 3 didn't record their version.
     host_format: int = number(0)
     # The checksum of the file that excludes the site's services from needrestart.
     needrestart: str | None = text()

@@ -41,12 +41,11 @@ from session_cluster.shared.run.run import Run
 
 # A method of `Actions`, which runs on the app server.
 SlotAction = Callable[[Actions], None]
-# How a server's history records a change of its revision (a release plus its settings). "restore"
-# undoes a failed deploy.
+# The reason why a server's revision (a release plus its settings) changed, as recorded in the
+# server's history. "restore" means that a failed deploy was undone.
 RevisionChangeKind = Literal["deploy", "rollback", "restore"]
-# The actions that move sessions or prepare a move. If such an action fails, the slots keep serving
-# as before. The failure is marked with `Problem.is_refusal`, which tells the rollout that the
-# sessions have not moved but that the server still works.
+# The actions that move sessions or prepare a move. If one of these actions fails, the sessions have
+# not moved, but the server still works. `Problem.is_refusal` marks this kind of failure.
 REFUSABLE = (
     Actions.offer,
     Actions.share,
@@ -115,7 +114,7 @@ class SlotController:
         )
 
     def log(self, slot: Slot, seconds: int) -> tuple[str, ...]:
-        """Return a summary of the last seconds of a slot's log."""
+        """Return a summary of what a slot has logged in the last `seconds` seconds."""
         return self._log_summary_of(self._run(Actions.log, slot, seconds=seconds))
 
     # Building the agent's input.
@@ -197,10 +196,10 @@ class SlotController:
     def _restores_old_redis(self, slot: Slot) -> bool:
         """Return whether a restored revision keeps its sessions outside the configured Redis.
 
-        For example, a deploy switches from `clustered` to `sticky`, and also configures a different
-        Redis for the app's caches. The deploy fails, so the `clustered` revision is restored. That
-        revision's sessions are still in the old Redis, so the revision must keep the old address
-        and password.
+        For example, a deploy switches from sessions in Redis to sessions in memory. The same deploy
+        configures a different Redis for the app's caches. The deploy fails, so the previous
+        revision is restored. That revision needs the old address and password, because its sessions
+        are still in the old Redis.
         """
         if self.how != "restore" or self.decision.profile.in_redis:
             return False
@@ -236,7 +235,7 @@ class SlotController:
         return [self.decision.redis_password() or "", *exported, *secrets_in_settings(settings)]
 
     def _record_app_report(self, slot: Slot, output: Found) -> None:
-        """Record the Flyway or Liquibase locations that a newly started release reports.
+        """Record the Flyway or Liquibase locations reported by a newly started release.
 
         Warn if the app's session store or migrations differ from what the plan assumed. On a first
         deploy, or if the locations have changed, also print the app's web server, session store and
@@ -262,8 +261,8 @@ def plan_mismatch_warnings(
     profile: Profile, store: str, unplanned: Sequence[Migration]
 ) -> Iterator[str]:
     """Yield a warning for each way in which the app differs from the plan's assumptions."""
-    # Warn only if the app reports the store "memory". An app with another session store, such as
-    # Apache Shiro's, may keep its sessions in Redis without using Spring Session.
+    # Warn only about the store "memory". A store such as Apache Shiro's doesn't use Spring Session,
+    # but may still keep the sessions in Redis.
     if profile.in_redis and store == "memory":
         yield (
             "the app keeps its sessions in memory, not in Redis: if visitors have one, add Spring "

@@ -30,9 +30,9 @@ class Clock:
             self.rest(began)
 
     def rest(self, check_began: float) -> None:
-        """Sleep between two checks, and longer after a slow check.
+        """Sleep between two checks. The slower the last check was, the longer the pause.
 
-        Otherwise expensive checks would take CPU time from the process that is being awaited.
+        Frequent expensive checks would take CPU time from the process that the caller waits for.
         """
         took = self.now() - check_began
         pause = min(LEAST_PAUSE + 10 * took, MOST_PAUSE)

@@ -1,7 +1,7 @@
-"""Prints the files that the operator's `nginx_site` file includes, in the format of `nginx -T`.
+"""Prints the files included by the operator's nginx file, in the format of `nginx -T`.
 
-The `nginx_site` setting names a file with the operator's own nginx configuration. This query works
-before that file is installed, whereas `nginx -T` shows only the installed configuration.
+The setting `nginx_site` names the operator's file. `nginx -T` shows only the installed
+configuration, but this module also works before the operator's file is installed.
 """
 
 import re
@@ -17,7 +17,7 @@ INCLUDE = r"""(?m)(?:^|[;{}])[ \t]*include\s+["']?([^\s;"']+)"""
 
 
 class Includes(NamedTuple):
-    """The arguments of this query.
+    """The arguments of `main`.
 
     `own_includes` has the absolute paths that nginx_site includes, one per line. The paths may have
     wildcards. `nginx_conf` is the path of nginx.conf, whose folder is the base of relative

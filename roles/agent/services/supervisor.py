@@ -1,8 +1,8 @@
 """The supervisor service, which checks an app server's two slots (JVM instances) every second.
 
-The service stops or restarts a slot that has finished draining, and rolls back restarts that a dead
-deploy has left unfinished. It also restarts hung JVMs, and closes connections to an unreachable
-Redis host.
+The service stops or restarts a slot that has finished draining. If a deploy dies while it is
+restarting a slot, the service rolls that slot back. The service also restarts hung JVMs, and closes
+connections to an unreachable Redis host.
 """
 
 from threading import Thread
@@ -25,7 +25,8 @@ LOOK_SECONDS = 1
 class SupervisorSettings(NamedTuple):
     """The supervisor's settings. `session_seconds` is the session timeout.
 
-    `follower_unit_file` belongs to the service that makes the app reconnect after a Redis failover.
+    `follower_unit_file` is the path of a systemd unit file that contains Redis's port. The
+    supervisor needs this file if the app uses Sentinel.
     """
 
     session_seconds: int
@@ -41,9 +42,9 @@ def main(machine: Machine, layout: Layout, checks: Readiness, settings: Supervis
     traffic = Traffic(machine.clock, counts_loopback=False)
     supervisor = Supervisor(machine, checks, settings.session_seconds, traffic.idle_seconds)
     watchdog, has_work = Watchdog(supervisor, layout), True
-    # The watchdog creates the file `.suspect` to make a possibly hung JVM report on its threads.
-    # The JVM keeps reporting as long as the file exists, so remove any such file that this
-    # service's previous process has left.
+    # Remove `.suspect` files left over from before this service restarted. The watchdog creates
+    # this file to make a possibly hung JVM report on its threads. The JVM keeps reporting as long
+    # as the file exists.
     machine.files.remove(*(slot.runtime(".suspect") for slot in read_slots(machine.files, layout)))
     while True:
         has_work = supervise_slots(supervisor, layout, has_work)
@@ -63,9 +64,9 @@ def _watch_connections(machine: Machine, connections: RedisConnections) -> None:
 def supervise_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> bool:
     """Do any pending work on both slots; return whether the slots must be checked again."""
     files, must_recheck = supervisor.machine.files, False
-    # Return early if the previous call left no pending work and no slot is suspended (stopped by a
-    # deploy for a restart). No other work can appear unnoticed. A deploy that creates other work
-    # also restarts this service, and the service starts with `has_work` set to True.
+    # Return early if there is nothing to do. The only new work to check for is a suspended slot (a
+    # slot that a deploy has stopped for a restart). For any other new work, the deploy restarts
+    # this service, which resets `has_work` to True.
     if not has_work and not any(files.exists(f"{layout.slots}/{name}/suspended") for name in SLOTS):
         return False
     # If a deploy has died, kill its candidates (new JVMs that haven't passed their health checks).

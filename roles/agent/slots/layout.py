@@ -59,9 +59,9 @@ class Layout(NamedTuple):
 
     @property
     def exported_sessions(self) -> str:
-        """The path prefix of the files in which JVMs back up the sessions they export from Redis.
+        """The path prefix of the backup files for sessions that are exported from Redis.
 
-        Append a JVM's ID to get the full path.
+        Append the exporting JVM's ID to get the full path.
         """
         return f"{self.shared_sessions}/exported-"
 

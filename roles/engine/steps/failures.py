@@ -76,14 +76,14 @@ def _watch_connections(
     state: State, validate: Validate | None, *watchers: BaseStateCallback
 ) -> None:
     def prepare() -> None:
-        # Otherwise paramiko logs a traceback for each of its exceptions.
+        # Keep paramiko from printing a traceback for each of its exceptions.
         logging.getLogger("paramiko").addHandler(logging.NullHandler())
         # Disable pyinfra's prompts if there is no terminal, or if pyinfra is running one of the
         # kit's scripts. Only the kit's scripts pass `validate`.
         if validate or not can_ask():
-            # Stop when a host fails, instead of asking whether to continue. `stop_at_failures` has
-            # already registered `stop_run` for this. But without the -y option, pyinfra overwrites
-            # that handler with its own prompt before it connects.
+            # Stop when a host fails, instead of asking whether to continue. Register `stop_run`
+            # even if `stop_at_failures` has already done so. Without the -y option, pyinfra has
+            # replaced that handler with a prompt in the meantime.
             on_failed_hosts(state, stop_run)
             replace_password_prompt(refuse_prompt)
         passwords = SudoPasswords(_sudo_passwords(state))

@@ -150,7 +150,7 @@ class Lease:
 
     def __init__(self) -> None:
         self.id = new_id()
-        # The time of the last renewal by host, from which `lost_on` detects an expired lock.
+        # Maps each host to the time of its last lock renewal, so that `lost_on` can detect expiry.
         #
         # The monotonic clock stops while this machine is asleep, so a lock can expire without
         # `lost_on` noticing. This is safe, because each script that changes a host also checks the

@@ -216,11 +216,11 @@ def _write(site: NewSite, cluster: Cluster, inventory: Path) -> None:
 
 
 def with_own_values(site: NewSite, artifact: Artifact, draft: Cluster) -> NewSite:
-    """Return the site with values from the app's Spring properties copied into its settings.
+    """Copy values from the app's Spring properties into the site's settings; return the new site.
 
-    The kit sets some Spring properties itself, such as the session timeout. Without the copies, the
-    kit's defaults would override the values that the app has configured. `draft` holds the site's
-    hosts and settings before the copying.
+    The kit sets some Spring properties itself, such as the session timeout. If the app's values
+    weren't copied, the kit's defaults would override them. `draft` holds the site's hosts and
+    original settings.
     """
     uses_spring_session = draft.settings.session_profile.in_redis or keeps_own_sessions(artifact)
     own = own_settings(Configuration(artifact, draft.settings, {}), uses_spring_session)

@@ -61,14 +61,15 @@ def is_another_site(
     running = deployed.front or desired
     loses_all_names = not running.shares_a_name(desired)
     if not deployed.name:
-        # It is unknown which inventory deployed the site, so compare only the host names. A site
-        # without host names is a special case, because the operator may just be adding its first
-        # name. Assume so, unless the folder has another inventory that could own the site.
+        # It is unknown which inventory deployed the site, so compare only the host names. If the
+        # site has no host name yet, the operator is probably adding the first name. The site then
+        # belongs to this inventory, provided that the folder has no other inventory.
         gets_first_name = ANY_NAME in running.names and not inventories_beside(inventory)
         return loses_all_names and not gets_first_name
     if deployed.name == name_of(inventory):
-        # The site was deployed from an inventory of the same name. The very same file always owns
-        # the site. A file in another checkout owns the site only if it keeps one of the host names.
+        # The site was deployed from an inventory of the same name. If `inventory` is that very
+        # file, it owns the site. If `inventory` is in another checkout, it owns the site only if it
+        # keeps at least one of the site's host names.
         return loses_all_names and _is_another_file(Path(deployed.path), inventory)
     if _is_another_file(_project_of(inventory) / deployed.name, inventory):
         # The site was deployed from another inventory that still exists in this repository. Treat

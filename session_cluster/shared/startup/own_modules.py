@@ -5,9 +5,9 @@ such as brotli, Python could then execute a brotli.py from that folder. `hide_ow
 this. `show_own_modules` adds the folder again, so that inventories and group_data can import the
 operator's modules.
 
-This module must import only modules that Python has already loaded at start-up. Its imports run
-while the current folder is still in sys.path, so any other import could load a file from that
-folder.
+This module is imported while the current folder is still in sys.path. An import statement in this
+file could therefore load one of the operator's files. So import only modules that Python has
+already loaded at start-up.
 """
 
 import os

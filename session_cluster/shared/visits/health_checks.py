@@ -1,11 +1,11 @@
-"""Health checks that test visitors run from the control machine, before a slot gets traffic.
+"""Runs two health checks from the control machine, before a slot gets traffic.
 
-A slot is one of the two JVM instances of an app server. Each test visitor sends the journey, a
-scripted list of requests.
+A slot is one of the two JVM instances of an app server. Both checks use test visitors, which are
+HTTP clients that send the journey (a scripted list of requests).
 
-The "sessions" check tests that the new release can read a session of the previous release. The
-"smoke" check tests that a new visitor can complete the journey. If the session profile uses Redis,
-the smoke check also requires the visitor's session to be in Redis.
+The "sessions" check passes if the new release can read a session of the previous release. The
+"smoke" check passes if a new visitor can complete the journey. If the site stores sessions in
+Redis, the smoke check must also find that visitor's session in Redis.
 """
 
 import re
@@ -79,12 +79,11 @@ class SharedUser:
     login is then refused, or ends the oldest session.
     """
 
-    # The number of possible logins so far, counted as one for each journey started. When a test
-    # visitor loses its session, this counter shows whether another login may be the cause.
+    # The number of journeys started so far. Each journey may include a login. If this number has
+    # grown since a session last worked, another visitor's login may have ended that session.
     logins: int = 0
-    # Some test visitors stay logged in during a rollout, to check that their sessions survive it.
-    # This callback logs them out, so that the app accepts another login. It returns whether there
-    # were any such visitors.
+    # Logs out the test visitors that monitor their sessions throughout a rollout, so that the app
+    # accepts another login. Returns True if there were any visitors to log out.
     free_sessions: Callable[[], bool] = lambda: False
 
 
@@ -96,9 +95,9 @@ def shared_user_of(run: Run) -> SharedUser:
 class Visits:
     """Runs the test visitors of one slot, and collects their messages for the user in `said`.
 
-    With `is_plain`, the visitors use the site's http:// URL even if the site has HTTPS. This option
-    is for an app that the kit didn't start. Such an app may ignore X-Forwarded-Proto and redirect
-    to http://. A visitor who began at https:// would treat that as a redirect to another site.
+    `is_plain` makes the visitors use the site's http:// URL even if the site has HTTPS. An app that
+    the kit didn't start may ignore X-Forwarded-Proto, and so redirect to http://. A visitor who
+    began at https:// would mistake the redirect's target for another site.
 
     `revision` names the revision (a release plus its settings) to test, and is used to look up the
     journey that was stored with it. The default is the revision that the server should run after
@@ -202,9 +201,8 @@ class Visits:
         keys = self._session_keys | {key for each, _ in self._visitors for key in self._keys(each)}
         forgotten = forget(self.run, keys)
         self._log_out()
-        # Also delete any session that the logout itself has created. That can happen if the app
-        # lacks the kit's Java library, because the visitors then log out through the app's logout
-        # page.
+        # If the app lacks the kit's Java library, the visitors log out through the app's logout
+        # page. That page may create new sessions, so delete the new sessions too.
         forget(self.run, self._session_keys - keys)
         self._session_keys.clear()
         return forgotten
@@ -245,9 +243,9 @@ class Visits:
     def receive_copy(self, visitor: Visitor, seconds: int) -> Visitor:
         """Return a copy of a visitor, connected to this slot.
 
-        The copied cookies have no Path attribute, so they are sent with every request. The original
-        cookies may have come through nginx, which can rewrite Path. A rewritten Path might not
-        match a request that goes directly to the slot.
+        The visitor may have received its cookies through nginx, which can rewrite their Path
+        attribute. A rewritten Path might not match a request that goes directly to the slot. The
+        cookies are therefore copied without Path, and are sent with every request.
         """
         twin = copy(visitor)
         twin.walk = copy(visitor.walk)
@@ -383,9 +381,9 @@ class Visits:
         def arrive() -> None:
             passed.append(self.attempt(Visitor.arrive_and_reject_error_pages, seconds))
 
-        # Retry after any kind of error if the app may still be starting. That is possible if the
-        # readiness_path setting names an ordinary page instead of Actuator's readiness probe. An
-        # ordinary page already responds before the app's start-up tasks have finished.
+        # The readiness_path setting may name an ordinary page instead of Actuator's readiness
+        # probe. An ordinary page responds before the app's start-up tasks have finished. The app
+        # may then still be starting at this point, so retry after any kind of error.
         page = self.settings.readiness_path
         may_be_starting = bool(page) and not re.search("/health|/readyz", page)
         tried = keep_trying(

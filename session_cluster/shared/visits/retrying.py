@@ -20,9 +20,9 @@ RETRY_SECONDS = 0.5
 # A failing check gets at least this many attempts, even if its timeout has expired. On a small,
 # busy host, the first request to a new JVM may use up the whole timeout and leave no time to retry.
 MIN_ATTEMPTS = 3
-# The retry interval while the app may still be starting. During that time, every error is retried,
-# including a rejected login. The longer interval means fewer failed logins, which could make the
-# app lock the test user's account.
+# The retry interval while the app may still be starting. During that time, even a rejected login is
+# retried. Many failed logins could make the app lock the test user's account, so this interval is
+# longer than RETRY_SECONDS.
 STARTING_RETRY_SECONDS = 3
 
 

@@ -2,8 +2,8 @@
 # Prints facts about the app's system user and the installed Java versions, which roles/app/facts.py parses. The facts
 # about the app's JVM instances and releases come from the agent (the kit's Python code on the host).
 
-# Prints the installed Java versions. Also sets `java` to the executable that the systemd unit of the app starts. If
-# there is no such executable, `java` is the executable that the settings select.
+# Prints the installed Java versions. Also sets the variable `java` to the path of the Java that the deployed app uses.
+# If the app is not deployed yet, or its Java has been removed, the path comes from the settings instead.
 print_javas() {
     java=$(desired_java "$java_command" "$java_package")
     version=

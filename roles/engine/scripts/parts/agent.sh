@@ -2,8 +2,8 @@
 # Functions that call the agent (roles/agent/, the kit's Python code on the hosts). roles/engine/scripts.py finds the
 # entry points that a script calls, and bundles their code into agent_program.
 
-# Tests for a complete Python. The package python3-minimal also provides python3, but lacks much of the standard
-# library. That package has no pydoc3, so pydoc3 indicates a complete installation.
+# Tests whether Python is installed with its full standard library. Testing for python3 is not enough, because the
+# package python3-minimal provides it too. Only a full installation has pydoc3.
 has_python() { [ -x /usr/bin/pydoc3 ]; }
 
 # Runs an entry point of the agent. The program text includes the values of the script's variables. Python reads the

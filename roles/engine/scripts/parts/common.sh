@@ -21,8 +21,8 @@ await() { # await SECONDS COMMAND...: retries COMMAND until it succeeds, and fai
 }
 
 # Prints the last lines that a unit has logged. Java stack frames are omitted, since they would displace the exception's
-# message. tail selects the lines, because `journalctl --since ... -n` prints the first lines instead of the last before
-# systemd 254.
+# message. Before systemd 254, `journalctl --since ... -n` prints the first lines instead of the last, so this function
+# uses `tail`.
 last_lines() { # last_lines UNIT SINCE: prints the end of the unit's log; SINCE is a Unix time
     journalctl -q -u "$1" --since "@$2" -o cat | grep -v '^[[:space:]]*at ' | tail -n 12
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Restores the certificates and keys in `paths` that this host lacks. `copy` holds their backup, a base64-encoded tar.
-# Existing files are kept, because they may be newer than the backup.
+# Restores missing certificates and keys. The variable `paths` lists the paths to check, and `copy` holds the backup as
+# a base64-encoded tar. Existing files are kept, because they may be newer than the backup.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

@@ -12,8 +12,8 @@ import org.apache.catalina.valves.ValveBase;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The Tomcat valve that runs the library's code before and after each request. It calls `observer` when the app has
- * returned from the request.
+ * The Tomcat valve that runs the kit's code before and after each request. The valve calls `observer` after the app's
+ * request handler has returned.
  */
 final class AroundRequest extends ValveBase {
 
@@ -106,9 +106,9 @@ final class AroundRequest extends ValveBase {
         SharedSessions sessions = shared.get();
         if (sessions == null) {
             OpenRequests.Open open = slot.swap == null ? slot.requests.begin(request) : slot.swap.admit(request);
-            // Check again whether a handover (a move of the sessions to another JVM) has begun. A handover that began
-            // just before the request was registered may have missed the request. In that case, unregister the request
-            // and admit it through SharedSessions. A handover that begins later will see the registered request.
+            // A handover (a move of the sessions to another JVM) may have begun just before the request was registered.
+            // That handover may have missed the request, so check again. If a handover has begun, unregister the
+            // request and admit it through SharedSessions instead.
             sessions = shared.get();
             if (sessions == null || open == null) {
                 return open;

@@ -13,8 +13,8 @@ final class Obstacle extends IOException {
     enum Kind {
         // An attribute can't be copied, or its copy would lose data.
         INCOMPLETE,
-        // The session can be copied in full, but depends on state outside the session. An example is an object that
-        // several sessions share, of which each session would get a separate copy.
+        // The session can be copied in full, but depends on state outside the session. For example, several sessions
+        // share one object. In another JVM, each session would have a separate copy of that object.
         DETACHED,
         NO_ROOM,
     }
@@ -43,8 +43,8 @@ final class Obstacle extends IOException {
     }
 
     static Obstacle changedByRedis(String type, String place, String remedy) {
-        // Replace the usual remedy for Java serialization, "Make it Serializable". This value is serializable already,
-        // but differs after it has been deserialized.
+        // This value is already serializable, but changes when it is written and read back. The usual remedy, "Make it
+        // Serializable", would not help, so suggest a different remedy.
         return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would be altered by storing it in Redis",
                 remedy.equals(FOR_JAVA) ? "Save it in writeObject and restore it in readObject, or keep it out of the session" : remedy);
     }

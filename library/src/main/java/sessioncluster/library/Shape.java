@@ -24,8 +24,8 @@ final class Shape {
     final boolean isMutable;
     // Whether the class is an object array, or a mutable JDK collection, string builder or counter.
     final boolean isContainer;
-    // Whether instances are treated as immutable values, for which a copy is as good as the original. This covers enums
-    // and JDK classes, except containers and Cloneable classes such as Date.
+    // Whether instances are treated as immutable values, for which a copy is as good as the original. True for enums.
+    // Also true for JDK classes that are neither containers nor Cloneable. Date, for example, is Cloneable.
     final boolean isValue;
     // Whether serializing an instance may take a lock that the app also uses.
     final boolean mayLock;
@@ -64,11 +64,11 @@ final class Shape {
     }
 
     /**
-     * Returns whether the object is a lazy Hibernate proxy or collection whose data the app could still load later.
+     * Returns whether the object is an unloaded Hibernate proxy or collection that only this JVM can still load.
      *
-     * <p>Such an object exists only with `hibernate.enable_lazy_load_no_trans`, which allows loading after the
-     * transaction has ended. The object refers to this JVM's SessionFactory by a random ID. Another JVM doesn't know
-     * that ID, so a copy of the object would fail to load its data.
+     * <p>The property `hibernate.enable_lazy_load_no_trans` lets a lazy object load its data after the transaction has
+     * ended. To load the data, the object looks up this JVM's SessionFactory by a random ID. If the object were copied
+     * to another JVM, that lookup would fail.
      */
     boolean isLoadedLater(Object object) {
         return loadsWithoutTransaction != null && Boolean.TRUE.equals(read(loadsWithoutTransaction, object))
