@@ -22,7 +22,7 @@ def implied_settings(settings: LbSettings) -> dict[str, object]:
     own = settings.own_site
     if own is None:
         return {}
-    if error := next(_mistakes(settings, own), None):
+    if error := next(_site_errors(settings, own), None):
         raise RefusedError(error)
     main = own.app_servers[0]
     listens = [each for server in (main, *own.servers) for each in public_listens(server)]
@@ -46,8 +46,10 @@ def _names(settings: LbSettings, own: OwnSite) -> list[str]:
     The remaining names come from the server blocks that need the kit's certificate.
     """
     others = [each for each in own.servers if settings.uses_tls and needs_certificate(each)]
-    full = [name for name in _host_names(own.app_servers[0]) if not name.startswith("*.")]
-    return list(dict.fromkeys([*full[:1], *(n for each in others for n in _host_names(each))]))
+    exact_names = [name for name in _host_names(own.app_servers[0]) if not name.startswith("*.")]
+    return list(
+        dict.fromkeys([*exact_names[:1], *(n for each in others for n in _host_names(each))])
+    )
 
 
 def _host_names(server: Directive) -> Iterator[str]:
@@ -58,8 +60,8 @@ def _host_names(server: Directive) -> Iterator[str]:
 
 
 def offers_tls(server: Directive) -> bool:
-    is_closed = any(each.value == "on" for each in server.inherited("ssl_reject_handshake"))
-    return has_tls(server) and not is_closed
+    rejects_handshake = any(each.value == "on" for each in server.inherited("ssl_reject_handshake"))
+    return has_tls(server) and not rejects_handshake
 
 
 def needs_certificate(server: Directive) -> bool:
@@ -95,7 +97,7 @@ def certificate_error(settings: LbSettings, own: OwnSite) -> str | None:
     )
 
 
-def _mistakes(settings: LbSettings, own: OwnSite) -> Iterator[str]:
+def _site_errors(settings: LbSettings, own: OwnSite) -> Iterator[str]:
     """Yield each reason why the kit can't use the file, which may still be valid for nginx."""
     for block in own.tree.below("server", "location", "if"):
         if block.inside and not block.end:
@@ -114,10 +116,10 @@ def _mistakes(settings: LbSettings, own: OwnSite) -> Iterator[str]:
             f"add `proxy_pass http://{own.app_name};` to a location."
         )
     else:
-        yield from _tls_mistakes(settings, own, own.app_servers[0])
+        yield from _tls_errors(settings, own, own.app_servers[0])
 
 
-def _tls_mistakes(settings: LbSettings, own: OwnSite, main: Directive) -> Iterator[str]:
+def _tls_errors(settings: LbSettings, own: OwnSite, main: Directive) -> Iterator[str]:
     files = [each.value for each in main.inherited("ssl_certificate")]
     if settings.uses_tls and not has_tls(main):
         yield (

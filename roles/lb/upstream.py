@@ -82,7 +82,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     # Decide where new visitors go. If any server is in rotation, they are load-balanced. If no
     # server is in rotation but a server is restarting (`held_by` is set), they wait for that
     # server.
-    first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
+    preferred = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
     in_memory = [each for each in backends if each.profile.pins_visitors and each.state != STANDBY]
     in_redis = [each for each in backends if each.profile.in_redis and each.state != "out"]
     routes = list(
@@ -90,7 +90,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     )
     if in_redis:
         routes += routes_to_redis(cookies) if in_memory else [CookieRoute(IN_REDIS, ".")]
-    if in_memory and (adopted or not first.held_by):
+    if in_memory and (adopted or not preferred.held_by):
         routes.append(route_by_address(cookies))
     render_part = partial(
         render,
@@ -108,7 +108,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         balancing=balancing_of(backends, settings.sticky_by),
         backends=backends,
         servers=servers,
-        default=first.id if first.held_by else BALANCED,
+        default=preferred.id if preferred.held_by else BALANCED,
         routes=routes,
         routing_id=checksum(*map(" ".join, routes))[:16],
         in_memory=in_memory,

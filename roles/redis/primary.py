@@ -148,15 +148,15 @@ def find_primary(states: Sequence[RedisState], apps_at: Collection[str], majorit
             _refuse_other_sessions(primaries, primary)
             return primary
     if len(primaries) > 1:
-        full = [state for state in primaries if state.keys]
-        if len(full) > 1:
+        with_keys = [state for state in primaries if state.keys]
+        if len(with_keys) > 1:
             raise RefusedError(
-                f"{' and '.join(state.name for state in full)} each have their own sessions, and "
-                "no majority of Sentinels agrees on a primary: wait until they agree, or run "
+                f"{' and '.join(state.name for state in with_keys)} each have their own sessions, "
+                "and no majority of Sentinels agrees on a primary: wait until they agree, or run "
                 f"{RETIRE} for all but one of these hosts first, which ends their sessions. Keep "
                 "the host that the app is connected to."
             )
-        primaries = full or primaries
+        primaries = with_keys or primaries
     return min(primaries or states, key=lambda state: state.version).name
 
 

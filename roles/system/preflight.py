@@ -54,11 +54,11 @@ def disk_error(facts: SystemFacts, lacks_role: bool, release_mb: int) -> str | N
         free = facts.free_mb[folder]
         if free < least:
             return f"{folder} has {free} MB free, the deploy needs {least} MB: free up space."
-    files = FREE_INODES if lacks_role else FREE_INODES // 10
+    min_inodes = FREE_INODES if lacks_role else FREE_INODES // 10
     for folder, free in facts.free_inodes.items():
-        if free < files:
+        if free < min_inodes:
             return (
                 f"the file system of {folder} has {free} free inodes (df -i), the deploy needs "
-                f"{files}: delete files that you don't need."
+                f"{min_inodes}: delete files that you don't need."
             )
     return None

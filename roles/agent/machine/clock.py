@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 # The minimum and maximum of the normal pause between two checks, in seconds. `Clock.rest` adds
 # extra time to this pause if a check took 0.1 s or more.
-LEAST_PAUSE, MOST_PAUSE = 0.02, 0.2
+MIN_PAUSE, MAX_PAUSE = 0.02, 0.2
 
 
 class Clock:
@@ -35,5 +35,5 @@ class Clock:
         Frequent expensive checks would take CPU time from the process that the caller waits for.
         """
         took = self.now() - check_began
-        pause = min(LEAST_PAUSE + 10 * took, MOST_PAUSE)
+        pause = min(MIN_PAUSE + 10 * took, MAX_PAUSE)
         self.sleep(pause + (3 * took if took >= 0.1 else 0))

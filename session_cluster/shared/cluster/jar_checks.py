@@ -20,7 +20,7 @@ from session_cluster.shared.cluster.settings import Settings
 
 ACTIVE = "spring.profiles.active"
 EXCLUDE = "spring.autoconfigure.exclude"
-MOST_SHOWN = 20
+MAX_LISTED_PROFILES = 20
 
 
 def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> None:
@@ -112,7 +112,7 @@ def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
         return []
     profiles = list_elements(effective(active_properties(artifact.documents, ""), ACTIVE))
     others = [name for name in profiles if name not in settings.active_profiles.split(",")]
-    return list(map(shortened, others[:MOST_SHOWN]))
+    return list(map(shortened, others[:MAX_LISTED_PROFILES]))
 
 
 def version_error(artifact: Artifact, cluster: Cluster) -> str | None:

@@ -46,9 +46,9 @@ final class Shape {
         boolean wicket = false;
         boolean locks = type.getName().startsWith("java.util.Collections$Synchronized");
         for (Class<?> each = type; each != null && !AppCode.isJdk(each); each = each.getSuperclass()) {
-            boolean isApps = isAppClass.test(each);
-            own |= isApps;
-            mutable |= addFieldsOf(each, isApps);
+            boolean belongsToApp = isAppClass.test(each);
+            own |= belongsToApp;
+            mutable |= addFieldsOf(each, belongsToApp);
             wicket |= each.getName().equals("org.apache.wicket.Session");
             locks |= hasCustomSerialization(each);
         }
@@ -58,9 +58,9 @@ final class Shape {
         mayLock = locks;
         isContainer = isContainer(type);
         isValue = Enum.class.isAssignableFrom(type) || (AppCode.isJdk(type) && !isContainer && !Cloneable.class.isAssignableFrom(type));
-        boolean isHibernates = type.getName().startsWith("org.hibernate.");
-        loadsWithoutTransaction = isHibernates ? accessible(type, "allowLoadOutsideTransaction") : null;
-        isInitialized = isHibernates ? accessible(type, "initialized") : null;
+        boolean isHibernateClass = type.getName().startsWith("org.hibernate.");
+        loadsWithoutTransaction = isHibernateClass ? accessible(type, "allowLoadOutsideTransaction") : null;
+        isInitialized = isHibernateClass ? accessible(type, "initialized") : null;
     }
 
     /**
@@ -101,20 +101,20 @@ final class Shape {
      * Adds the class's fields to `constants`, `skipped` or `references`. Returns whether the class belongs to the app
      * and has a serialized field that isn't final.
      */
-    private boolean addFieldsOf(Class<?> type, boolean isApps) {
+    private boolean addFieldsOf(Class<?> type, boolean belongsToApp) {
         boolean mutable = false;
         for (Field field : declaredFields(type)) {
             int modifiers = field.getModifiers();
-            boolean isAppsReference = isApps && !field.getType().isPrimitive();
+            boolean isAppReference = belongsToApp && !field.getType().isPrimitive();
             if (Modifier.isStatic(modifiers)) {
-                if (isAppsReference && Modifier.isFinal(modifiers)) {
+                if (isAppReference && Modifier.isFinal(modifiers)) {
                     constants.add(field);
                 }
             } else if (Modifier.isTransient(modifiers) || !Serializable.class.isAssignableFrom(type)) {
                 skipped.add(field);
             } else {
-                mutable |= isApps && !Modifier.isFinal(modifiers);
-                if (isAppsReference) {
+                mutable |= belongsToApp && !Modifier.isFinal(modifiers);
+                if (isAppReference) {
                     references.add(field);
                 }
             }
