@@ -15,9 +15,9 @@ SIZES = {LONG: 8, DOUBLE: 8, 7: 2, 8: 2, 15: 3, 16: 2, 19: 2, 20: 2}
 class Annotation:
     """An annotation of the method or field named `member`, or of the class if `member` is "".
 
-    `values` has the elements that the source code sets, each as a list of strings. For example,
-    @Scheduled(fixedRate = 500) gives {"fixedRate": ["500"]}. An enum constant is stored as its
-    name.
+    `values` maps the name of each explicit argument of the annotation to a list of strings. For
+    example, @Scheduled(fixedRate = 500) gives {"fixedRate": ["500"]}. An enum constant is stored as
+    its name.
     """
 
     type: str

@@ -26,9 +26,8 @@ OLD_SESSION = "/spring-session-data-redis-2."
 # Match the descriptors of methods that return a Redis connection factory or a cache manager.
 FACTORY = re.compile(rb"\)Lorg/springframework/data/redis/connection/[\w/]*ConnectionFactory;")
 CACHE_MANAGER = re.compile(rb"\)Lorg/springframework/[\w/]*CacheManager;")
-# Detects code that instantiates a Lettuce or Jedis connection factory. The pattern skips a class
-# name that is followed by a semicolon. In bytecode, that form only declares a type, for example of
-# a field or a parameter.
+# Detects bytecode that instantiates a Lettuce or Jedis connection factory. A semicolon after the
+# class name marks a mere type declaration, such as a field's type, so the pattern excludes it.
 CREATES_FACTORY = re.compile(rb"(lettuce/Lettuce|jedis/Jedis)ConnectionFactory(?![;$\w])")
 CACHE_ANNOTATION = re.compile(
     r"org\.springframework\.cache\.annotation\.Cache(able|Put|Evict|Config)"
@@ -73,9 +72,11 @@ class RedisCode:
 class ClassScan:
     """The results of scanning the app's own classes.
 
-    `java` is the Java version that the classes need, or None if unknown. `sets_up_redis` is true if
-    an annotation makes Spring Session reconfigure the Redis server at start-up. No property can
-    prevent that, only a ConfigureRedisAction bean in the app.
+    `java` is the Java version that the classes need, or None if unknown.
+
+    `sets_up_redis` is true if an annotation makes Spring Session reconfigure the Redis server at
+    start-up. The app can prevent the reconfiguration with a ConfigureRedisAction bean, but not with
+    a Spring property.
     """
 
     java: int | None

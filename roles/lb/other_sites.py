@@ -1,7 +1,7 @@
 """Distinguishes the app's server blocks from other sites' blocks in the same nginx file.
 
-This keeps the other sites working when the kit takes over a hand-made site, undoes that takeover,
-or retires the app.
+The other sites must keep working when the kit takes over a hand-made site, undoes that takeover, or
+retires the app.
 """
 
 import re
@@ -62,13 +62,13 @@ def other_sites(
         if any(server.below(*CONTENT)) and not names & host_names(of_app):
             return not (names & app_names and _redirect_targets(server))
         # Several sites may share one block, such as a redirect to HTTPS that lists all their names.
-        # So a block that lists another site's name counts as needed by that site. The exception is
-        # a block that redirects to one of the app's names, which belongs to the app.
+        # Assume that another site needs the block if the block lists that site's name. However, if
+        # the block redirects to one of the app's names, the block belongs to the app.
         return bool(names & other_names) and not _redirect_targets(server) & app_names
 
     rest = [each for each in servers if each not in of_app]
-    # A block without host names, such as a catch-all redirect to HTTPS, may serve any site. So if
-    # `servers` contains another site, assume that the other site needs such a block.
+    # A block without host names, such as a catch-all redirect to HTTPS, may serve any site. If any
+    # of `servers` belongs to another site, return the nameless blocks too.
     has_others = any(map(is_other, rest))
     return [each for each in rest if is_other(each) or (has_others and not host_names([each]))]
 
@@ -93,9 +93,9 @@ def default_sockets(servers: Sequence[Directive]) -> set[str]:
 def explicit_default_edits(servers: Sequence[Directive], files: NginxFiles) -> list[Edit]:
     """Return edits that add `default_server` where one of `servers` is the implicit default.
 
-    If no block on a socket has `default_server`, nginx sends requests for unknown host names to the
-    first block that it has loaded. Moving a block to another file can change the loading order.
-    Without these edits, another site could then get those requests.
+    If no block on a socket has `default_server`, the first block that nginx loads is the default.
+    The default block gets the requests for unknown host names. Moving that block to another file
+    can change the loading order. Without these edits, another site could then become the default.
     """
     blocks_at: dict[str, list[Directive]] = {}
     on_host = http_block(files).named("server")

@@ -1,6 +1,6 @@
-"""Maps the app's paths to the public paths that visitors request.
+"""Maps the URL paths that the app receives to the public URL paths that visitors request.
 
-The two differ if the operator's nginx file (the setting nginx_site) rewrites paths.
+The paths differ if the operator's nginx file (the setting nginx_site) rewrites URLs.
 """
 
 import re

@@ -19,13 +19,14 @@ class LbPaths(CertificatePaths):
     static_releases = AppPath("/var/lib/session-cluster/{app}/static")
     # Backups of nginx files that were edited by hand and then overwritten by the kit.
     edited_files = AppPath("/var/lib/session-cluster/{app}/edited")
-    # What is needed to restore a hand-made site that the kit has taken over.
+    # A folder with the files for restoring a hand-made site that the kit has taken over.
     # roles/agent/adoption/old_apps.py describes the files.
     adopted = AppPath("/var/lib/session-cluster/{app}/adopted")
     upstream_file = AppPath("/etc/nginx/conf.d/{app}-upstream.conf")
-    # A folder of marker files, each named after the ID of an outdated routing (a set of rules that
-    # map cookies to JVMs). On each request, an nginx worker checks whether its own routing has a
-    # marker. If so, the worker lets the hold service (see below) route sessions of unknown JVMs.
+    # A folder with a marker file for each outdated routing (a version of nginx's map from cookies
+    # to JVMs). An nginx worker with an outdated routing may not know the newest JVM. So on each
+    # request, the worker checks for its routing's marker. If the marker exists and the cookie names
+    # an unknown JVM, the kit's hold service (see `hold_unit_file`) routes the request.
     outdated_routings = AppPath("/usr/share/{app}/session-cluster-outdated")
     # A copy of the next upstream file, which a deploy writes before any load balancer reloads.
     # Another load balancer may reload first, and send visitors to a new JVM that this host's nginx

@@ -43,8 +43,8 @@ class Routing:
     With `drains`, `load` waits after the reload until nginx's old workers have finished their
     requests. `is_final` means that all app servers run the desired release and settings.
 
-    nginx delays requests while the app restarts. `holds_long` raises the time limit of that delay,
-    for a database migration during which the previous release must not run.
+    `holds_long` lets nginx delay requests for longer than during a normal restart of the app. The
+    flag is set when the app must be stopped for a database migration.
 
     `static` is the version of the static files (the setting static_folder) to serve; "" keeps the
     current version.
@@ -130,7 +130,7 @@ def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None
 def installed_files(run: LbRun, member: Member, routing: Routing) -> list[InstalledFile]:
     """Return the files that a load balancer needs for a routing.
 
-    The list omits nginx.conf, in which the kit edits the worker limits.
+    The list omits nginx.conf, although the kit edits the worker limits in that file.
     """
     texts = _texts(run, member, routing)
     own = run.settings.paths.own_site_file
@@ -202,8 +202,8 @@ def _with_operator_line_numbers(
 ) -> ScriptResult:
     """Translate the file names and line numbers in nginx's messages.
 
-    The operator can supply an nginx file (the setting nginx_site). nginx reports errors in the
-    rendered copy on the host, but the operator needs their position in the original file.
+    The kit installs a rendered copy of the operator's nginx file (the setting nginx_site), so
+    nginx's errors refer to the copy. The translated messages refer to the original file.
     """
     settings, nginx = run.settings, _nginx(run, member)
     state = _site_state(run, member, routing)
@@ -258,8 +258,8 @@ def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
         "reload_timeout": str(RELOAD_TIMEOUT),
         "drain_timeout": str(drain_timeout),
     }
-    # The script may wait twice for up to BUSY_TIMEOUT: for a running script of this app, and for
-    # another app's deploy that is changing the same nginx.
+    # The script may first wait for another script of this app to finish. It may then wait for
+    # another app's deploy to finish changing nginx. Each wait takes up to BUSY_TIMEOUT.
     timeout = 2 * BUSY_TIMEOUT + LOAD_TIMEOUT + drain_timeout
     return _with_operator_line_numbers(
         run, member, routing, change(run, run.host(member), "lb", variables, timeout)

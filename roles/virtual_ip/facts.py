@@ -24,9 +24,9 @@ def _virtual_address(value: str) -> VirtualAddress:
 class FoundKeepalived:
     """The state of keepalived on a host."""
 
-    # Whether the service is active and enabled, and a deploy has confirmed its configuration. The
-    # host reverts an unconfirmed configuration. Reporting False in that case makes the next deploy
-    # apply the configuration again.
+    # Whether keepalived is active and enabled, with a confirmed configuration. A deploy must
+    # confirm each configuration change, or the host reverts the change. While a change is
+    # unconfirmed, this field is False, so that the next deploy applies the change again.
     runs: bool = flag("keepalived", "runs")
     # The state of keepalived.conf:
     # - the file's checksum, if the kit wrote the file

@@ -16,8 +16,8 @@ ROUTERS = 255
 class VrrpInterfaces:
     """The network interfaces that keepalived uses on a load balancer.
 
-    `own` has the host's address from the inventory, and carries the VRRP messages. `to_visitors`
-    gets the virtual address. Both may be the same interface.
+    `own` names the interface with the host's inventory address. This interface carries the VRRP
+    messages. `to_visitors` names the interface that gets the virtual address, and may equal `own`.
     """
 
     own: str

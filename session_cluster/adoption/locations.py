@@ -1,4 +1,4 @@
-"""Finds the backends of an nginx location, and chooses test requests without side effects."""
+"""Finds the backends of an nginx location, and chooses harmless requests for testing it."""
 
 import re
 from collections.abc import Collection, Iterator, Mapping
@@ -44,8 +44,8 @@ def harmless_requests(location: Directive) -> list[tuple[str, str]]:
     made_up = path if MADE_UP in path else f"{path.removesuffix('/')}/{MADE_UP}"
     if modifier.startswith("~") and not matches_pattern(location, path):
         return []
-    # Send no GET if a proxied location has a `rewrite` whose target contains no variable. Such a
-    # rewrite could turn the made-up path into the path of a real endpoint with side effects.
+    # A `rewrite` to a fixed target (one without variables) could send even the made-up path to a
+    # real endpoint of the backend. A GET could then have side effects, so use only OPTIONS.
     has_fixed_rewrite = is_proxied and any(
         "$" not in "".join(r.values[1:]) for r in location.named("rewrite")
     )

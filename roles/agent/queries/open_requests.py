@@ -9,9 +9,10 @@ PID_FILE = "/run/nginx.pid"
 
 
 class AppPorts(NamedTuple):
-    """The app's ports, and the socket of the service that delays requests during a restart.
+    """The ports and the socket on which to look for pending requests.
 
-    `patience` is the number of seconds to wait for pending requests to end.
+    `ports` are the app's ports. `hold_socket` belongs to the kit's service that delays requests
+    during a restart. `patience` is the number of seconds to wait for pending requests to end.
     """
 
     ports: str

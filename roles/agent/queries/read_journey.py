@@ -14,9 +14,9 @@ class JourneyQuery(NamedTuple):
 
 
 def main(machine: Machine, layout: Layout, asked: JourneyQuery) -> None:
-    # Read the journey from the folder of stored revisions first. The revision may have been deleted
-    # from that folder while a draining JVM still runs it. Each JVM instance (slot) has its own copy
-    # of its revision, so fall back to that copy.
+    # Try the folder of stored revisions first. A revision may be deleted from that folder while a
+    # draining JVM still runs the revision. So fall back to the copy that each slot (JVM instance)
+    # keeps of its revision.
     slots = read_slots(machine.files, layout)
     running = [slot.files for slot in slots if slot.record.revision == asked.revision]
     for folder in (f"{layout.revisions}/{asked.revision}", *running):

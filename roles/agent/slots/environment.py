@@ -39,13 +39,12 @@ def with_profile_of(text: str, other: str) -> str:
     """
     if profile_in(text) == profile_in(other):
         return text
-    # Take the profile and the Redis variables from `other`, and append the remaining lines of
-    # `text`. If both set a Redis variable, the later line wins. That is intended, because `text`
-    # has the current Redis password and hosts.
+    # The result begins with the profile and the Redis variables of `other`. The lines of `text`
+    # follow, except for the profile. A later line overrides an earlier line, so the app gets the
+    # current Redis password and hosts from `text`.
     #
-    # There is one exception. If `text` names a different Redis or namespace, the app would no
-    # longer find the sessions that it stored while it ran with `other`. In that case, drop the
-    # Redis variables of `text`.
+    # However, `text` may name a different Redis or namespace, in which the app wouldn't find its
+    # existing sessions. In that case, drop the Redis variables of `text` too.
     dropped = f"{STORE}|{ANY_REDIS}" if _changes_session_store(other, text) else STORE
     return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(dropped, text)])
 
@@ -101,7 +100,7 @@ def with_redis_place(text: str, user: str, place: str) -> str:
 def without_redis_setup(text: str) -> str:
     """Add the CONFIGURE_ACTIONS variables to an old environment that lacks them.
 
-    Otherwise Spring Session may send Redis's CONFIG command, which the app isn't permitted to use.
+    The variables stop Spring Session from sending the CONFIG command, which Redis denies the app.
     """
     if not _with("^SPRING_SESSION_REDIS_NAMESPACE=", text):
         return text

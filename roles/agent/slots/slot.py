@@ -6,7 +6,7 @@ Each slot runs a revision, which is a release plus its settings. The state is st
 active            a link to the slot that gets new visitors; the other slot is draining or empty
 NAME/checked/     the revision that has passed the health checks in this slot, and the `SlotRecord`
 NAME/suspended    exists during a restart, and contains the ID of the deploy that restarts the slot
-NAME/saved        how many sessions the stopped JVM has saved, and how many won't work as before
+NAME/saved        how many sessions the stopped JVM has saved, and how many of them are damaged
 NAME/candidate/   the new revision, until it has passed the health checks
 NAME/former/      a temporary name for the old checked/ folder while candidate/ replaces it
 NAME/refused      exists if the active revision could not take over this slot's sessions
@@ -32,8 +32,8 @@ class SlotRecord(NamedTuple):
     deploy that set the deadline. The supervisor service sets `is_past` when it handles the expired
     deadline.
 
-    nginx routes a session to the slot whose `id` is in the visitor's cookie. Two fields make nginx
-    also route sessions to this slot that were created elsewhere.
+    nginx routes a session to the slot whose `id` is in the visitor's cookie. A slot can also serve
+    sessions that it didn't create. nginx routes those sessions by `families` and `prefixes`.
 
     `families` identifies the earlier slots whose sessions this slot has taken over. It is a
     comma-separated list with the first six characters of each earlier slot's ID.

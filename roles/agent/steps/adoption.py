@@ -34,9 +34,10 @@ class AdoptionOrder(NamedTuple):
     guard_program: str
     guard_unit_file: str
     guard_unit_text: str
-    # A JSON object that maps paths of nginx files to their content. The action "restore_nginx"
-    # writes this content instead of restoring the file as it was before the adoption. JSON can't
-    # hold bytes, so each byte is represented by its Latin-1 character.
+    # A JSON object that maps paths of nginx files to replacement content. The action
+    # "restore_nginx" normally restores each file as it was before the adoption. For the listed
+    # files, the action writes the replacement instead. Each byte is encoded as one Latin-1
+    # character.
     revised_files: str
 
 

@@ -5,8 +5,8 @@
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"
-# Empty the sysctl file, so that systemd-sysctl below doesn't apply the old value again. The file is deleted only at the
-# end. If this script is interrupted, the next deploy still finds the file and runs the script again.
+# Empty the sysctl file, so that systemd-sysctl below doesn't lower the limit again. Don't delete the file yet. If this
+# script is interrupted, the remaining file makes the next deploy run the script again.
 : >"$sysctl_of_apps"
 switch=/proc/sys/net/ipv4/tcp_retries2
 # In a container, /proc/sys may be read-only.

@@ -30,8 +30,8 @@ share() { # share FOLDER
     # folder, add a default ACL so that this group can read the new files too.
     find . -xdev -depth -type d -perm -050 -execdir \
         sh -c 'setfacl -P -m "d:g:$(stat -c %g "$1"):rx" "$1"' sh {} \;
-    # Let the app write to the folders. With -depth, FOLDER itself gets its ACL last, so that ACL shows that the work is
-    # complete. If the script is interrupted, FOLDER still lacks the ACL, and the next deploy repeats the work.
+    # Let the app write to the folders. The ACL on FOLDER itself marks the work as complete, so -depth processes FOLDER
+    # last. If the script is interrupted, FOLDER still lacks the ACL, and the next deploy repeats the work.
     find . -xdev -depth -type d -execdir setfacl -P -m "u:$app_name:rwx,d:u:$app_name:rwx,d:u:$(stat -c %u .):rwx" {} +
 }
 

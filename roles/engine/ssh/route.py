@@ -125,7 +125,8 @@ def _options(name: str, file: str, user: str, port: str) -> Found:
     flags = {"-F": file, "-l": user, "-p": port}
     given = [word for flag, value in flags.items() if value for word in (flag, value)]
     try:
-        # No timeout, as in ssh itself, because a `Match exec` may wait for the user to sign in.
+        # Set no timeout. A `Match exec` command in ssh's configuration may wait for the user to
+        # sign in.
         result = subprocess.run(
             ["ssh", "-G", *given, "--", name],
             stdin=subprocess.DEVNULL,

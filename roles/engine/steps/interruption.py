@@ -64,9 +64,9 @@ def handle_interruptions(state: State, advice: str = "") -> None:
         hub, end = gevent.get_hub(), SystemExit(128 + number)
         if hub.parent is None or gevent.getcurrent() in (hub, hub.parent):
             raise end
-        # The handler is running inside a greenlet that works on one host. Raise SystemExit in the
-        # main greenlet instead. An exception in the host's greenlet would first run that greenlet's
-        # cleanup code, which may block and keep the process from exiting.
+        # The signal has interrupted a greenlet that works on one host. An exception in that
+        # greenlet would run the greenlet's cleanup code, which may block and keep the process from
+        # exiting. So raise SystemExit in the main greenlet instead.
         hub.loop.run_callback(hub.parent.throw, end)
 
     before_disconnecting(lambda: _clean_up() if received else None)

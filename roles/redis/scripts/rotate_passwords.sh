@@ -4,10 +4,10 @@
 #   action=accept  Makes the next passwords valid in addition to the current passwords. With begins=yes, the script
 #                  generates each next password that the caller hasn't supplied. For a replica, the caller supplies
 #                  the primary's next passwords in app_password and sentinel_password.
-#   action=use     Makes the next passwords the current passwords. This host then uses them to connect to the other
-#                  Redis hosts. The old passwords remain valid.
+#   action=use     Switches to the next passwords. This host then uses them to connect to the other Redis hosts.
+#                  The old passwords remain valid.
 #   action=forget  Revokes the old passwords, which no client uses any more.
-# Each step can be repeated. Users' permissions and other apps' users don't change.
+# Each step is safe to repeat. The script changes no ACL permissions, and leaves the Redis users of other apps alone.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/sentinel_host.sh
@@ -85,9 +85,9 @@ use_next_passwords() {
         "$redis_group" "$secret" "$secret" | tell "$sentinel_service"
 }
 
-# Closes the connections that were opened before their user's current password was created. Such a connection has logged
-# in with an old password, and Redis keeps it authenticated even after that password is revoked. Replication links are
-# left open, because a disconnected replica may need a full resync.
+# Closes the connections that logged in with an old password. Redis keeps them authenticated even after the password is
+# revoked. A connection is closed if it is older than its user's current password file. Replication links are left open,
+# because a disconnected replica may need a full resync.
 end_older_connections() { # end_older_connections UNIT
     logins | while read -r name file; do
         echo "$name $(($(now) - $(stat -c %Y "$file")))"

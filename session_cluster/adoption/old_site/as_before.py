@@ -1,7 +1,7 @@
 """Keeps a hand-made site's nginx locations behaving as before, once the kit manages them.
 
-The kit applies its own defaults to directives that a location doesn't set. To prevent that, this
-module writes nginx's default values into the location explicitly.
+If a location omits a directive, the kit may apply a default that differs from nginx's default. This
+module therefore writes nginx's default values into the location explicitly.
 """
 
 from collections.abc import Collection, Iterator

@@ -55,8 +55,8 @@ def parse_command(command: Sequence[str], variables: Mapping[str, str], read: Re
         list(_words(PART_IN_VARIABLE, variables.get(name, ""))) for name in OPTION_VARIABLES
     )
     given = list(command[1:])
-    # If `java` is a wrapper script, the command begins with two paths, as in `/bin/sh
-    # /opt/bin/java`. Neither path is an argument for the JVM, so drop the second path too.
+    # If `java` is a wrapper script, the command begins like `/bin/sh /opt/bin/java`. The line above
+    # has dropped the shell. Drop the script's path too, because it isn't an argument for the JVM.
     if given and re.fullmatch("/.*/java", given[0]):
         del given[0]
     remaining, from_file = [*launcher, *given], list[str]()

@@ -1,8 +1,8 @@
 """Implements `check --previous`, which tests the previous release against the new migrations.
 
-The new release migrates the scratch (disposable) database while the previous release is using it.
-The report shows whether the previous release still passes the journey (a test visitor's scripted
-requests), and how a deploy would proceed.
+The previous release starts first, on the scratch (disposable) database. The new release then
+migrates that database. The report shows whether the previous release still passes the journey (a
+test visitor's scripted requests), and how a deploy would proceed.
 """
 
 from collections.abc import Callable, Sequence

@@ -36,8 +36,8 @@ def _warnings(facts: HostFacts | RefusedError) -> list[str]:
 def backup_warning(cluster: Cluster, found: Found) -> str | None:
     """Return a warning if the last backup failed, is overdue or is untested.
 
-    The hosts that are backed up each record the time and result of their last backup. The newest
-    record counts, because a host may have missed the latest backup.
+    Each host in a backup records the backup's time and result. A host may have missed the latest
+    backup, so this function uses the newest record among the hosts.
     """
     all_facts = [found[member.name] for member in hosts_to_back_up(cluster)]
     read = [each for each in all_facts if isinstance(each, HostFacts)]

@@ -27,7 +27,7 @@ def ask_site(
     """Make `lb` send the requests to its nginx, and return the responses by request.
 
     A request that wasn't sent is missing from the result. Any sessions that the requests have
-    created in Redis are deleted. Raises RefusedError if the query on `lb` fails.
+    created in Redis are deleted. Raises RefusedError if the program that sends the requests fails.
     """
     if not requests:
         return {}

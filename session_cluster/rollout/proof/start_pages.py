@@ -44,9 +44,9 @@ NOT_FOUND = 404
 def start_pages(settings: Settings, lb: Member) -> list[ProbedStartPage]:
     """Return the pages to request.
 
-    They are the app's start page and the first GET of the journey (a test visitor's scripted
-    requests). If the user supplies the server blocks (the setting `nginx_site`), the pages also
-    include / of each block that serves the app or its static front end.
+    The list has the app's start page and the first GET of the journey (a test visitor's scripted
+    requests). The operator may supply custom server blocks (the setting `nginx_site`). The list
+    then also has the URL / of each block that serves the app or a static front end.
     """
     host = settings.site_host or lb.url_address
     main = Entrance(
@@ -165,8 +165,8 @@ class StartPages:
     def record(self, accepted: Collection[str] = (), accepts_refusals: bool = False) -> list[str]:
         """Store the pages' latest HTTP statuses on the load balancer; return warnings to print.
 
-        A status that is worse than expected is not stored. The record keeps the expected status, so
-        that `session-cluster status` goes on reporting the page. Each failing page gets a warning.
+        If a page's status is worse than expected, the record normally keeps the expected status.
+        `session-cluster status` then goes on reporting the page. Each failing page gets a warning.
 
         In two cases, a worse status is stored and becomes the new expected status:
         - The page's name is in `accepted`.
@@ -194,9 +194,9 @@ class StartPages:
         The result is normally the recorded status. Even a recorded 500 counts as normal, because
         many apps always respond to / with a server error.
 
-        The exception is a 500 from / of a static front end, which must always be reported. In that
-        case, return the better of the recorded status and 404. Any 500 ranks below that result, and
-        so counts as a failure.
+        With a static front end, however, a 500 from / must always be reported. When that page
+        responds with 500, this method returns a status that ranks no lower than 404. The 500 is
+        then worse than expected, even if a 500 was recorded.
         """
         recorded = self._recorded[page.name].status if page.name in self._recorded else 0
         response = self._now.get(page.name)

@@ -110,9 +110,9 @@ def data_without_redis(artifact: Artifact, settings: Settings) -> list[str]:
         return []
     needs = _active_needs(artifact, settings)
     users = [need.class_name for need in needs if not need.session_annotation]
-    # Report caches only if the site has an external Redis. A Redis that the kit manages accepts
-    # only the caches listed in the redis_key_prefixes setting. That list is empty at this point, or
-    # `uses_redis` would be true. So the app can't be relying on caches in the kit's Redis.
+    # Report caches only if the site has an external Redis. The app can't be relying on caches in a
+    # Redis that the kit manages. That Redis accepts only the caches in `redis_key_prefixes`, and
+    # this setting is empty whenever `uses_redis` is false.
     if settings.redis_address and _caches_in_redis(artifact, Configuration(artifact, settings, {})):
         users += [f"the cache {name}" for name in sorted(artifact.redis_code.caches)]
     if not users:

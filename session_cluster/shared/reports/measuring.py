@@ -1,7 +1,7 @@
 """Measures how a run (one execution of a command) affected requests and sessions.
 
-At the end of the run, this module reads the access logs, and the session counts of Redis and of
-each slot (one of the two JVM instances of an app server).
+At the end of the run, this module reads the access logs. It also counts the sessions in Redis and
+in each slot (one of the two JVM instances of an app server).
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -47,8 +47,8 @@ class Measured:
     before: Mapping[Member, HostFacts]
     after: Mapping[Member, HostFacts]
     logs: Mapping[Member, ClassifiedRequests | None]
-    # Phrases that describe the requests that the logs don't cover, such as "while nginx was down on
-    # lb1". The summary prints that example as "unknown while nginx was down on lb1".
+    # A phrase for each gap in the logs, such as "while nginx was down on lb1". The summary prints
+    # each phrase after the word "unknown".
     gaps: Sequence[str] = ()
 
     @property
@@ -110,16 +110,16 @@ def measure(run: Run, changed_or_failed: bool, began: float) -> Measured:
 
 
 def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
-    """Yield the initial facts of each active slot whose JVM exited without being stopped."""
+    """Yield the initial facts of each active slot whose JVM crashed during the run."""
     for server in run.cluster.app:
         old, after = measured.before[server].slot("active"), measured.after[server]
         is_gone = after != HostFacts() and old.process not in (
             0,
             *(each.process for each in after.slots),
         )
-        # Don't count a JVM that has finished draining as crashed. As soon as the run releases the
-        # deploy lock, the host itself stops a draining JVM that has no sessions left. That JVM may
-        # therefore be gone before the final facts are read.
+        # A missing JVM may have finished draining rather than crashed. Once the run has released
+        # the deploy lock, the host stops any draining JVM that has no sessions left. The host may
+        # do so before the final facts are read.
         has_drained = any(
             each.name == old.name and each.state == "empty" and not each.lost
             for each in after.slots
@@ -151,9 +151,9 @@ def _format_total(counts: Sequence[int | None]) -> str:
 def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
     """Count the sessions still on the old release. None in the result is an unknown count.
 
-    The sessions of a draining slot count in two cases. Either the slot's JVM was the active JVM
-    when the run began, or the slot has a different revision (a release plus its settings) from the
-    active slot.
+    A draining slot counts as the old release in either of these cases:
+    - The slot's JVM was the active JVM when the run began.
+    - The draining and the active slot have different revisions (a release plus its settings).
     """
     counts, drains_redis = list[int | None](), False
     for server in run.cluster.app:
@@ -216,7 +216,7 @@ def _requests(visited: ClassifiedRequests, gaps: Iterable[str]) -> str:
 
 
 def returning_sentences(results: ReturningResults) -> Iterator[str]:
-    """Yield sentences on whether test visitors kept their sessions from before the change."""
+    """Yield sentences that report whether the test visitors' sessions survived the run."""
     if results.lost:
         yield "A returning visitor lost its session."
     elif len(results.survived) > 1:
@@ -242,9 +242,9 @@ def sentence(run: Run, measured: Measured) -> str:
     if is_adopting or run.settings.release == ORIGINAL:
         gaps.append("for the old site")
     uncounted = [None for slot in crashed if slot.profile.saves_sessions and not slot.is_shared]
-    # After the `drill` command, state that the summary excludes the drill's test requests. The
-    # drill causes outages on purpose, and has already printed how many of its test requests failed.
-    # An unexplained "0 failed" in the summary would seem to contradict that output.
+    # The `drill` command causes outages on purpose, and prints how many of its test requests
+    # failed. The summary excludes the test requests, so it may still show "0 failed". Add a
+    # sentence that explains the difference.
     left_out = " That leaves out the drill's own visitors." if record.exercises else ""
     return (
         f"Requests: {_requests(measured.visited, gaps)}. "

@@ -37,7 +37,7 @@ class SessionDeletionResult:
 
 
 def _as_app(run: Run, script: str, inputs: Mapping[str, str], seconds: int) -> ScriptResult:
-    """Run a script that logs in to the Redis primary as the app's user.
+    """Run a script that logs in to the Redis primary with the app's Redis credentials.
 
     If the script fails, the result has a single line with the error message.
     """
@@ -62,7 +62,7 @@ def _on_host(
 
 
 def forget(run: Run, keys: Collection[str]) -> SessionDeletionResult:
-    """Delete sessions from the Redis that the app uses. If it uses none, no host is contacted."""
+    """Delete sessions from the app's Redis. If the app has no Redis, no host is contacted."""
     if not keys:
         return SessionDeletionResult()
     # Record the keys as test sessions, so that later session counts skip any key that is still in
@@ -88,9 +88,8 @@ def _deletion_variables(keys: Iterable[str]) -> dict[str, str]:
 def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[ScriptResult]:
     """Delete sessions from the Redis that the slots (the app's JVM instances) actually use.
 
-    The Redis address comes from a slot's installed configuration, and not from the kit's settings.
-    After a change to the `sticky` profile (sessions in memory), the settings may name no Redis,
-    while a draining slot still uses Redis.
+    After a switch to in-memory sessions, the kit's settings may no longer name a Redis. A draining
+    slot may still use Redis, though. So the address comes from the slot's installed configuration.
     """
 
     def facts(member: Member) -> HostFacts:

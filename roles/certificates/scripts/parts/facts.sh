@@ -3,8 +3,8 @@
 
 # Prints the certificate that nginx serves. It differs from the file on disk if nginx has not loaded a new certificate.
 print_shown() {
-    # Skip this query if the host has no Python. Other queries fall back to running on the control machine, but this
-    # query must connect to nginx from the host itself.
+    # Python code fetches the certificate by connecting to nginx at 127.0.0.1. That code has to run on this host, so
+    # print nothing if the host has no Python.
     if [ -n "$shown_at" ] && has_python; then call_agent queries.shown_certificate; fi
 }
 
@@ -13,9 +13,9 @@ print_certificate() {
         pem='/^-----BEGIN CERT/,/^-----END CERT/p'
         echo "certificate $(sed -n "$pem" "$certificate" | base64 -w 0)"
     fi
-    # The two paths differ only if the operator maintains the certificate and its key on the host. (The kit installs
-    # both in a single file.) Print one checksum over both files. Also print the public key, so that the kit can check
-    # that the key matches the certificate.
+    # The certificate and its key are separate files only if the operator maintains them on the host. (The kit installs
+    # both in a single file.) For separate files, print one checksum over both. Also print the public key, so that the
+    # kit can check that the key matches the certificate.
     if [ "$certificate" != "$certificate_key" ] && [ -r "$certificate" ]; then
         print_sum certificate_sum "$certificate" "$certificate_key"
         echo "certificate_key $(openssl pkey -in "$certificate_key" -pubout 2>/dev/null | base64 -w 0)"

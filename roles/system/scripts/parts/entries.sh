@@ -1,12 +1,12 @@
 # shellcheck shell=sh disable=SC2086,SC2154
-# Prints the type, owner and mode of the files and folders that are named after the app. Also prints which of them are
-# empty, and which files contain the marker comment that identifies the kit's files. entries.py parses the output.
+# Prints the type, owner and mode of the files and folders that are named after the app, and reports the empty ones.
+# Also reports the files with the marker, a comment that the kit puts in its files. entries.py parses the output.
 
 print_entries() {
     columns='entry %y\t%u\t%m\t%p\t%l\n'
-    # First collect the files that exist now, so that grep and find examine the same files. Otherwise one of the kit's
-    # services or commands could create a file after grep has searched for the marker. find would then list that file,
-    # and the kit would conclude from the missing marker that someone else had made it.
+    # Collect the existing files first, so that grep and find examine the same list. The kit might create a file after
+    # grep has run but before find runs. Without a fixed list, that file would be reported without its marker, and so be
+    # mistaken for a file that the kit did not write.
     set --
     for named_file in $named_files; do
         if [ -e "$named_file" ] || [ -L "$named_file" ]; then

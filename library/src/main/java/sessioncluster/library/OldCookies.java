@@ -14,9 +14,9 @@ import org.springframework.util.ReflectionUtils;
  * into Redis. This class wraps the app's HttpSessionIdResolver, so the cookie names and formats that the app has
  * configured still work.
  *
- * <p>The visitor deliberately gets no new cookie. The Set-Cookie header would be added to the visitor's next response,
- * which might be cacheable. A shared cache could then serve the cookie, and with it the login, to other visitors. The
- * app's Cache-Control header doesn't show which responses are safe, because nginx or a CDN may override that header.
+ * <p>This class deliberately sets no new cookie. The Set-Cookie header would be added to the visitor's next response,
+ * which might be cacheable. A shared cache could then serve the cookie to other visitors, who would share the login.
+ * The app's Cache-Control header doesn't show which responses are safe, because nginx or a CDN may override it.
  */
 final class OldCookies implements InvocationHandler {
     private static final String RESOLVER = "org.springframework.session.web.http.HttpSessionIdResolver";
@@ -83,8 +83,8 @@ final class OldCookies implements InvocationHandler {
         /**
          * Returns the IDs that Spring Session should look up. `own` has the IDs from Spring Session's cookie.
          *
-         * <p>A session in `own` takes precedence, because it is newer than the moved session. So the moved session's ID
-         * is returned only if Redis has the moved session and none of the sessions in `own`.
+         * <p>If Redis has a session for any ID in `own`, returns `own`, because that session is newer than the moved
+         * session. If Redis has only the moved session, returns the moved session's ID.
          *
          * <p>The moved ID replaces `own` instead of being appended. If the session that Spring Session finds isn't
          * first in the list, Spring Session may set a new cookie, which this class must avoid.

@@ -28,7 +28,7 @@ import sessioncluster.library.MoveReceiver.Question;
  * server are called slots. This slot keeps its sessions in memory, and the other slot uses Spring Session.
  *
  * <p>The client forwards visitors' requests. It also sends control requests, for example to delete a session from
- * Redis, which MoveReceiver handles in the other slot.
+ * Redis. In the other slot, MoveReceiver handles the control requests.
  *
  * <p>Both slots listen on the same IP address. The other slot's port comes from the MoveOrder, the kit's command to
  * move the sessions.
@@ -58,7 +58,7 @@ final class OtherSlot {
         this.context = context;
     }
 
-    /** Returns whether Redis or the other slot has failed, so that a requested change may or may not have happened. */
+    /** Returns whether Redis or the other slot has failed. After a failure, the request's outcome is unknown. */
     static boolean isFailure(String answer) {
         return answer.startsWith(MoveReceiver.REDIS_FAILS) || answer.equals(NO_ANSWER);
     }
@@ -135,9 +135,9 @@ final class OtherSlot {
     /**
      * Sends a control request to the other slot, and returns the reply.
      *
-     * <p>The source address must be a loopback address. The kit counts connections from any other address as visitors'
-     * traffic, and doesn't stop a draining slot that has such traffic. Even an expired session cookie causes a control
-     * request (see `findSession`), so such cookies could otherwise keep the other slot running.
+     * <p>The request is sent from a loopback address, so that the kit doesn't count it as visitors' traffic. The kit
+     * doesn't stop a draining slot while visitors use that slot. Even an expired session cookie causes a control
+     * request (see `findSession`). If control requests counted, expired cookies could keep the other slot running.
      *
      * <p>This method uses a plain Socket, because the JDK's HTTP clients can't choose the source address.
      */

@@ -61,8 +61,8 @@ final class SharedSessions {
     final Turns turns;
     final OtherJvm other;
     final Map<String, Replica> replicas = new ConcurrentHashMap<>();
-    // The sessions whose turn this JVM keeps between requests, because their files lack some of their data. Maps each
-    // session ID to the reason why the session can't move. The reason is "" if the session only has yet to be written.
+    // The sessions whose files are incomplete. This JVM keeps the turn of these sessions between requests. Maps each
+    // session ID to the reason why the session can't move, or to "" if the write has merely been postponed.
     final Map<String, String> pinned = new ConcurrentHashMap<>();
     final Map<String, Refusal> refused = new ConcurrentHashMap<>();
     // The IDs of the sessions that lost some or all of their data on the way from the other JVM.
@@ -125,8 +125,8 @@ final class SharedSessions {
      * Loads as much of a session as possible, skipping the attributes that fail to load. This is the fallback when the
      * other JVM can no longer serve the session.
      *
-     * <p>A kept test session is dropped unless it loads completely. Such a session belongs to one of the kit's scripted
-     * test clients, and is marked to move between JVMs like a real session (see Visitors).
+     * <p>A "kept" test session is never loaded partially, and is dropped instead. The kit's scripted test clients
+     * create test sessions. "Kept" means that the session moves between JVMs like a real session (see Visitors).
      */
     void salvage(String id) throws IOException {
         exclusively(id, () -> {
@@ -215,8 +215,8 @@ final class SharedSessions {
         }));
         // Serve the request in this JVM if the session's file was usable.
         //
-        // While `takesOthers` is false, also serve a kept test session (see `salvage`) whose file was unusable. No
-        // request is forwarded during that time, so the test client's request would otherwise keep waiting.
+        // Requests aren't forwarded while `takesOthers` is false, so they wait if the session file is unusable. The
+        // kit's test clients (`isKeptTest`) are exempt from that wait, and are served in this JVM.
         if (!refused.containsKey(id) || (!takesOthers && folder.isKeptTest(id))) {
             return true;
         } else if (!isLastResort && other.isRunning()) {
@@ -288,8 +288,8 @@ final class SharedSessions {
                 folder.touch(id, accessed);
             }
         } catch (IOException failure) {
-            // The write failed, so delete the outdated file. If the visitor has just logged out, the other JVM could
-            // otherwise restore the login from that file. The session's next request retries the write.
+            // Delete the file, which is now outdated. The visitor may have just logged out, and the other JVM must not
+            // restore the login from the file. The session's next request retries the write.
             pin(id, Obstacle.fullDisk().getMessage());
             replica.forgetFile();
             folder.delete(id);
@@ -408,8 +408,9 @@ final class SharedSessions {
     /**
      * Runs the work under a lock that keeps this JVM's other threads from loading or writing the same session.
      *
-     * <p>The wait for the lock times out, to break a possible deadlock. The calling thread may be inside one of the
-     * app's synchronized blocks. The thread that holds the lock may need the same monitor to serialize the session.
+     * <p>The wait for the lock times out, to break a possible deadlock. The calling thread may hold a monitor, because
+     * it is inside one of the app's synchronized blocks. Meanwhile, the thread that holds the lock may be waiting for
+     * that monitor in order to serialize the session.
      */
     private void exclusively(String id, OpenRequests.Work<IOException> work) throws IOException {
         Lock lock = locks[Math.floorMod(id.hashCode(), LOCK_COUNT)];
