@@ -22,14 +22,14 @@ class Commands:
 
     def run(self, *command: str, timeout: float | None = None) -> ProgramResult:
         try:
-            ended = subprocess.run(
+            process = subprocess.run(
                 command, stdin=subprocess.DEVNULL, capture_output=True, timeout=timeout, check=False
             )
         except subprocess.TimeoutExpired:
             return ProgramResult(TIMED_OUT)
         except OSError as error:
             return ProgramResult(NOT_FOUND, errors=str(error).encode())
-        return ProgramResult(ended.returncode, ended.stdout, ended.stderr)
+        return ProgramResult(process.returncode, process.stdout, process.stderr)
 
     def succeeds(self, *command: str, timeout: float | None = None) -> bool:
         return self.run(*command, timeout=timeout).code == 0
@@ -44,7 +44,7 @@ class Commands:
 
     def require(self, *command: str) -> None:
         """Run a program; raises FailedError if it fails."""
-        ended = self.run(*command)
-        if ended.code:
-            reason = ended.errors.decode(errors="replace").strip() or f"exit code {ended.code}"
+        process = self.run(*command)
+        if process.code:
+            reason = process.errors.decode(errors="replace").strip() or f"exit code {process.code}"
             raise FailedError(f"`{' '.join(command)}` failed: {reason}")

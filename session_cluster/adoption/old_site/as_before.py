@@ -78,8 +78,8 @@ def _redirect(proxy_pass: Directive, location: Directive) -> list[str]:
     - The location already sets or inherits a proxy_redirect.
     - An enclosing location has a proxy_pass too, so the location inherits the outer rule.
     """
-    passes_around = (block.named("proxy_pass") for block in [*location.outward()][1:])
-    if "$" in proxy_pass.value or location.inherited("proxy_redirect") or any(passes_around):
+    outer_passes = (block.named("proxy_pass") for block in [*location.outward()][1:])
+    if "$" in proxy_pass.value or location.inherited("proxy_redirect") or any(outer_passes):
         return []
     return [_default_redirect(proxy_pass, location)]
 

@@ -109,7 +109,7 @@ def measure(run: Run, changed_or_failed: bool, began: float) -> Measured:
     return Measured(before, after, logs, [gap for _, gaps in logs_and_gaps for gap in gaps])
 
 
-def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
+def _crashed_slots(run: Run, measured: Measured) -> Iterator[SlotFacts]:
     """Yield the initial facts of each active slot whose JVM crashed during the run."""
     for server in run.cluster.app:
         old, after = measured.before[server].slot("active"), measured.after[server]
@@ -235,7 +235,7 @@ def sentence(run: Run, measured: Measured) -> str:
     record, before = record_of(run), measured.before.values()
     if not any(e.upstream or e.release or e.old_apps or e == HostFacts() for e in before):
         return NEW_SITE
-    crashed, gaps = list(_crashed(run, measured)), list(measured.gaps)
+    crashed, gaps = list(_crashed_slots(run, measured)), list(measured.gaps)
     if crashed or record.has_crashed:
         gaps.append("for responses that a crash cut off")
     is_adopting = any(each.old_apps and each.adoption != "done" for each in before)
@@ -245,9 +245,9 @@ def sentence(run: Run, measured: Measured) -> str:
     # The `drill` command causes outages on purpose, and prints how many of its test requests
     # failed. The summary excludes the test requests, so it may still show "0 failed". Add a
     # sentence that explains the difference.
-    left_out = " That leaves out the drill's own visitors." if record.exercises else ""
+    drill_note = " That leaves out the drill's own visitors." if record.exercises else ""
     return (
         f"Requests: {_requests(measured.visited, gaps)}. "
-        f"Sessions: {_sessions(run, measured, [*record.lost_sessions, *uncounted])}.{left_out}"
+        f"Sessions: {_sessions(run, measured, [*record.lost_sessions, *uncounted])}.{drill_note}"
         f"{''.join(f' {each}' for each in returning_sentences(record.returning))}"
     )
