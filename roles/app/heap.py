@@ -21,7 +21,7 @@ def heap_mb(settings: AppSettings, memory_mb: int) -> int:
     from_variables = (environment.get(name, "") for name in JVM_VARIABLES)
     if size := _last_matching_option(SIZE, *from_variables, settings.app_java_opts):
         return int(size[1]) * BYTES[size[2].lower()] // BYTES["m"]
-    # Ignore a percentage in variables such as JAVA_TOOL_OPTIONS. The systemd unit passes
-    # app_heap_percent on the command line, which overrides these variables.
+    # Look for MaxRAMPercentage only in app_java_opts. In a variable such as JAVA_TOOL_OPTIONS, the
+    # option has no effect: the systemd unit overrides it with the setting app_heap_percent.
     own = _last_matching_option(PERCENTAGE, settings.app_java_opts)
     return int(memory_mb * (float(own[1]) if own else settings.app_heap_percent) / 100)

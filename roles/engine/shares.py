@@ -23,7 +23,7 @@ def _read(value: object) -> tuple[Fraction, str] | None:
 
 
 def part_of(amount: int | str, total: int) -> Fraction:
-    """Return `amount` if it is a number, or else that percentage of `total`.
+    """Convert a percentage such as "25%" to that part of `total`; return a number unchanged.
 
     The result is an exact fraction, because with floats, 29% of 100 is slightly less than 29.
     """

@@ -1,14 +1,13 @@
 """Keeps a load balancer's other sites working when the app's nginx_site file is removed.
 
-The setting nginx_site names the operator's file of server blocks. The installed copy is removed by
-the `retire` command, and when an adoption (the takeover of a hand-made site) is undone. The file
-can also contain other sites: kit version 0.4.0 adopted whole files, and operators can add sites.
-These sites must move to another file.
+The setting nginx_site names the operator's file of server blocks. Besides the app, that file can
+contain other sites. The installed copy is deleted by the `retire` command, and when an adoption
+(the takeover of a hand-made site) is undone. In both cases, the other sites must move to another
+file.
 
-Undoing an adoption also restores the original nginx files. Another site in these files may have
-been edited or adopted in the meantime, and restoring the files unchanged would revert that work.
-This module therefore combines the app's original server blocks with the other sites' current
-blocks.
+Undoing an adoption also restores the original nginx files. The originals may contain another site
+that has since been edited or adopted. Restoring them unchanged would revert that site too. So this
+module combines the app's original server blocks with the other sites' current blocks.
 """
 
 import re
@@ -74,8 +73,8 @@ class InstalledSite:
     def _belongs_to_app(self, block: Directive) -> bool:
         """Return whether a server block or location belongs to the app.
 
-        Such a block refers to the app's upstream or static files, or has the server name that the
-        kit's health checks request (APP.invalid).
+        A block belongs to the app if it refers to the app's upstream or static files. So does the
+        block with the server name APP.invalid, which the kit uses for health checks.
         """
         name = self.paths.app_name.replace("-", "[-_]")
         is_used = re.search(rf"(//|\$\{{?){name}[-_](inner|static)\b", block.written)
@@ -93,9 +92,8 @@ class InstalledSite:
         if not self.other_servers and not defined & used:
             return ""
         rest, _ = edited(self.text, list(map(replacing, self.app_servers)))
-        # The other sites may need the map_hash_* directives of nginx_site. The deploy has moved
-        # these directives into the app's upstream file, which `retire` also deletes. So copy them
-        # into the kept text.
+        # Keep the map_hash_* directives too, because the other sites may need them. The deploy
+        # moved them from nginx_site into the app's upstream file, which `retire` also deletes.
         sizes = parse(dict(self.files).get(self.paths.upstream_file, "")).named(*BEFORE_ALL_MAPS)
         title = f"# The other sites from the nginx_site of {self.paths.app_name}, which is retired."
         return "\n".join([title, *(each.written for each in sizes), rest.partition("\n")[2]])
@@ -138,7 +136,7 @@ class InstalledSite:
     # The methods below are for undoing an adoption, which restores the original nginx files.
 
     def revised_originals(self, texts: Mapping[str, tuple[str, str]]) -> dict[str, str]:
-        """Return the text to restore for each file whose original text would break another site.
+        """Return revised texts, by path, for the original files that can't be restored unchanged.
 
         `texts` maps the path of each file that the adoption changed to a pair: the original text
         and the current text. The current text is "" if the adoption removed the file.
@@ -177,9 +175,9 @@ class InstalledSite:
     def _other_servers_by_file(
         self, originals: Mapping[str, Sequence[Directive]]
     ) -> dict[str, list[Directive]]:
-        """Assign other sites' blocks in nginx_site to the old files that they came from.
+        """Group the other sites' blocks in nginx_site by the original file that they came from.
 
-        Blocks that were added after the adoption go to the last old file with server blocks.
+        Blocks that were added after the adoption go to the last original file with server blocks.
         """
         last = [path for path in originals if originals[path]][-1]
         assigned: dict[str, list[Directive]] = {path: [] for path in originals}
@@ -191,9 +189,9 @@ class InstalledSite:
     def _base(self, original: str, current: str) -> str:
         """Return the text to which the restored server blocks are added.
 
-        The result is the file's current text if the file still has server blocks, or if another
-        app's adoption has changed the file. Starting from the original text would lose those blocks
-        or changes. In all other cases, the result is the original text without its server blocks.
+        Normally the result is the original text without its server blocks. But the file may still
+        have server blocks, or another app's adoption may have edited it. To preserve those blocks
+        and edits, the result is then the current text.
         """
         current = current.replace(f"{rewritten_mark(self.paths.adopted)}\n", "")
         if servers_in(current) or (current and _marks(current) != _marks(original)):

@@ -28,9 +28,8 @@ def is_load_balancer(paths: LbPaths, entries: Entries) -> bool:
 def foreign_to_lb(paths: LbPaths, entries: Entries) -> Iterator[str]:
     """Yield the files and folders that the kit must not change or delete."""
     yield from unmarked(entries, _files(paths), {paths.site_link: paths.site_file})
-    # The kit recognises its files by a marker comment, but error pages have no such marker. So
-    # assume that the error pages belong to the kit if any deploy of this app has started on this
-    # host before, even a deploy that failed.
+    # Error pages lack the marker comment by which the kit recognises its other files. So treat the
+    # error pages as the kit's if a deploy of this app has ever been attempted on this host.
     if is_load_balancer(paths, entries) or has_run(paths, entries):
         return
     outer, pages = (entries.get(path) for path in named_folders(paths))

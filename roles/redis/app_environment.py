@@ -43,9 +43,9 @@ def redis_defaults(group: RedisGroup) -> dict[str, str]:
     if settings.redis_tls:
         connection = CONNECT_TIMEOUT_OF_TLS
     return {
-        # Spring Session normally enables keyspace notifications with CONFIG SET at startup. The kit
-        # has already enabled them in a Redis that it manages, so configure-action=none skips that
-        # command. An external Redis may still need the command.
+        # At startup, Spring Session sends CONFIG SET to enable keyspace notifications. Turn that
+        # off (configure-action=none) if the kit manages Redis, because the kit has already enabled
+        # the notifications. An external Redis may still need the CONFIG SET.
         **({} if settings.redis_address else dict.fromkeys(CONFIGURE_ACTIONS, "none")),
         # With Lettuce's default timeout, a request would wait a minute for an unresponsive Redis.
         "SPRING_DATA_REDIS_TIMEOUT": f"{settings.redis_timeout_ms or response}ms",

@@ -1,7 +1,7 @@
 """Decides whether a systemd unit exists only to run an app, so that the kit may stop the unit.
 
-An app that was started by a CI agent, cron or cloud-init runs inside that program's unit, so
-stopping the unit would stop that program too. When in doubt, the kit stops only the JVM.
+A program such as a CI agent, cron or cloud-init may have started the app inside that program's
+unit. Stopping the unit would then stop the program too. When in doubt, the kit stops only the JVM.
 """
 
 import re
@@ -81,8 +81,8 @@ def _is_logger_or_idle(machine: Machine, other: int, process: int) -> bool:
     source = link(f"/proc/{other}/fd/0")
     if source.startswith("pipe:") and source in (link(f"/proc/{process}/fd/{n}") for n in (1, 2)):
         return True
-    # Accept a `sleep` or `tail` only if the app doesn't ignore SIGHUP. An app that ignores SIGHUP
-    # was probably started with nohup, by a script that doesn't wait for the app. That script could
-    # be a CI agent that sleeps between jobs, and stopping the unit would stop the CI agent too.
+    # A `sleep` or `tail` normally just keeps the start script alive. But an app that ignores SIGHUP
+    # was probably detached with nohup. The `sleep` could then belong to a CI agent that is waiting
+    # for its next job, and stopping the unit would stop the CI agent too.
     is_idle = machine.files.line(f"/proc/{other}/comm") in IDLE
     return is_idle and not machine.processes.ignores(process, SIGHUP)

@@ -2,8 +2,8 @@
 
 from typing import NamedTuple
 
-# The message for each symptom, by name. {0}, {1} and so on are the words that follow the name in
-# the line from the host. {rest} is all of these words except the first.
+# The message for each symptom, by name. A host prints a symptom's name followed by details. {0} is
+# the first word of the details, {1} is the second, and {rest} is all words from the second onwards.
 SENTENCES = {
     "not_serving": "nginx does not serve the site",
     "not_serving_rejected": (

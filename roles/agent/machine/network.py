@@ -7,17 +7,16 @@ from urllib.parse import urljoin
 
 from roles.agent.machine.commands import Commands
 
-# The HTTP header that marks the kit's own requests. A session that such a request creates counts as
-# a test session. A deploy must preserve visitors' sessions, but may stop a JVM that has only test
-# sessions.
+# The HTTP header that marks the kit's requests. Sessions created by marked requests count as test
+# sessions. A deploy must preserve visitors' sessions, but may discard test sessions.
 TEST_HEADER = "Session-Cluster-Test"
-# TEST_HEADER's value for a client that keeps no cookies. If such a request creates a session, the
-# kit's Java library doesn't save that session in Redis.
+# TEST_HEADER's value for a client that keeps no cookies. The client can never reuse a session, so
+# the kit's Java library doesn't save the client's sessions in Redis.
 PROBE = "probe"
 # The header of the PROXY protocol, version 1. With UNKNOWN, nginx uses the connection's own source
 # address as the client address.
 PROXY_PROTOCOL = b"PROXY UNKNOWN\r\n"
-# Stand-ins for an HTTP status: the connection was refused or closed, or the request timed out.
+# Values used in place of an HTTP status. NO_RESPONSE means a refused or closed connection.
 NO_RESPONSE, TIMED_OUT = 0, 1
 CURL_TIMED_OUT = 28
 CURL = (
@@ -135,7 +134,8 @@ def waiting_requests(commands: Commands, side: Side, ports: Iterable[int]) -> li
     to them. A request counts as pending if the client was the last to send data on its connection.
     """
     end = "sport" if side == "server" else "dport"
-    # On a server, close-wait adds the requests whose client has already disconnected.
+    # Include the state close-wait, so that a server also counts requests whose client has
+    # disconnected.
     states = ("state", "established", "state", "close-wait")
     matches = " or ".join(f"{end} = :{port}" for port in ports)
     sockets = commands.output("ss", "-HOtin", *states, f"( {matches} )")

@@ -8,7 +8,7 @@ from roles.agent.machine.machine import Machine
 
 
 class Round(NamedTuple):
-    """The query's input. `requests` is a JSON array of the HTTP requests to send."""
+    """The input of `main`. `requests` is a JSON array of the HTTP requests to send."""
 
     requests: str
 

@@ -42,10 +42,9 @@ def suspend(machine: Machine, slot: HostSlot, owner: str, exported_ids: str | No
     list the IDs of sessions that the JVM must move from Redis to disk.
     """
     handover.conclude(machine, slot.layout)
-    # Pause any move of sessions into or out of Redis, so that the candidate doesn't continue it.
-    # Otherwise the candidate could move a saved session into Redis and then fail its checks. The
-    # rollback would load all saved sessions again, and that session would exist both in memory and
-    # in Redis.
+    # Pause any move of sessions into or out of Redis. If the candidate continued the move, it could
+    # put a saved session into Redis and then fail its health checks. The rollback would reload all
+    # saved sessions, so that session would exist both in memory and in Redis.
     move_order.pause(machine.files, slot)
     machine.files.write(slot.path("suspended"), f"{owner}\n")
     machine.files.remove(slot.path("saved"))
@@ -78,10 +77,10 @@ def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 
     files = machine.files
     install_slot(files, slot, must_load)
     checked = read_slot(files, slot.layout, slot.name)
-    # Decide whether the saved sessions are meant for the new JVM. Normally both JVMs must have the
-    # same slot ID, which is the ID in the visitors' cookies by which nginx routes requests.
-    # The IDs aren't compared if the stopped JVM used Redis. Such a JVM has exported its sessions
-    # for a successor with in-memory sessions, and that successor always has a new ID.
+    # Decide whether the saved sessions are meant for the new JVM. nginx routes a visitor by the
+    # slot ID in a cookie, so the stopped JVM and the new JVM must normally have the same ID.
+    # Sessions exported from Redis are the exception, because the JVM that loads them into memory
+    # always has a new ID.
     are_for_new_jvm = checked.record.id == slot.record.id or checked.record.profile.in_redis
     offer_saved(machine, slot, are_for_new_jvm and not slot.record.profile.in_redis)
     machine.systemd.reload()
@@ -168,9 +167,8 @@ def empty(machine: Machine, slot: HostSlot) -> SessionCounts | None:
         machine.systemd.stop(slot.unit)
         handover.leave(machine.files, slot)
     if slot.record.profile.in_redis:
-        # Tell the other JVM to stop forwarding requests to this slot, before this slot stops.
-        # Otherwise the other JVM would mistake the stop for a restart, and would delay the requests
-        # while it waits for this slot.
+        # First tell the other JVM not to forward any more requests to this slot. The other JVM
+        # would otherwise mistake the stop for a restart, and make those requests wait.
         move_order.forget(machine.files, slot.layout)
     machine.files.remove(slot.path("checked"), slot.path("saved"), slot.path(handover.REFUSED))
     machine.systemd.stop(slot.unit)

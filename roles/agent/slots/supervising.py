@@ -1,7 +1,7 @@
 """The supervisor service's decisions about an app server's slots (its blue and green JVM).
 
-The supervisor stops or restarts a draining slot. It also rolls back a restart that a run (one
-execution of a kit command) has left unfinished.
+The supervisor stops or restarts a draining slot, which serves only its existing sessions. The
+supervisor also rolls back a restart left unfinished by a run (one execution of a kit command).
 """
 
 from collections.abc import Callable
@@ -30,11 +30,11 @@ class Supervisor(NamedTuple):
     def end_bad_candidate(self, slot: HostSlot) -> None:
         """Kill the slot's candidate (a new JVM that hasn't passed its health checks), if needed.
 
-        A candidate is killed if the run that started it has died, or if it runs beside the active
-        JVM and the host is short of memory.
+        The candidate is killed if the run that started it has died. It is also killed if the host
+        is short of memory while both the candidate and the active JVM are up.
 
-        The caller must not wait for the step lock, which serializes changes to the host. A deploy
-        may hold that lock for the candidate's whole start-up, so the kill would come too late.
+        Call this method without the step lock, which serializes changes to the host. A deploy may
+        hold that lock for the candidate's whole start-up, so waiting would delay the kill too long.
         """
         files = self.machine.files
         if not files.exists(slot.path("candidate")):
@@ -91,15 +91,15 @@ class Supervisor(NamedTuple):
         elif EARLIEST_RESTART <= seconds_overdue <= LATEST_RESTART and not slot.record.is_past:
             # The drain time has just ended, so restart the slot with the active release.
             #
-            # Skip the restart if a run is in progress that did not begin this drain. That run has
-            # based its plan on the slot's current state, and may soon replace the active release.
+            # While a run is in progress, restart only if that same run began the drain. Any other
+            # run relies on the slot's current state, and may soon replace the active release.
             if not is_run_active or is_alive(
                 machine, slot.layout.lock_file, slot.record.drained_by
             ):
                 self._move_to_active_revision(slot)
-        # Stop a slot that has no sessions left, with two exceptions. During a run, the slot may
-        # still be reactivated. Close to the drain deadline, the load balancers would mistake the
-        # stop for the scheduled restart, and would delay requests for a JVM that never starts.
+        # Stop a slot that has no sessions left. Postpone the stop during a run, which may still
+        # reactivate the slot. Also postpone it around the end of the drain time, when the load
+        # balancers expect a restart. They would delay requests for a JVM that never comes back.
         elif (
             abs(seconds_overdue) > NO_STOP_SECONDS
             and not is_run_active
@@ -195,8 +195,8 @@ class Supervisor(NamedTuple):
 
 
 def has_no_session(counts: Counts, is_idle: bool) -> bool:
-    # Tomcat's count of live sessions is also zero if the app stores its sessions outside Tomcat. So
-    # a count of zero needs one of two confirmations:
+    # A count of zero live sessions is not enough, because the app may store its sessions outside
+    # Tomcat. So one of these conditions must also be true:
     # - A Tomcat session has expired, which shows that the app does use Tomcat's sessions.
     # - The slot has had no traffic for a whole session timeout (`is_idle`). This is also enough if
     #   the count is unknown.

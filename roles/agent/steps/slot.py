@@ -130,9 +130,9 @@ class Actions:
             self._fail(failure)
 
     def suspend(self) -> None:
-        # Make sure that the kit's supervisor service runs before the slot's JVM stops. If this
-        # deploy dies, the supervisor rolls the slot back. A running supervisor needs no restart,
-        # because it detects the stopped slot by itself.
+        # Start the kit's supervisor service before stopping the slot's JVM. If this deploy dies,
+        # the supervisor rolls the slot back. A supervisor that is already running notices the
+        # stopped slot without being restarted.
         if not self._machine.systemd.is_active(self._slot.layout.supervisor_unit):
             self._restart_supervisor()
         exported_ids = self._order.id_lines if self._order.loads_exported else None
@@ -143,8 +143,8 @@ class Actions:
         if order.desired_state == "draining" and order.profile.in_redis and order.can_drain:
             self._require_release_for_redis()
         folder = self._write_revision()
-        # Stop the slot's JVM and save its sessions. This deploy may have done so already: it stops
-        # the old release early if a database migration would break that release.
+        # Stop the slot's JVM and save its sessions, unless this deploy has already done so. A
+        # deploy stops the JVM earlier if a database migration would break the old release.
         if machine.files.line(slot.path("suspended")) != order.lock_id:
             self.suspend()
         if order.loads_exported:
@@ -169,8 +169,8 @@ class Actions:
         if not (is_checked_jvm and machine.systemd.is_active(slot.unit)):
             self._fail("start: the app has ended since it passed its health checks")
         if has_candidate and order.how == "deploy" and order.desired_state == "active":
-            # Rewrite the stored list of database migrations, because the running app has now
-            # reported where its migrations are.
+            # Update the stored list of database migrations. The first list was written before the
+            # app had started and reported the locations of its migrations.
             write_migrations(machine.files, slot.path("candidate"), self._new)
         if has_candidate and order.takes_saved:
             slot = self._accept_with_saved_sessions()
@@ -182,9 +182,8 @@ class Actions:
             return
         keep_as_healthy(machine.files, changes.activate(machine, slot), order.how)
         remove_old(machine.files, slot.layout, order.keep_releases)
-        # The "follower" service makes the app reconnect after a Redis failover. Restart the
-        # service, because it reads the Sentinels' addresses from the active slot's environment,
-        # which has just changed.
+        # Restart the "follower" service, which makes the app reconnect after a Redis failover. The
+        # service must read the Sentinels' addresses again from the newly activated slot.
         if machine.files.exists(order.follower_unit_file):
             machine.systemd.restart(order.follower_unit)
 
@@ -264,9 +263,9 @@ class Actions:
     def _require_release_for_redis(self) -> None:
         """Fail if the active release could not serve this slot's sessions from Redis.
 
-        This slot is draining: it only serves its existing sessions, which are in Redis. It is about
-        to restart with the release of the active slot. That release may be unsuitable, for example
-        if it lacks Spring Session. Checking first avoids stopping the JVM in vain.
+        This slot is draining (serving only its existing sessions), and is about to restart with the
+        active slot's release. That release may lack Spring Session, for example. The check comes
+        before the restart, so that the JVM isn't stopped in vain.
         """
         if reason := out_of_redis.reason_to_keep_release(self._machine.files, self._slot):
             self._machine.say("unloadable yes")
@@ -284,9 +283,8 @@ class Actions:
     def _accept_with_saved_sessions(self) -> HostSlot:
         """Move the sessions that the old JVM saved to disk into Redis, and accept the new JVM.
 
-        Both steps are in one action, so that no rollback comes between them. A rollback loads the
-        saved sessions into memory again. After the move, each session would then exist both in
-        memory and in Redis.
+        Both steps are in one action, so that no rollback comes between them. A rollback after the
+        move would load the saved sessions into memory again, although they are already in Redis.
         """
         machine, slot = self._machine, self._slot
         moved = into_redis.load(
@@ -307,7 +305,7 @@ class Actions:
     def _let_go(self) -> None:
         """Tell the slot to leave its sessions to the other JVM, and fail if any sessions remain.
 
-        After such a failure, the supervisor stops the slot as soon as it has no sessions.
+        If sessions remain, the supervisor service stops the slot later, when the slot has none.
         """
         left = handover.let_go(self._machine, self._slot, LET_GO_SECONDS)
         if left.sessions:
@@ -318,7 +316,7 @@ class Actions:
     def _write_revision(self) -> str:
         """Write the next revision (a release plus its settings) into a folder, and return the path.
 
-        This happens before the old JVM stops, so that it doesn't add to the visitors' wait.
+        Call this method before stopping the old JVM, so that visitors don't wait for the writing.
         """
         files, slot, revision = self._machine.files, self._slot, self._order.revision
         folder = slot.path(".next")

@@ -20,13 +20,12 @@ from roles.app.limits import (
 )
 from roles.app.migrations.migration import Migration, checksum_of, checksum_of_parts, opaque
 
-# The signature of a ZIP archive's end record, and the bytes of that record that hold the offset of
-# the central directory (the list of files).
+# A ZIP archive ends with a record that starts with the signature END_RECORD. Within that record,
+# the bytes at DIRECTORY_OFFSET give the position of the central directory (the list of files).
 END_RECORD, DIRECTORY_OFFSET = b"PK\x05\x06", slice(16, 20)
 # The maximum size of the end record, including the archive's comment.
 END_SIZE = 22 + 2**16
-# The extensions of the files that a Liquibase changelog can include. `ClassPath.opaque` puts all
-# such files into its checksum.
+# The extensions of the files that a Liquibase changelog can include.
 INCLUDED = (".csv", ".groovy", ".json", ".sql", ".xml", ".yaml", ".yml")
 PREFIX = re.compile(r"^(optional:)?(classpath\*?:)?/*")
 

@@ -42,9 +42,10 @@ def refuse_site_database(
     overrides applied. `replaced` holds the canonical names of the Spring properties that already
     point to the scratch (disposable) database.
 
-    Without an inventory, a database at localhost is assumed to be a development database, and is
-    allowed. With an inventory, localhost gets no such exemption. The local port could be a tunnel
-    to the site's database, or this machine could be one of the site's servers.
+    A database at localhost is allowed if there is no inventory, because it is then assumed to be a
+    development database. With an inventory, localhost is checked like any other host. The local
+    port could be a tunnel to the site's database, or this machine could be one of the site's
+    servers.
     """
     artifact, configuration = read_artifact(checked.jar), configuration_of(checked)
     used = {name: url.partition("?")[0] for name, url in databases(configuration).items()}

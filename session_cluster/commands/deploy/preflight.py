@@ -26,9 +26,8 @@ OUTDATED = ("ubuntu", "22.04")
 SHARED_PORTS = {"http_port", "https_port"}
 REDIS_PORTS = {"redis_port", "redis_tls_port"}
 REDIS_COMMANDS = {"redis-server", "valkey-server"}
-# The disk space that a release needs, as a multiple of the JAR's size. The uploaded JAR and its
-# unpacked layers take one share each. The third share is for either a copy of the layers or the
-# JVM's class data sharing archive.
+# The disk space that a release needs, as a multiple of the JAR's size. The space holds the uploaded
+# JAR, its unpacked layers, and either a copy of the layers or the JVM's class data sharing archive.
 RELEASE_FACTOR = 3
 RELEASE_FREE_MB = 150
 PortErrors = Iterator[tuple[int, str]]
@@ -112,8 +111,8 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
 def needs_own_address(cluster: Cluster, member: Member, facts: HostFacts) -> bool:
     """Return whether the host's `address` must be on one of its network interfaces.
 
-    The only exception is a deployed load balancer that has no other role. nginx doesn't bind to
-    `address`, so such a host may keep a NAT address.
+    The result is False only for a load balancer that is already deployed and has no other role.
+    nginx doesn't bind to `address`, so that host may keep a NAT address.
     """
     return any(role != "lb" or facts.lb_installed is None for role in cluster.roles(member))
 
@@ -199,8 +198,8 @@ def _ports_in_use(cluster: Cluster, member: Member, facts: HostFacts) -> PortErr
 def _port_in_use(listener: Listener, setting: str, advice: str) -> str:
     """Return the error message for a port that another process listens on.
 
-    If that process may be the site's existing Redis or container, "choose another port" would be
-    misleading, so the message first explains how to keep or migrate that service.
+    The process may be the site's existing Redis or container. In that case, the message explains
+    how to keep the Redis or migrate from the container, before suggesting another port.
     """
     holder = CONTAINER if listener.is_container else f"{listener.command} ({listener.unit})"
     problem = f"port {listener.port} is in use by {holder}"

@@ -59,8 +59,8 @@ def check_hosts(
     try:
         # Choose a name, ports and session namespace that no other site on the hosts uses.
         #
-        # A non-empty `site.more` (additional settings) means that `init --adopt` is taking over a
-        # running site. Its name, port and session namespace are already fixed.
+        # Skip this step if `init --adopt` is taking over a running site, which must keep its name,
+        # port and namespace. Only an adopted site has additional settings in `site.more`.
         if not site.more:
             write_files(
                 avoid_site_conflicts(site, inventory, settings, asks_hosts=not errors), inventory
@@ -93,8 +93,8 @@ def _with_addresses(site: NewSite, inventory: Path, adds_keys: bool) -> NewSite:
 class LoginFacts(SystemFacts):
     """A host's addresses and SSH port.
 
-    To test whether the hosts reach each other, each host connects to the SSH ports of the others.
-    That port is the least likely to be blocked by a firewall.
+    The SSH port is used to test whether the hosts can reach each other, because a firewall is least
+    likely to block SSH.
     """
 
     ssh_port: int = number(22)

@@ -69,8 +69,8 @@ class NewSite:
 def render_site(site: NewSite) -> dict[str, str]:
     """Render the inventory and the settings file, under the keys "hosts" and "settings"."""
     jinja = jinja_for(Path(__file__).parent)
-    # The filter renders a value as a Python literal. JSON is valid Python for the strings, numbers,
-    # lists and dictionaries in these files, but not for True.
+    # The filter renders a value as a Python literal. JSON syntax works for strings, numbers, lists
+    # and dictionaries. True needs `repr`, because JSON spells it `true`.
     jinja.filters["python"] = lambda value: (
         repr(value) if value is True else json.dumps(value, ensure_ascii=False)
     )

@@ -85,7 +85,7 @@ class StatusRow:
 
 
 def status_rows(cluster: Cluster, found: Found) -> list[StatusRow]:
-    """Return a row for each role of each host, by group.
+    """Return a row for each role of each host, in the order lb, app, redis.
 
     `found` maps each host's name to its facts, or to the error that prevented reading them.
     """
@@ -114,8 +114,8 @@ def status_rows(cluster: Cluster, found: Found) -> list[StatusRow]:
 def _virtual_ip_drift(cluster: Cluster, found: Found) -> str | None:
     """Return a warning if no load balancer, or more than one, has the virtual IP.
 
-    The warning that no load balancer has the IP requires the facts of all load balancers. If one of
-    them is unreadable or skipped (the setting `without`), that host may have the IP.
+    A load balancer may be unreadable, or skipped through the setting `without`. That host could
+    have the IP, so the IP is then not reported as missing.
     """
     address = cluster.settings.virtual_ip
     all_facts = {lb.name: found[lb.name] for lb in cluster.lb}

@@ -8,14 +8,13 @@ from roles.agent.access_log.requests import ABANDONED
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
 from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 
-# A new JVM may be slow only because it is still warming up. So a hang that test requests don't
-# confirm is at first only a suspicion. The requests of the next GRACE_SECONDS are ignored. If
-# requests hang again after that, the hang is reported. Monitoring waits for this second hang until
-# DECISION_SECONDS after the first.
+# A new JVM may be slow only because it is warming up. So if test requests can't reproduce a hang,
+# the hang must occur twice to be reported. After the first hang, requests are ignored for
+# GRACE_SECONDS. Monitoring waits for a second hang until DECISION_SECONDS after the first hang.
 GRACE_SECONDS, DECISION_SECONDS = 10, 45
-# The thresholds for a busy page in `Hangs.missed`. A page is busy if, at its usual rate, it would
-# get at least MISSED_REQUESTS requests in the monitored time. A page is also busy if it got at
-# least MISSED_SHARE of the previous release's requests, and no fewer than MISSED_REQUESTS.
+# These thresholds define a "busy" page for `Hangs.missed`. A page is busy if it would normally get
+# at least MISSED_REQUESTS requests in the monitored time. A page is also busy if it got at least
+# the fraction MISSED_SHARE of the previous release's requests, and at least MISSED_REQUESTS in all.
 MISSED_REQUESTS, MISSED_SHARE = 5, 0.2
 
 

@@ -11,8 +11,8 @@ from roles.lb.access_log import UNKNOWN_PAGE
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
 from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 
-# The minimum number of requests for which the summary compares error rates. With fewer requests,
-# even a page that always fails could go unnoticed, so the summary reports too little traffic.
+# The summary compares error rates only if the new release got at least this many requests. With
+# fewer requests, even a page that always fails could go unnoticed.
 MIN_REQUESTS = 30
 SHOWN_PAGES = 5
 
@@ -20,18 +20,18 @@ SHOWN_PAGES = 5
 class Judge:
     """Decides whether the new release is faulty.
 
-    `old` counts the previous release's requests. `witness` sends test requests to both releases,
-    and detects outages, such as of the database, for which the new release is not to blame.
+    `old` counts the previous release's requests. `witness` sends test requests to both releases.
+    `witness` also detects outages that the new release didn't cause, such as a database outage.
     """
 
     def __init__(self, witness: ReleaseProbes, old: Tally) -> None:
         self.witness, self.old = witness, old
-        # `new` counts all requests of the new release. `_fresh` counts only the requests since
-        # `of_errors` last found the error rate too high. A rollback may require two such findings,
-        # and the same errors must not cause both.
+        # `new` counts all requests to the new release. `_fresh` is reset whenever `of_errors` finds
+        # the error rate too high. A rollback may require a second finding, and the reset ensures
+        # that the second finding is based on new errors.
         self.new, self._fresh = Tally(), Tally()
-        # Maps a page (a group of similar paths) to one real path for which a GET has failed.
-        # `witness` requests that path to test the page.
+        # Maps a page (a group of similar URL paths) to one URL path for which a GET has failed. To
+        # test the page, `witness` sends a request to that path.
         self._examples: dict[str, str] = {}
         self._tried = set[str]()
         # The pages that fail on the previous release too.

@@ -30,8 +30,8 @@ TOKEN = re.compile(r"\{(env:)?([A-Za-z_][A-Za-z0-9_]*)\}")
 # Part of the error message for a failed login. Callers search for this text to add advice.
 REFUSED_USER = "the app has refused the test user"
 FIELDS = "form, login, file, json, headers, status, shows, gives, attribute and takes"
-# What each field of a step accepts. Error messages use these texts, because pydantic's messages
-# would quote regular expressions and Python errors.
+# Describes the valid values of each field of a step, for error messages. pydantic's default
+# messages would quote regular expressions and Python errors.
 ACCEPTED = {
     "path": "a path that starts with /, without spaces",
     "form": "field names with strings",
@@ -193,8 +193,8 @@ def proves_sessions(steps: Iterable[JourneyStep]) -> bool:
 def may_have_session(steps: Sequence[JourneyStep]) -> bool:
     """Return whether the journey may create a session that the kit can check later.
 
-    A configured journey counts only if its last step can detect a lost session. The default journey
-    always counts, because the start page may set a session cookie.
+    For a configured journey, the result is True only if the last step can detect a lost session.
+    For the default journey, the result is always True, because the start page may create a session.
     """
     return isinstance(steps[-1], StartPageStep) or proves_sessions(steps)
 
@@ -250,7 +250,7 @@ def read_journey(supplied: Any) -> list[JourneyStep]:
 def journey_sentence(error: Mapping[str, Any]) -> str:
     """Return an error message that names a step's invalid value and the accepted values.
 
-    `error` is an entry of pydantic's ValidationError.errors() that concerns a step.
+    `error` is the step's entry in pydantic's ValidationError.errors().
     """
     _, number, *inside = error["loc"]
     where = f"journey's step {number + 1}"

@@ -1,4 +1,4 @@
-"""Lets the operator's files import their own `roles` package.
+"""Lets the operator's Python files import a `roles` package that the operator has written.
 
 The kit also has a package named `roles`, and both packages may have modules of the same name, such
 as roles.app. So the operator's package is loaded as `own_roles`, and import statements in the
@@ -62,8 +62,8 @@ def _is_kits_file(names: Mapping[str, Any]) -> bool:
 def _has_module(folder: Path, path: Sequence[str]) -> bool:
     """Return whether the operator's `roles` folder contains the module.
 
-    Any other module is imported from the kit's `roles` package. The operator's files may need that
-    fallback. For example, a copy of the kit's group_data/all.py may import the kit's modules.
+    A module that the folder lacks is imported from the kit's `roles` package. For example, the
+    operator may have copied the kit's group_data/all.py, along with imports of the kit's modules.
     """
     return not path or bool(PathFinder.find_spec(path[-1], [str(folder.joinpath(*path[:-1]))]))
 

@@ -1,4 +1,4 @@
-"""Test visitors whose requests go through a load balancer's nginx, like real requests."""
+"""Sends the requests of simulated visitors through a load balancer's nginx, like real requests."""
 
 from collections.abc import Sequence
 
@@ -15,14 +15,14 @@ from session_cluster.shared.visits.visitor import Visitor
 
 
 class VisitsThroughNginx(Visits):
-    """Runs test visitors through the load balancer `lb`.
+    """Simulates visitors who reach the app through the load balancer `lb`.
 
     The visitors follow the journey (a scripted series of requests) that applies to `revision` (a
     release plus its settings) on `server`.
 
-    `slot_id` directs new visitors to one slot (a server's blue or green JVM), by giving them that
-    slot's affinity cookie. All test visitors share an IP address, so without the cookie, ip_hash
-    would send them all to the same server.
+    All simulated visitors share an IP address, so ip_hash would send them all to the same server.
+    To target one slot (a server's blue or green JVM), pass `slot_id`. New visitors then start with
+    that slot's affinity cookie.
     """
 
     def __init__(

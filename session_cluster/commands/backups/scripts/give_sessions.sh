@@ -31,8 +31,8 @@ done
     as_redis tail -n 5 "$redis_log"
     exit 1
 }
-# Verify that the opened file belongs to the Redis account. That account could replace the snapshot with a symlink to
-# any file on the host. This script runs as root, and would then read the link's target.
+# The Redis account could replace the snapshot with a symlink, and so make this script read any file as root. To prevent
+# that, verify that the opened file belongs to the Redis account.
 exec 7<"$file"
 [ "$(stat -L -c %U /dev/fd/7)" = "$redis_account" ] || give_up "the snapshot $file doesn't belong to $redis_account"
 as_redis rm -f "$file"

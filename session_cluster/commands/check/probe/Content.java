@@ -51,9 +51,9 @@ class Content {
     }
 
     /**
-     * Returns the name of the first field, in traversal order, whose checksum differs from `before`. Returns "" if
-     * nothing has changed. The result is also "" for a change outside any field, as when the root value is a list that
-     * has gained an element.
+     * Returns the name of the first field, in traversal order, whose checksum differs from its checksum in `before`.
+     * Returns "" if nothing has changed. Also returns "" if the root value itself has changed, such as a list that has
+     * gained an element.
      */
     String changedField(Content before) {
         return sums.keySet().stream()

@@ -6,9 +6,8 @@ local sessions = namespace .. ':sessions:'
 -- Spring Session's indexed repository has an "expires" key for each session, and notifies the app when that key is
 -- deleted or expires.
 local expires = sessions .. 'expires:'
--- MARK and ACCESSED are fields of a session's hash. Only copies have MARK, so a copy can be recognised even if the app
--- changes its ID. Spring deserializes every field, so MARK must hold a valid serialized value. MARK therefore gets the
--- value that ACCESSED has when the copy is made.
+-- The names of two fields in a session's hash. ACCESSED is Spring Session's time of the last request. This script adds
+-- the field MARK to each copy, to recognise the copy even if the app changes the session ID.
 local MARK, ACCESSED = 'rehearsal', 'lastAccessedTime'
 -- This attribute marks a session that Spring Security has expired. The visitor is logged out at the next request.
 local ENDED = 'sessionAttr:org.springframework.session.security.SpringSessionBackedSessionInformation.EXPIRED'
@@ -17,7 +16,7 @@ local ENDED = 'sessionAttr:org.springframework.session.security.SpringSessionBac
 local REFRESH_TOKEN = { 'efreshToken', 'efresh_token', 'efresh-token', 'EFRESH_TOKEN' }
 local actions = {}
 
--- Returns the next cursor, followed by what `visit` returns for each key.
+-- Scans one batch of the keys with `prefix`. Returns the next cursor, followed by the result of `visit` for each key.
 local function scan(cursor, prefix, visit)
   local found = redis.call('SCAN', cursor, 'MATCH', prefix .. '*', 'COUNT', 250)
   local lines = { found[1] }
@@ -35,8 +34,8 @@ end
 
 local function has(key, field) return redis.call('HEXISTS', key, field) == 1 end
 
--- Lists live sessions: the ID, the seconds left, the size, and a checksum of the attributes' names. The further
--- arguments are the IDs of test visitors' sessions, which are left out.
+-- Returns a line for each live session: ID, TTL in seconds, size, and a checksum of the attribute names. Skips sessions
+-- that expire within `least_seconds`. Also skips the kit's test sessions, whose IDs are the remaining arguments.
 function actions.list(cursor, least_seconds, ...)
   local is_test = set_of(...)
   return scan(cursor, sessions, function(key, kind, id)
@@ -70,6 +69,7 @@ function actions.copy(seconds, id, trial, control)
   local copy, extent = sessions .. trial, 'whole'
   local content = redis.call('HGETALL', sessions .. id)
   redis.call('COPY', sessions .. id, copy)
+  -- Spring deserializes every field, so MARK needs a valid serialized value. Reuse the access time.
   redis.call('HSET', copy, MARK, accessed)
   redis.call('EXPIRE', copy, seconds)
   for n = 1, #content, 2 do
@@ -102,7 +102,7 @@ function actions.delete(cursor)
     redis.call('UNLINK', key)
     local is_indexed = redis.call('EXISTS', expires .. id) == 1
     if is_indexed then
-      -- Rename the key first, so that the app doesn't treat its deletion as the end of a session.
+      -- Rename the "expires" key before deleting it, so that the app isn't notified that a session has ended.
       redis.call('RENAME', expires .. id, key)
       redis.call('UNLINK', key)
     end

@@ -16,9 +16,9 @@ final class SharedObjects {
         for (Map.Entry<Object, Object> each : packing.state) {
             StandardSession first = owners.putIfAbsent(each.getKey(), session);
             boolean isNews = first != null && first != session && !(found.containsKey(first) && found.containsKey(session));
-            // Don't report the object if its first owner is a session that has ended, and so has no attributes. A login
-            // can copy all attributes to a new session and end the old session. The object is then seen in both
-            // sessions, although only the new session uses it.
+            // A login can copy all attributes to a new session and end the old session. An object then seems to be
+            // shared, although only the new session uses it. So report the object only if the session `first` still has
+            // attributes, which an ended session does not.
             if (isNews && !Packing.attributesOf(first).isEmpty()) {
                 Obstacle obstacle = Obstacle.shared(each.getKey().getClass().getName(), Packing.describe(each.getValue()));
                 found.putIfAbsent(first, obstacle);

@@ -44,9 +44,9 @@ final class StoredSessions {
     }
 
     /**
-     * Wraps the repository's mapper, which converts a Redis hash to a session, so that it returns null for a
-     * half-written session. This also protects calls that bypass this class, such as the app's search for a user's
-     * sessions at login. In older Spring Session versions the repository has no mapper field, and remains unchanged.
+     * Makes the repository itself treat a half-written session as missing. This protects calls that bypass this class,
+     * such as the app's search for a user's sessions at login. The method wraps the repository's mapper, which converts
+     * a Redis hash to a session. Older Spring Session versions have no mapper field, so the method does nothing there.
      */
     @SuppressWarnings("unchecked")
     static void hideHalfWrittenIn(Object repository) {
