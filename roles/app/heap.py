@@ -23,5 +23,5 @@ def heap_mb(settings: AppSettings, memory_mb: int) -> int:
         return int(size[1]) * BYTES[size[2].lower()] // BYTES["m"]
     # Look for MaxRAMPercentage only in app_java_opts. In a variable such as JAVA_TOOL_OPTIONS, the
     # option has no effect: the systemd unit overrides it with the setting app_heap_percent.
-    own = _last_matching_option(PERCENTAGE, settings.app_java_opts)
-    return int(memory_mb * (float(own[1]) if own else settings.app_heap_percent) / 100)
+    option = _last_matching_option(PERCENTAGE, settings.app_java_opts)
+    return int(memory_mb * (float(option[1]) if option else settings.app_heap_percent) / 100)

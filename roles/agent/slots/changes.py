@@ -60,8 +60,8 @@ def copy_active_revision(files: Files, slot: HostSlot, folder: str) -> None:
     The copy keeps the draining slot's session profile (sessions in memory or in Redis).
     """
     files.copy_folder(f"{slot.layout.active_link}/checked", folder)
-    path, own = f"{folder}/environment", files.text(f"{slot.files}/environment")
-    files.write(path, with_profile_of(files.text(path), own))
+    path, draining_environment = f"{folder}/environment", files.text(f"{slot.files}/environment")
+    files.write(path, with_profile_of(files.text(path), draining_environment))
 
 
 def begin_candidate(files: Files, slot: HostSlot, folder: str, record: SlotRecord) -> HostSlot:

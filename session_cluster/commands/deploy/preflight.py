@@ -86,16 +86,16 @@ def ownership_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iter
 
 def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[str | None]:
     yield from nginx_clashes(cluster.settings, facts)
-    own = cluster.settings.own_site
+    custom_site = cluster.settings.own_site
     for listener in facts.listeners:
         # Check the ports in the operator's custom nginx file (the setting nginx_site), because
         # `nginx -t` doesn't detect that another process listens on a port.
         if (
-            own
+            custom_site
             and listener.unit != "nginx.service"
-            and listener.port in {e.port for e in own.listens}
+            and listener.port in {e.port for e in custom_site.listens}
         ):
-            yield _port_in_use(listener, "http_port", f"choose another one in {own.path}")
+            yield _port_in_use(listener, "http_port", f"choose another one in {custom_site.path}")
     # An adopted site (a hand-made site that the kit takes over) may keep the certificate that it
     # already serves, even an invalid one. So skip the certificate check if the site is adopted and
     # nginx already serves the certificate that is on disk.
@@ -103,7 +103,7 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
     # The kit needs Python on the host to find out which certificate nginx serves. Without Python,
     # assume that nginx serves the certificate on disk.
     may_be_served = is_shown(facts) or (facts.certificate and PYTHON_PACKAGE not in facts.packages)
-    if not (own and is_adopted and may_be_served):
+    if not (custom_site and is_adopted and may_be_served):
         yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
     yield virtual_address_error(cluster.settings.virtual_ip, member, facts)
 
@@ -154,13 +154,15 @@ def _taken_ports(cluster: Cluster, member: Member, facts: HostFacts) -> dict[int
 
 def _ports_of_other_apps(cluster: Cluster, member: Member, facts: HostFacts) -> PortErrors:
     setting_by_port = _needed_ports(cluster, member)
-    own = [site for site in facts.nginx_sites if site.file == cluster.settings.paths.site_link]
+    app_sites = [
+        site for site in facts.nginx_sites if site.file == cluster.settings.paths.site_link
+    ]
     for neighbour in facts.neighbours:
         setting = setting_by_port.get(neighbour.port)
         can_share = {setting, neighbour.setting} <= SHARED_PORTS
         # Two sites can share an HTTP or HTTPS port, but only one can be nginx's default server for
         # it. So this site needs server_names, unless it is already the default server.
-        is_default_server = any(neighbour.port in site.default_at for site in own)
+        is_default_server = any(neighbour.port in site.default_at for site in app_sites)
         if setting and not (can_share and (cluster.settings.server_names or is_default_server)):
             error = (
                 f"{setting} is {neighbour.port}, and so is {neighbour.setting} of "
@@ -184,9 +186,9 @@ def _ports_in_use(cluster: Cluster, member: Member, facts: HostFacts) -> PortErr
     }
     setting_by_port = _needed_ports(cluster, member)
     is_foreign = has_foreign_unit(paths, facts.entries)
-    if (own := cluster.settings.own_site) and member in cluster.lb:
+    if (custom_site := cluster.settings.own_site) and member in cluster.lb:
         # `_lb_errors` checks the ports in nginx_site, with a message that names that file.
-        for listen in own.listens:
+        for listen in custom_site.listens:
             setting_by_port.pop(listen.port, None)
     for listener in facts.listeners:
         setting = setting_by_port.get(listener.port)

@@ -98,8 +98,8 @@ def build_cluster(hosts: Iterable[InventoryHost]) -> Cluster:
     """Build the cluster of an inventory; raises RefusedError for the first error."""
     hosts = list(hosts)
     for host in hosts:
-        own = {key: value for key, value in host.data.items() if not is_cluster_setting(key)}
-        if error := data_error(own):
+        host_data = {key: value for key, value in host.data.items() if not is_cluster_setting(key)}
+        if error := data_error(host_data):
             raise RefusedError(f"{host.name}: {error}")
         if not set(GROUPS).intersection(host.groups):
             raise RefusedError(
