@@ -13,9 +13,9 @@ ORIGINAL = "original"
 def rollback_target_revision(all_facts: Mapping[str, AppFacts], named: str) -> Revision:
     """Return the target revision of a rollback; raises RefusedError if there is none.
 
-    The target is the `named` release or revision. If `named` is empty, the search starts at the
-    newest revision that runs on any server. The target is the latest earlier revision that has not
-    itself been rolled back. Repeating an interrupted rollback selects the same target again.
+    The target is the `named` release or revision. If `named` is empty, the target is the
+    predecessor of the newest running revision. Predecessors that an earlier rollback has undone are
+    skipped. Repeating an interrupted rollback selects the same target again.
 
     `all_facts` has the facts of each app server. New and reinstalled servers don't affect the
     choice.
@@ -86,9 +86,9 @@ def _before(
     if running.isdisjoint(rolled_back) and any(
         s.revision in rolled_back and not s.until for s in draining
     ):
-        # Resume a rollback that was interrupted after its cutover. Its target is already running,
-        # so don't roll back any further. The interruption is evident because the replaced revision
-        # is draining, but the rollback hasn't set the drain deadline (`until`) yet.
+        # An earlier rollback was interrupted after its cutover: the revision that it replaced is
+        # draining, but has no drain deadline (`until`) yet. Return the running revision, so that
+        # this command finishes that rollback instead of rolling back further.
         return kept[max(filter(None, running), key=order.index)]
     newest = max(order.index(name) for name in running if name) if running else 0
     if older := [name for name in order[:newest] if name not in rolled_back]:

@@ -23,8 +23,9 @@ class HostNginx:
     """nginx's properties that differ between hosts.
 
     `has_http2_directive` tells whether nginx has the `http2` directive. `connections` and
-    `open_files` are the limits of each worker. `files` are the host's other nginx files, which the
-    operator's file (nginx_site) may include or inherit from.
+    `open_files` are the limits of each worker. `files` are the host's other nginx configuration
+    files. The operator's site configuration (the setting nginx_site) may include these files or
+    inherit directives from them.
     """
 
     ipv6: bool

@@ -45,7 +45,7 @@ class Observer:
         self.run.inspect_sessions(map(self.cluster.member, servers), self.run.decision.profile)
 
     def learn(self, obstacles: Mapping[str, str]) -> bool:
-        """Record which servers can run a second JVM, so that a failed step is retried another way.
+        """Record whether each server should use a second JVM when a failed step is retried.
 
         `obstacles` maps a server's name to the reason why a second JVM can't run there. The value
         "" means that the server should use a second JVM. These values replace the predictions of
@@ -66,9 +66,10 @@ class Observer:
             lb.lb_installed != lb.lb_loaded or (cluster.settings.maintenance and not lb.maintenance)
             for lb in lbs
         ):
-            # Force a reload of nginx before the first JVM restarts, because nginx hasn't loaded its
-            # installed files or must enter maintenance mode. The planner reloads nginx if any list
-            # in `loaded` differs from the desired backends, and an empty list always differs.
+            # nginx hasn't loaded its installed files, or must enter maintenance mode, so it needs a
+            # reload before the first JVM restarts. Force the reload by reporting an extra load
+            # balancer without backends. The planner reloads nginx if any load balancer lacks the
+            # desired backends.
             loaded.append(())
         own_redis = () if cluster.settings.redis_address else cluster.redis
         in_redis = count_redis_sessions(cluster, self.facts)
@@ -130,10 +131,9 @@ class Observer:
 
 def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:
     """Return a slot as the planner sees it."""
-    # Detect a drain deadline that the host has missed, for example because it was down. At the time
-    # `until` (from the setting `linger`), the host should restart a draining slot with the active
-    # release and set `is_past`. A missed deadline is passed on as 0, so that the planner sets a new
-    # deadline.
+    # `until` is the deadline at which the host should restart a draining slot with the active
+    # release, and set `is_past`. The host may have missed the deadline, for example because it was
+    # down. In that case, pass 0 to the planner, which then sets a new deadline.
     has_missed_linger = found.until < now and not found.is_past
     # A JVM that isn't listening yet, as in a crash loop, reports no session count. Treat the count
     # as 0 rather than as unknown.
@@ -202,8 +202,8 @@ def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[
         shared = f"two instances would share the log file {facts.log_file}"
         return "", f"{shared} (log to the console instead, or {SIDE_BY_SIDE_ADVICE})"
     # Add the memory that is needed after the start. The new JVM is assumed to grow as large as the
-    # old JVM. If the old JVM can't hand its sessions over to the new JVM, it keeps running until
-    # they end. Either JVM may grow further during that time, so reserve one full heap as well.
+    # old JVM. If the sessions can't move to the new JVM, both JVMs run until the old sessions end.
+    # Either JVM may grow further during that time, so reserve one full heap as well.
     may_hand_over = settings.handover and settings.linger is None and profile.saves_sessions
     hands_over = may_hand_over and active.can_share and not active.reason_to_stay
     needed += max(0, active.mb - start) + (0 if hands_over else heap_mb(settings, facts.memory_mb))

@@ -6,9 +6,9 @@ waits until the server responds, with the address in the header X-Backend.
 The query is GET /ID, where ID identifies the visitor's backend. If nginx could not connect to that
 backend, the query is GET /ID/failed.
 
-A query normally contains no data from the visitor's request. The exception is an nginx worker that
-still uses the configuration from before a reload. Such a worker may have chosen the wrong backend,
-so it also sends the visitor's cookies, from which the backend is looked up again.
+After a reload, an old nginx worker may choose the wrong ID, because its configuration is outdated.
+Old workers therefore add the visitor's cookies to the query, so that the backend can be looked up
+again. Other queries contain no data from the visitor's request.
 """
 
 import os
@@ -59,8 +59,8 @@ class RoutingQueryServer:
         Queries that had to wait get their responses in small batches, oldest first.
         """
         now = self._clock.now()
-        # Release at most one batch per polling interval. If the system clock is set back, the
-        # difference is negative. Without abs(), the requests would wait until the clock caught up.
+        # Release at most one batch per polling interval. abs() keeps the requests from stalling if
+        # the system clock is set back.
         if abs(now - self._last_release) >= HOLD_POLL_SECONDS:
             self._last_release = now
             self._release(address_for)

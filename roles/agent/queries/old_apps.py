@@ -11,7 +11,7 @@ from roles.agent.machine.machine import Machine
 
 
 class OldPorts(NamedTuple):
-    """The arguments of this query.
+    """The arguments of `main`.
 
     `adopted` is the folder in which the kit records the state of each old app. `old_ports` lists
     the old apps' ports, separated by spaces.

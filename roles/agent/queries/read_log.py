@@ -20,7 +20,7 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
 CHUNK, FEW_LINES = 1024 * 1024, 16 * 1024
-# Limits the distinct paths in the output, because scanners request thousands.
+# Limits the distinct URL paths in the output, because scanners request thousands.
 MOST_PATHS = 500
 
 
@@ -28,7 +28,7 @@ class Part(NamedTuple):
     """The part of the log to read.
 
     `position` is a place in the log, in the form "INODE OFFSET". `back` is a number of bytes.
-    `since` and `until` are Unix times. A number is 0 if it isn't set. The query reads:
+    `since` and `until` are Unix times. A number is 0 if it isn't set. The part is:
 
     - by default, everything after `position`;
     - with `back`, the last `back` bytes before `position`;
@@ -98,8 +98,8 @@ def main(machine: Machine, part: Part) -> None:
 
 
 def _summed_up(requests: Iterable[LoggedRequest]) -> list[str]:
-    # MOST_PATHS applies separately to successful and to failed requests. Otherwise a scanner's 404s
-    # could use up the limit, and working pages would be missing from the output.
+    # Successful and failed requests each get up to MOST_PATHS URL paths. With a shared limit, a
+    # scanner's 404s could crowd the working pages out of the output.
     paths: dict[bool, set[str]] = {True: set(), False: set()}
     sums: dict[tuple[str, bool], tuple[str, int, float, float]] = {}
     for each in requests:

@@ -1,6 +1,6 @@
-"""Reads the description of the app that the kit's Java library writes (library/README.md).
+"""Reads the file in which the kit's Java library describes the app (library/README.md).
 
-The app could write anything into this file, so only lines of printable text are accepted.
+The app could write anything into that file, so only lines of printable text are accepted.
 """
 
 import re

@@ -29,8 +29,8 @@ KEEPS_DEFINITIONS = re.compile(
 )
 READS_TABLE = re.compile(r"CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER|UNIQUE INDEX) ", re.IGNORECASE)
 # Matches a clause that defines a key or constraint, such as `UNIQUE KEY k (email)`. Group 1 is the
-# text before the column list. `MigrationHistory.definition` searches only that text. Otherwise, it
-# would mistake the example for the definition of the column `email`.
+# text before the column list. `MigrationHistory.definition` searches only group 1, so that it
+# doesn't mistake this key for the definition of the column `email`.
 KEY = re.compile(r"^((?:ADD )?(?:CONSTRAINT|INDEX|KEY|UNIQUE|FOREIGN)\b[^(]*).*", re.IGNORECASE)
 DEFINES = re.compile(rf"^(?:(?:ADD|MODIFY)(?: COLUMN)?|CHANGE(?: COLUMN)? {PART}) ", re.IGNORECASE)
 UNIQUE = re.compile(
@@ -58,8 +58,8 @@ def _with_schemas(migration: Migration) -> Iterator[tuple[str, str]]:
 class MigrationHistory:
     """The migrations that have already been applied, oldest first.
 
-    `repeated` lists the migrations that will run again because their SQL has changed. The SQL of
-    their earlier run is unknown, so any object that the new SQL names may already exist.
+    `repeated` lists the migrations that will run again because their SQL has changed. Their
+    previous SQL is unknown, so any object that the new SQL names may already exist.
     """
 
     def __init__(self, migrations: Sequence[Migration], repeated: Sequence[Migration]) -> None:
@@ -135,8 +135,8 @@ class MigrationHistory:
         """Yield the statements that may define or alter the named object, newest first.
 
         The search stops at the first change whose effect is unknown, because older statements may
-        no longer describe the object. A migration without SQL text is such a change. So is a
-        matching statement that may have been skipped, or that may apply to another schema.
+        no longer describe the object. The effect is unknown if a migration has no SQL text. It is
+        also unknown if a matching statement may have been skipped, or may apply to another schema.
         """
         word = _whole_word_pattern(name)
         for each in reversed(self._migrations):

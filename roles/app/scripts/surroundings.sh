@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Checks that the app can run as the user in the setting app_user, and prints the first missing prerequisite: the user,
-# the group, the working directory or Java. The paths are checked as that user. Root must not follow these paths,
-# because the user may be able to change where they lead.
+# the group, the working directory or Java. The directory and Java are accessed as that user rather than as root,
+# because the user may be able to redirect their paths, for example with a symlink.
 lacks() {
     echo "lacks $1"
     exit 0

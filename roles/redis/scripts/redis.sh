@@ -25,8 +25,8 @@ own_users() {
 }
 
 # Prints the new ACL file, which contains the users of all apps that share this Redis. On a replica, the other apps'
-# users come from the variable `others_users`, which the kit has read from the primary. Otherwise they come from the
-# existing file. The lines are sorted, so that the file doesn't depend on which app was deployed last.
+# users come from the variable `others_users`, which the kit has read from the primary. On any other host, those users
+# come from the existing file. The lines are sorted, so that the file doesn't depend on which app was deployed last.
 users() {
     {
         own_users

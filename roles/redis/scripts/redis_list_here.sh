@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2034
-# Lists the sessions in this host's Redis. Connects with the port and TLS configuration that Redis has now, because the
-# operator's settings may not be deployed yet.
+# Lists the sessions in this host's Redis. Uses the port and TLS configuration found on the host, because the operator
+# may have changed the settings without deploying them yet.
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/list.sh
 REDISCLI_AUTH=$(cat "$redis_admin_password_file")

@@ -8,8 +8,8 @@ connections() {
 is_idle() { [ "$(connections)" = 0 ]; }
 
 # Succeeds once another load balancer has taken the address and announced it to the network (gratuitous ARP, for IPv4).
-# The new holder's keepalived sends a VRRP advertisement, then the announcement, and then a second advertisement. So the
-# announcement has been sent once the nftables counter, which is created below, has counted two advertisements.
+# The new holder's keepalived makes that announcement between its first and second VRRP advertisement. So this function
+# checks that the nftables counter (created below) has seen at least two advertisements.
 is_taken_over() { nft list table inet session_cluster_adverts | grep -qE 'packets ([2-9]|[0-9]{2})'; }
 
 clean_up() {

@@ -83,8 +83,8 @@ class SpringFiles:
             return
         if importer and not source and not raw_path.startswith("/"):
             # Spring resolves a relative path without a prefix against the importing file's folder.
-            # If the importing file is inside the JAR, there is nothing to read on the host.
-            # `folder` is then a relative path, so the next check skips the import.
+            # For a file inside the JAR, that folder doesn't start with / and isn't on the host, so
+            # the next check skips the import.
             folder = dirname(importer.file)
         if not raw_path or source == "classpath" or not folder.startswith("/"):
             return

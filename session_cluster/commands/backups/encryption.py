@@ -1,4 +1,4 @@
-"""Reads and writes files that only their owner can read, encrypted with age if there is a key.
+"""Reads and writes backup files. They have mode 0600, and are encrypted if a key is given.
 
 The program `age` was chosen because it works on streams, detects changed and truncated files,
 accepts SSH keys, and can decrypt a backup without the kit.

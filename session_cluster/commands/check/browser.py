@@ -16,8 +16,8 @@ from session_cluster.shared.visits.sessions import session_cookies
 from session_cluster.shared.visits.visitor import REQUEST_ID, Visitor, cookie_jar
 from session_cluster.shared.visits.walk import StepFailedError
 
-# The probe, which is the check's Java code inside the app, records only requests with this header
-# (probe/Watcher.java).
+# The header that makes the probe record a request (probe/Watcher.java). The probe is the Java code
+# that `session-cluster check` runs inside the app.
 TAG = "X-Probe-Tag"
 RESPONSE_SECONDS = 30
 # How often to repeat the journey's last step. The check runs two instances of the app, so round

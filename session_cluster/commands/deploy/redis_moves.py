@@ -1,4 +1,4 @@
-"""Detects a deploy or rollback that would lose sessions by changing their Redis or key namespace.
+"""Detects a deploy or rollback that would lose sessions by using another Redis or key namespace.
 
 The checks compare the new configuration with the session store of each running slot (one of an app
 server's two JVM instances).
@@ -106,7 +106,7 @@ def full_replacement_warnings(cluster: Cluster, all_facts: Mapping[Member, HostF
 
 
 def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFacts | None:
-    """Return a server's slot that may have sessions in Redis, or may get new ones."""
+    """Return the server's slot that may have or may still create sessions in Redis, or None."""
     slot = slot_with_redis_sessions(facts(member)) if member in cluster.app else None
     # Always protect a slot to which nginx may still send new visitors. That applies to the active
     # slot. It also applies to a draining slot whose drain deadline (`until`) isn't set yet, because
@@ -134,9 +134,9 @@ def _can_drain(cluster: Cluster, store: SessionStore) -> bool:
     """Return whether a draining slot can still reach its sessions in `store` after this deploy."""
     if not _reconfigures(cluster, store):
         return True
-    # A draining JVM isn't restarted, so it keeps its old connection settings. At the end of the
-    # deploy, the kit closes the Redis port (plain or TLS) that the new settings don't use. The kit
-    # also stops Sentinel if the new settings don't need it. Either step could disconnect that JVM.
+    # A draining JVM isn't restarted, so it still needs its old Redis port (plain or TLS), and
+    # Sentinel if it used Sentinel. But the deploy closes that port and stops Sentinel if the new
+    # settings don't need them.
     keeps_protocol = store.uses_tls == cluster.settings.redis_tls
     keeps_sentinel = cluster.redis_group.replicates or not store.uses_sentinel
     return _is_configured_store(cluster, store) and keeps_protocol and keeps_sentinel
@@ -173,10 +173,9 @@ def _steps_to_drain(cluster: Cluster, facts: HostFacts, store: SessionStore) -> 
     if has_left_redis:
         steps = [drain, "Repeat this run."]
     elif cluster.settings.redis_key_prefixes and _reconfigures(cluster, store):
-        # The user must undo the change of Redis's settings before switching to in-memory sessions.
-        # With redis_key_prefixes set, the app also uses Redis for other data, so even a `sticky`
-        # deploy configures Redis. That deploy would apply the change, and cut the draining slot off
-        # from its sessions.
+        # With redis_key_prefixes set, the app also uses Redis for other data. Even a deploy that
+        # switches to in-memory sessions would therefore apply the new Redis settings, and cut the
+        # draining slot off from its sessions. So the user must restore the old settings first.
         steps = [
             f"Undo the change of Redis's settings, and run {deploy}.",
             drain,

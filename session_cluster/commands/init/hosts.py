@@ -142,9 +142,9 @@ def _address(destination: str, port: int | None) -> str:
                 "configuration knows."
             ) from None
     except ValueError as error:
-        # Other hosts can't reach this address (127.0.0.1, for example). That is an error only for a
-        # direct connection to port 22. A proxy or a forwarded port can lead to another machine,
-        # such as a VM, which has a usable address of its own.
+        # The address is one that other hosts can't reach, such as 127.0.0.1. A proxy or a forwarded
+        # port may still lead to a machine with a usable address, such as a VM. So refuse the
+        # address only for a direct connection to port 22.
         if is_direct and route.port == SSH_PORT:
             raise RefusedError(
                 f"The address of {destination} is {error}: write the one that other hosts use."

@@ -95,15 +95,15 @@ def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -
     due = [each for each in in_jar if each.key in new or each.always_runs]
     applied = {key: checksum for old in running for key, checksum in old.checksums.items()}
     repeated = [each for each in due if applied_checksum(each, applied) is not None]
-    # `judge` derives the current schema from the migrations that have already run. The `left`
-    # migrations have run too, but their SQL isn't in the new JAR. An empty text tells `judge` that
-    # their effect on the schema is unknown.
+    # `judge` derives the current schema from the SQL of the applied migrations. The migrations in
+    # `left` are applied, but the new JAR lacks their SQL. Pass them with an empty text, which tells
+    # `judge` that their effect on the schema is unknown.
     left_without_sql = [replace(each, text="") for each in left.values()]
     judged = judge(due, [*left_without_sql, *earlier], repeated)
     return Changes(
-        # Report every new migration. `judged` also has old migrations that run at every start of
-        # the app. The running release already works with these old migrations, so report them only
-        # if they are rated as breaking.
+        # Report every new migration. Report an old migration, which runs again at every start of
+        # the app, only if it is rated as breaking. Lesser risks are left out, because the running
+        # release already works with that migration.
         [each for each in judged if each.migration.key in new or each.risk == "breaking"] or (),
         [each for each in in_jar if each.key in changed],
         list(left.values()),

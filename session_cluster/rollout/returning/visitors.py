@@ -1,8 +1,9 @@
-"""Fails a run (one execution of a command) if it loses sessions that its plan promised to keep.
+"""Checks that a run (one execution of a command) keeps the sessions that it promised to keep.
 
 A returning visitor is a test visitor who gets a session before the rollout, and reuses that session
-through nginx between the rollout's steps. Each place that stores sessions has one such visitor. A
-place is either Redis or the memory of one slot (JVM instance).
+through nginx between the rollout's steps. An unexpected loss of the session fails the run. There is
+one returning visitor for each place that stores sessions. A place is either Redis or the memory of
+one slot (JVM instance).
 
 followed_session.py sends the requests, and promises.py decides which sessions must survive.
 """
@@ -76,7 +77,8 @@ class ReturningVisitors:
         self._has_arrived = False
         # The steps executed since `arrive` created the sessions.
         self._done: list[Step] = []
-        # The slots that need a new test session, after a loss that the rollout didn't cause.
+        # The slots whose test session must be replaced, because it ended through no fault of the
+        # rollout.
         self._to_renew: list[Slot] = []
         # The losses that don't stop the rollout, but fail the run at its end.
         self._losses: list[Problem] = []
@@ -95,8 +97,9 @@ class ReturningVisitors:
         self._has_arrived, self._done = True, []
         self._routes.choose_load_balancers()
         routed = [slot for slot in site.slots if slot.answers and self._routes.is_routed(slot)]
-        # Prefer an active slot for creating the test session in Redis. `slots` keeps only the last
-        # slot of each place, so sort the active slots last.
+        # Choose one slot per place to create the test session. Several slots may share Redis, and
+        # the last one in `routed` is chosen. Sort the active slots last, so that they are
+        # preferred.
         routed.sort(key=lambda slot: slot.state == "active")
         slots = {place_of(slot): slot for slot in routed if keeps_sessions_of(slot, site, plan)}
         if reason := self._reason_to_skip() if slots else NOTHING_TO_KEEP:
@@ -130,8 +133,8 @@ class ReturningVisitors:
         if step.action in CHECKED_ACTIONS and not self._run.failure:
             self._check(each for each in self._sessions if not each.is_confirmed)
             self._renew_sessions()
-        # Steps are normally recorded after they succeed. Record "suspend" and "start" in advance,
-        # because they may stop the old JVM and then fail.
+        # Record "suspend" and "start" in advance, because these steps may stop the old JVM and then
+        # fail. Other steps are normally recorded after they succeed.
         if step.action in ("suspend", "start"):
             self.note(step)
 
@@ -185,7 +188,7 @@ class ReturningVisitors:
 
         All test visitors log in as the same user. If the app allows only one session per user, a
         returning visitor's session blocks the logins of other test visitors, such as those of the
-        health checks. So this method is called when such a login fails.
+        health checks. This method is called when another test visitor's login fails.
         """
         if self._is_visiting or not self._sessions:
             return False
@@ -232,9 +235,9 @@ class ReturningVisitors:
 
     def _renew_sessions(self) -> None:
         slots, self._to_renew = list(filter(self._routes.is_routed, self._to_renew)), []
-        # When the old test session was abandoned, its place was added to `gaps`, which lists the
-        # places to report as unchecked. Remove that entry if the cutover is still to come, because
-        # the new test session will show whether sessions survive the cutover.
+        # Don't report these slots as unchecked (`gaps`) if the cutover is still to come. Their old
+        # test sessions were abandoned, but the new ones will show whether sessions survive the
+        # cutover.
         if not self._routes.has_cut_over:
             for slot in slots:
                 del self._results.gaps[place_of(slot)]
@@ -326,9 +329,9 @@ class ReturningVisitors:
         if error is None or session.excuse:
             return error
         if session.is_untouched and not is_last:
-            # No step has affected the session yet, so the old release caused the error. A server
-            # error or timeout may mean that the JVM has crashed. A session in Redis survives a
-            # crash, so ignore such an error for that session.
+            # No step has affected the session yet, so the old release caused the error. Ignore a
+            # server error or timeout if the session is in Redis. The JVM may have crashed, but
+            # Redis would still have the session.
             return None if error.is_retryable and session.slot.profile.in_redis else error
         is_site_wide = session.new_visitor_fails_too()
         if is_site_wide and not is_last:
@@ -352,7 +355,7 @@ class ReturningVisitors:
     def _abandon_if_explained(
         self, session: FollowedSession, error: StepFailedError, logins: int
     ) -> bool:
-        """Abandon a failed session if the failure is acceptable; return whether it was."""
+        """If the session's failure is acceptable, abandon the session and return True."""
         if session.excuse:
             self._give_up(session, session.excuse)
         elif session.has_timed_out:

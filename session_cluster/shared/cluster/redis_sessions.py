@@ -26,7 +26,7 @@ def slot_with_redis_sessions(facts: AppFacts) -> SlotFacts | None:
 def count_redis_sessions(cluster: Cluster, facts: FactsOf) -> int | None:
     """Return the number of sessions in the Redis that the slots use; None if it is unknown.
 
-    That Redis is identified from the slots' own configuration, not from the inventory. The
+    The Redis addresses come from the running slots' configuration, not from the inventory. The
     inventory may already name a new Redis while a draining slot still has its sessions in the old
     Redis.
     """
@@ -49,8 +49,8 @@ def configured_store(cluster: Cluster) -> SessionStore:
 def is_configured_redis(cluster: Cluster, store: SessionStore) -> bool:
     """Return whether a slot's session store is the Redis that the settings and inventory describe.
 
-    For a Redis that the kit manages, one host in common is enough. The sessions survive if the
-    operator adds, removes or replaces the other Redis hosts.
+    For a Redis that the kit manages, the store and the inventory only need to have one host in
+    common. The sessions survive if the operator adds, removes or replaces the other Redis hosts.
     """
     settings, configured = cluster.settings, configured_store(cluster)
     if store.uses_sentinel:
@@ -64,8 +64,8 @@ def is_configured_redis(cluster: Cluster, store: SessionStore) -> bool:
 def hosts_of_store(cluster: Cluster, facts: FactsOf, store: SessionStore) -> list[Member]:
     """Return the hosts whose Redis or Sentinel listens at one of the store's addresses.
 
-    Searches all hosts, because a host that has left the group redis may still run Redis, and still
-    be in the inventory as an app server or load balancer.
+    Hosts outside the inventory group `redis` are searched too. An app server or load balancer may
+    still run Redis after it was removed from that group.
     """
     return [member for member in cluster.members if _serves(member, facts(member), store)]
 

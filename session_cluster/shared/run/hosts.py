@@ -61,8 +61,8 @@ class ClusterHosts(Hosts):
         self.settings = self.cluster.settings
         super().__init__(inventory, self.cluster.members, self.settings.paths)
         self._facts: dict[StateStage, dict[str, Greenlet[..., HostFacts | RefusedError]]] = {}
-        # Each host's facts from before the command changed the host. Reading a host again doesn't
-        # update its entry, until the next pyinfra stage begins.
+        # Each host's facts as first read in the current pyinfra stage, before the command changed
+        # the host.
         self.first_facts: dict[Member, HostFacts] = {}
         # The Redis keys that may hold sessions of the kit's own test requests. These keys are
         # excluded when sessions are counted.

@@ -28,9 +28,9 @@ refuse_without_lock() { # refuse_without_lock ID
     }
 }
 
-# `rest` is the pause between two checks of a polling loop, and normally lasts `interval` seconds. If the last check
-# took 0.1 s or more, the pause is extended by three times the duration of that check. Without the extension, the checks
-# on a slow host would take CPU time from the process that the loop is waiting for.
+# The function `rest` sleeps between two checks of a polling loop, normally for `interval` seconds. On a slow host,
+# frequent checks would take CPU time from the process that the loop is waiting for. So after a check of 0.1 s or more,
+# `rest` also sleeps for three times the duration of that check.
 
 interval=0.2
 

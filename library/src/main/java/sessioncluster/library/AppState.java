@@ -25,9 +25,9 @@ import org.springframework.util.ClassUtils;
  * Collects the objects that the app holds outside its sessions: in beans, static fields, the servlet context and
  * Spring's caches.
  *
- * <p>The result reveals sessions that share an object with the rest of the app. Moving such a session to another JVM
- * would give the session a private copy of the object. The session and the app would then no longer see each other's
- * changes.
+ * <p>The collected objects are used to detect sessions that share an object with the rest of the app. Moving such a
+ * session to another JVM would give the session a private copy of the object. The session and the app would then no
+ * longer see each other's changes.
  *
  * <p>The search follows references through instances of the app's own classes, arrays and the JDK's collections. It
  * takes none of the app's locks, and stops after a limited number of objects.

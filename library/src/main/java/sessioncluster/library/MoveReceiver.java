@@ -23,8 +23,9 @@ import org.springframework.core.NestedExceptionUtils;
 /**
  * Moves sessions into or out of Redis, in a JVM that uses Spring Session.
  *
- * <p>An app server has two JVM instances, called slots. During a move, the other slot keeps its sessions in memory, and
- * sends HTTP control requests to this class to save sessions in Redis or to fetch them.
+ * <p>An app server has two JVM instances, called slots. During a move, this JVM uses Redis, and the other slot keeps
+ * its sessions in memory. The other slot saves and fetches Redis sessions by sending HTTP control requests to this
+ * class.
  *
  * <p>The kit may instead switch to Redis by restarting a slot. The previous JVM then saves its sessions on disk, and
  * this class copies them into Redis.
@@ -98,8 +99,8 @@ final class MoveReceiver {
             if (words.length == 2 && order.hasSecret(words[0])) {
                 ByteArrayOutputStream body = new ByteArrayOutputStream();
                 // Until this JVM has passed the kit's health checks, reply as if it were unreachable. The other slot
-                // then forwards no visitors to this JVM. The phase `try` needn't wait, because that phase is a dry run
-                // that moves no real visitor's session.
+                // then forwards no visitors to this JVM. The move's dry run (phase `try`) is exempt, because it moves
+                // no real visitor's session.
                 boolean mustWait = !order.phase.equals("try") && slot.isUnchecked();
                 String answer = mustWait ? OtherSlot.NO_ANSWER : answerTo(Question.valueOf(words[1]), request, body);
                 request.getResponse().setHeader(MoveOrder.HEADER, answer.replaceAll("[^ -~]", "?"));
@@ -234,8 +235,8 @@ final class MoveReceiver {
 
     /**
      * Saves the sessions in Redis, but throws as soon as the kit has cancelled the move, for example after a timeout.
-     * The exception lets the caller delete the copies made so far. The kit is rolling back to in-memory sessions, so
-     * those copies would become stale.
+     * After cancelling, the kit rolls back to in-memory sessions, so the copies in Redis would become stale. The
+     * exception makes the caller delete the copies.
      */
     private void saveWhileOrdered(List<MovingSession> all, MoveOrder order) throws IOException {
         for (MovingSession session : all) {
@@ -250,8 +251,8 @@ final class MoveReceiver {
     /**
      * Deletes the copies of sessions that a failed move has left in Redis.
      *
-     * <p>After the failure, the visitors went on using their in-memory sessions. A logout since then has ended only the
-     * in-memory session. If this JVM found the copy in Redis, the visitor would be logged in again.
+     * <p>After a failed move, visitors keep using their in-memory sessions. A logout then ends the in-memory session,
+     * but not the copy in Redis. This JVM would later load the copy, and so log the visitor in again.
      */
     private void deleteAbandonedCopies() throws IOException {
         if (Files.exists(copies()) && !Files.readString(copies()).startsWith(slot.ownId() + "\n")) {

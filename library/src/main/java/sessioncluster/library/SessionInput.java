@@ -37,7 +37,7 @@ final class SessionInput extends ConfigurableObjectInputStream {
     /**
      * Restores fields that Java's serialization skips, such as transient fields. SessionOutput has listed these fields
      * in the stream. If a field referred to a singleton, this method sets the field to this JVM's instance. Returns the
-     * other listed fields, which the app must restore itself.
+     * listed fields that held anything else, because the app must restore them itself.
      */
     List<SessionOutput.Skipped> readSkipped() throws IOException, ClassNotFoundException {
         List<SessionOutput.Skipped> others = new ArrayList<>();

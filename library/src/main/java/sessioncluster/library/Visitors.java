@@ -10,8 +10,9 @@ import org.apache.catalina.session.StandardSession;
 
 /**
  * Tracks the sessions of the kit's test visitors (scripted HTTP clients), so that they aren't counted as real visitors.
- * By default, a test session is neither saved at shutdown nor moved to another JVM. A test visitor can change that with
- * a special request, called an order (see TestOrders). Its session is then "kept" like a real session.
+ * By default, a test session is neither saved at shutdown nor moved to another JVM. A test visitor can send a special
+ * request, called an order (see TestOrders), to have its session saved and moved like a real session. Such a test
+ * session is called "kept".
  */
 final class Visitors {
 
@@ -29,7 +30,7 @@ final class Visitors {
     }
 
     static final String TEST_HEADER = "Session-Cluster-Test";
-    // The header's value for a test session that takes part in the next handover of sessions to a new JVM.
+    // The value of TEST_HEADER that makes a new test session move to the new JVM at the next handover of sessions.
     static final String MOVING = "moving";
 
     final LongAdder openRequests = new LongAdder();
@@ -57,7 +58,7 @@ final class Visitors {
         }
     }
 
-    /** Sets when a test session moves. Has no effect on a real session. */
+    /** Changes the {@link Travel} value of a test session. Has no effect on a real session. */
     void change(Session session, Travel travel) {
         tests.replace(session, travel);
     }
@@ -66,7 +67,7 @@ final class Visitors {
         tests.remove(session);
     }
 
-    /** Returns when a test session moves, or null for a real session. */
+    /** Returns the {@link Travel} value of a test session, or null for a real session. */
     Travel travelOf(Session session) {
         return tests.get(session);
     }
