@@ -68,13 +68,13 @@ def has_stored_revision(facts: AppFacts, name: str) -> bool:
 
 
 def _named(kept: Mapping[str, Revision], order: Sequence[str], named: str) -> Revision:
-    fitting = [name for name in order if named in (name, kept[name].release)]
-    if not fitting:
+    matching = [name for name in order if named in (name, kept[name].release)]
+    if not matching:
         raise RefusedError(
             f"release is {named!r}, but no app server has it. Available, oldest first: "
             f"{', '.join(order) or 'none'}."
         )
-    return kept[fitting[-1]]
+    return kept[matching[-1]]
 
 
 def _before(

@@ -15,7 +15,7 @@ FEWEST_CONNECTIONS, MOST_CONNECTIONS = 2048, 65536
 # File descriptors per connection: one for the visitor, and one for the app or a static file.
 FILES_PER_CONNECTION = 2
 # A worker's other open files: logs, listening sockets, its connection to the master process.
-FURTHER_FILES = 512
+OTHER_OPEN_FILES = 512
 
 
 @dataclass(frozen=True)
@@ -38,7 +38,7 @@ class HostNginx:
 def host_nginx(facts: LbFacts) -> HostNginx:
     """Return nginx's properties for a host, never lowering the host's existing worker limits."""
     connections = max(_fitting_connections(facts), facts.worker_connections or 0)
-    needed = FILES_PER_CONNECTION * connections + FURTHER_FILES
+    needed = FILES_PER_CONNECTION * connections + OTHER_OPEN_FILES
     return HostNginx(
         ipv6=facts.ipv6,
         has_http2_directive=_is_at_least(HTTP2_DIRECTIVE_SINCE, facts.nginx_version),
@@ -55,7 +55,7 @@ def _is_at_least(first: tuple[int, ...], version: str | None) -> bool:
 def _fitting_connections(facts: LbFacts) -> int:
     """Return the `worker_connections` that suit the host, with one worker per processor."""
     by_memory = facts.memory_mb * CONNECTIONS_PER_MEGABYTE // facts.processors
-    by_files = (facts.open_files_limit - FURTHER_FILES) // FILES_PER_CONNECTION
-    within = max(FEWEST_CONNECTIONS, min(by_memory, by_files, MOST_CONNECTIONS))
+    by_files = (facts.open_files_limit - OTHER_OPEN_FILES) // FILES_PER_CONNECTION
+    clamped = max(FEWEST_CONNECTIONS, min(by_memory, by_files, MOST_CONNECTIONS))
     # Round down to a power of two, so that small changes of the available memory have no effect.
-    return int(2 ** (within.bit_length() - 1))
+    return int(2 ** (clamped.bit_length() - 1))

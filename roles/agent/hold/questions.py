@@ -64,19 +64,19 @@ class RoutingQueryServer:
         if abs(now - self._last_release) >= HOLD_POLL_SECONDS:
             self._last_release = now
             self._release(address_for)
-        for connection, question in list(self._new.items()):
-            if (address := address_for(question)) is None:
+        for connection, query in list(self._new.items()):
+            if (address := address_for(query)) is None:
                 self._waiting[connection] = self._new.pop(connection)
             else:
                 self._send(connection, address)
 
     def _release(self, address_for: Callable[[RoutingQuery], str | None]) -> None:
-        addresses = {question: address_for(question) for question in set(self._waiting.values())}
+        addresses = {query: address_for(query) for query in set(self._waiting.values())}
         with_room = self._queues.with_room({a for a in addresses.values() if a is not None})
         releasable = [
             (connection, address)
-            for connection, question in self._waiting.items()
-            if (address := addresses[question]) in with_room
+            for connection, query in self._waiting.items()
+            if (address := addresses[query]) in with_room
         ]
         for connection, address in releasable[:RELEASED_AT_ONCE]:
             self._send(connection, address)

@@ -19,7 +19,7 @@ from roles.agent.access_log.requests import (
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
-CHUNK, FEW_LINES = 1024 * 1024, 16 * 1024
+CHUNK, LOOKAHEAD_BYTES = 1024 * 1024, 16 * 1024
 # Limits the distinct URL paths in the output, because scanners request thousands.
 MOST_PATHS = 500
 
@@ -68,12 +68,14 @@ class Reader:
     def lines_until(self, time: int) -> Iterator[bytes]:
         for path in (self._part.access_log, f"{self._part.access_log}.1"):
             if end := self._offset_of(path, time):
-                yield from self._between(path, max(0, end - self._part.back), end + FEW_LINES)
+                yield from self._between(path, max(0, end - self._part.back), end + LOOKAHEAD_BYTES)
                 return
 
     def _offset_of(self, path: str, time: int) -> int:
         def is_later(offset: int) -> bool:
-            first = next(requests_after(0, self._between(path, offset, offset + FEW_LINES)), None)
+            first = next(
+                requests_after(0, self._between(path, offset, offset + LOOKAHEAD_BYTES)), None
+            )
             return not first or first.time.timestamp() >= time
 
         status = self._files.status(path)
@@ -91,13 +93,13 @@ def main(machine: Machine, part: Part) -> None:
     reader = Reader(machine.files, part)
     lines = reader.lines_until(part.until) if part.until else reader.lines()
     requests = requests_after(part.since, lines)
-    for line in _summed_up(r for r in requests if not 0 < part.until <= r.time.timestamp()):
+    for line in _aggregate(r for r in requests if not 0 < part.until <= r.time.timestamp()):
         machine.say(f"requests {line}")
     machine.say(f"position {reader.position}")
     machine.say(f"now {int(machine.clock.now())}")
 
 
-def _summed_up(requests: Iterable[LoggedRequest]) -> list[str]:
+def _aggregate(requests: Iterable[LoggedRequest]) -> list[str]:
     # Successful and failed requests each get up to MOST_PATHS URL paths. With a shared limit, a
     # scanner's 404s could crowd the working pages out of the output.
     paths: dict[bool, set[str]] = {True: set(), False: set()}
