@@ -33,9 +33,9 @@ KINDS = (".properties", ".yml", ".yaml")
 ON_PROFILE = canonical("spring.config.activate.on-profile")
 ON_PLATFORM = canonical("spring.config.activate.on-cloud-platform")
 IMPORT = canonical("spring.config.import")
-# The name prefixes of properties that contain lists or profile expressions, such as "prod & !eu".
-# The kit parses these values, and a huge value would make that slow. So each comma or operator
-# counts as one value towards the configuration's size limit (MOST_VALUES in limits.py).
+# Properties whose names start with these prefixes contain lists or profile expressions, such as
+# "prod & !eu". Parsing a huge list or expression would be slow. So each comma and operator counts
+# towards the limit on the number of configuration values (MOST_VALUES in limits.py).
 EXPRESSION_PREFIXES = (canonical("spring.profiles"), canonical("spring.config"))
 INDEX = re.compile(r"\[\d+\]$")
 LONE_SURROGATE = re.compile(r"[\ud800-\udfff]")
@@ -98,9 +98,9 @@ def read_documents(archive: ZipFile, shown_as: str = "") -> tuple[Document, ...]
     YAML that the kit can't parse is ignored, because Spring will either accept it or report the
     error itself. Raises LimitError.
 
-    `shown_as` changes the file names that messages show. The kit also uses this function for the
-    files in the setting app_files, which it first packs into an archive. With shown_as="app_files",
-    a file is shown as app_files['application.yml'] instead of by its path in that archive.
+    If the archive was built from the files in a setting, `shown_as` is the name of that setting.
+    Messages then refer to, for example, app_files['application.yml'] instead of a path in the
+    archive.
     """
     reader, found = _DocumentReader(archive), []
     for name in reader.names:
@@ -192,9 +192,9 @@ def read_properties(text: str, allowance: SizeBudget) -> tuple[list[Any], int | 
             parts.append({})
             continue
         joined = CONTINUATION.sub(r"\1", line[0]).lstrip(" \t\f")
-        # Escape a # or ! that the joining has moved to the start of the line. This happens if the
-        # first line has only a backslash. Java reads the character as part of the key, but
-        # javaproperties would take the joined line for a comment.
+        # If a line has only a backslash and the next line starts with # or !, Java reads the # or !
+        # as part of a key. javaproperties would skip the joined line as a comment, so escape the
+        # first character.
         if line[0].lstrip().startswith("\\") and joined.startswith(("#", "!")):
             joined = f"\\{joined}"
         try:

@@ -66,7 +66,8 @@ class SlotFacts:
     # The Unix time at which the slot's drain time ends, or 0 if no deadline is set. At that time,
     # the kit's supervisor service on the host may restart the slot with the active revision.
     until: int = number(0)
-    # Whether the supervisor service has already attempted that restart, or decided against it.
+    # Whether the supervisor service has handled the expired deadline `until`, with or without
+    # restarting the slot.
     is_past: bool = flag()
     # Whether a restart of the slot has begun, but not finished.
     is_suspended: bool = flag()
@@ -86,8 +87,8 @@ class SlotFacts:
     # means unknown.
     sessions: int | None = number()
     unsaveable: int | None = number()
-    # Whether the kit must request an inspection to learn `unsaveable`. In an inspection, the JVM
-    # tries to serialize a sample of its sessions.
+    # Whether `unsaveable` is unknown until the kit requests an inspection. In an inspection, the
+    # JVM tries to serialize a sample of its sessions.
     needs_inspection: bool = flag()
     # The number of sessions that could not be inspected, such as busy or very large ones.
     unchecked: int = number(0)
@@ -97,25 +98,24 @@ class SlotFacts:
     can_share: bool = flag()
     # Why the slot's sessions would not work in another JVM; "" if no reason is known.
     reason_to_stay: str = text("")
-    # For a swap (a change of the session profile) to `clustered`: whether the JVM can send its
-    # in-memory sessions, and whether it can receive sessions and save them in Redis.
+    # For a swap (a change of the session profile) from memory to Redis: whether the JVM can send
+    # its in-memory sessions, and whether it can receive sessions and save them in Redis.
     can_give: bool = flag()
     can_take: bool = flag()
-    # For a swap to `sticky`: whether the JVM can export sessions from Redis, and whether it can
-    # import them into its memory.
+    # For a swap from Redis to memory: whether the JVM can export sessions from Redis, and whether
+    # it can import them into its memory.
     can_export: bool = flag()
     can_import: bool = flag()
-    # Why Redis can't store one of the session attributes, and the total size of the sessions. Only
-    # the inspection for a swap to `clustered` sets these two fields.
+    # `redis_obstacle` explains why Redis can't store a session attribute. `kilobytes` is the total
+    # size of the sessions. Both are set only by the inspection before a swap to Redis.
     redis_obstacle: str = text("")
     kilobytes: int = number(0)
     # Whether a handover is in progress, during which both slots can serve every session.
     is_shared: bool = flag()
-    # The number of sessions that are still in this slot after it tried to move them all to the new
-    # JVM at the end of a handover.
+    # The number of sessions that this slot failed to move to the new JVM at the end of a handover.
     staying: int = number(0)
-    # Equals `staying` if a JVM has reported why those sessions can't move. The value is 0 if the
-    # sessions were merely busy with requests.
+    # The number of sessions that can't move even later. The value equals `staying` if a JVM has
+    # reported an obstacle, and is 0 if the sessions were merely busy with requests.
     unmovable: int = number(0)
     # How many sessions were lost when the supervisor service restarted or stopped the slot: a
     # number or "unknown". The value is cleared when the next revision passes its health checks.
@@ -180,7 +180,8 @@ class AppFacts(SystemFacts):
     # This fact refers to the desired release, or to the running release if none is being deployed.
     wants_archive: bool = flag()
     fingerprint: str | None = text()
-    # The fingerprint and name of the revision that last passed the health checks.
+    # `revision` names the revision that last passed the health checks, and `healthy` is that
+    # revision's fingerprint.
     healthy: str | None = text()
     revision: str | None = text()
     previous: str | None = text()
@@ -206,8 +207,8 @@ class AppFacts(SystemFacts):
     with_own_redis: tuple[str, ...] = all_of()
     # The path of each revision's Java executable, if that executable no longer exists.
     missing_java: dict[str, str] = by_name()
-    # For each stored revision, the names of the password and URL variables that have a different
-    # value in the running revision. A rollback would restore the old values, which may be invalid.
+    # For each stored revision, the names of the environment variables whose password or URL differs
+    # from the running revision's. A rollback restores the stored values, which may no longer work.
     other_access: dict[str, str] = by_name()
     history: tuple[str, ...] = all_of()
     rolled_back: tuple[str, ...] = all_of("rolled-back")
@@ -222,9 +223,9 @@ class AppFacts(SystemFacts):
     exposed: bool = flag()
     port: int | None = number()
     running_user: str = text("")
-    # The path of a file that the JVM has open, and that a second JVM would write to as well. It is
-    # usually a log file. If the app runs as the user that the kit created, it can also be any open
-    # file in /var/lib/APP.
+    # The path of a file that the JVM has open, usually a log. A second JVM would write to the same
+    # file. Open files in /var/lib/APP count too, if the app runs under the account that the kit
+    # created.
     log_file: str = text("")
     # The path of any one file in /var/lib/APP that is not a log. Such a file shows that the app
     # stores data on disk, which two JVMs running side by side would share.
@@ -241,7 +242,7 @@ class AppFacts(SystemFacts):
         return next((each for each in self.slots if each.state == state), SlotFacts())
 
     def with_inspection(self, found: Found) -> Self:
-        """Return a copy of the facts, updated with the output of the query inspect_slots."""
+        """Return a copy of the facts, updated with the results of inspecting the sessions."""
         return replace(self, slots=tuple(map(_inspected, self.slots, _slots(found))))
 
     def is_intact(self, slot: SlotFacts) -> bool:
@@ -265,7 +266,7 @@ class AppFacts(SystemFacts):
     def answers(self) -> bool:
         """Return whether the app responded to the readiness check with a status below 500.
 
-        404 and 401 are accepted, because the running release may not have the readiness path that
-        is now configured.
+        Even 401 and 404 count. The check requests the URL from the current settings, and the
+        running release may be too old to serve that URL.
         """
         return self.active and self.answered is not None and 0 < self.answered < 500

@@ -9,8 +9,8 @@ from roles.app.profile_expression import accepts
 
 SESSION_ANNOTATION = re.compile(r"EnableRedis(Indexed)?(Http|Web)Session")
 PROFILE = "org.springframework.context.annotation.Profile"
-# Matches the use of a RedisTemplate. `RedisNeeds.add` ignores a match in a class with @Bean
-# methods, which probably only defines the template and stores nothing in Redis.
+# Matches the use of a RedisTemplate. A class with @Bean methods probably only defines the template
+# and stores nothing in Redis, so `RedisNeeds.add` ignores matches in those classes.
 TEMPLATE = re.compile(rb"data/redis/core/\w*(Template|Operations)")
 OTHER_DATA = re.compile(
     rb"data/redis/(core/RedisHash;|cache/RedisCacheManager|listener/\w*ListenerContainer)"

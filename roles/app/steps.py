@@ -52,8 +52,8 @@ def restore_tcp_timeout(run: AppRun, member: Member) -> Commands:
 def install_slots(run: AppRun, member: Member) -> Commands:
     """Install the files that both slots (the server's two JVM instances) share.
 
-    Early kit versions had no slots. If such a version started the running JVM, this step also
-    assigns that JVM to a slot.
+    The running JVM may have been started by a previous kit version that had no slots. This step
+    then also assigns the JVM to a slot.
     """
     shared = shared_files(run.settings, member.url_address)
     if run.facts(member).shared_by_slots != shared_sum(shared):
@@ -65,8 +65,8 @@ def install_slots(run: AppRun, member: Member) -> Commands:
 def incoming_file(run: AppRun, kind: str) -> str:
     """Return the path for an upload on a host.
 
-    Each run (one execution of a command) gets its own path. A run may lose the deploy lock to
-    another run and still be uploading. With a shared path, both runs would write to the same file.
+    The path is unique to this run (one execution of a command). An earlier run that has lost the
+    deploy lock may still be uploading, and must not write to the same file.
     """
     return f"{run.settings.paths.releases}/incoming-{run.lease.id}.{kind}"
 
@@ -77,9 +77,8 @@ def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands
     release = artifact.release(run.settings.release_label)
     if release in facts.whole:
         return
-    # Leave out of the upload the libraries that the server already has in its running release. That
-    # release must be listed in `facts.whole`, which means that its files still match their
-    # checksums.
+    # Don't upload dependency JARs that the server can copy from its running release. Copying is
+    # safe only if that release's files still match their checksums (`facts.whole`).
     reusable_libraries = facts.libraries if facts.release in facts.whole else ()
     parts = delta(artifact.path, frozenset(reusable_libraries))
     yield from upload(run, parts.path, incoming, run.settings.paths.uploads)
@@ -141,7 +140,7 @@ def installed_files(
 def _is_prepared(run: AppRun, member: Member) -> bool:
     """Return whether the app's user and folders exist as required.
 
-    Checking the gathered facts avoids pyinfra's own check, which reads every user of the host.
+    If they exist, `prepare` skips pyinfra's operations, which would read every user of the host.
     """
     facts, paths, user = run.facts(member), run.settings.paths, run.settings.app_name
     folders = {paths.home: "root:root 755", paths.releases: f"root:{user} 750"}

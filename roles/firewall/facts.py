@@ -36,8 +36,7 @@ class FoundFirewall:
     published: tuple[str, ...] = facts(published_ports)
     other_apps: Mapping[str, str] = by_name("other_app")
     ssh_ports: tuple[int, ...] = all_of("ssh_port", int)
-    # The port of the app's active JVM, which differs from the configured ports if the settings have
-    # changed since that JVM was deployed.
+    # The port on which the app's active JVM listens. The settings may name other ports by now.
     app_port: int | None = number(name="port")
     ssh_from: str | None = text()
 

@@ -28,8 +28,8 @@ def apply(
 ) -> Commands:
     """Install a timer that runs `script`, or remove the timer if `metrics_folder` is empty."""
     texts = metrics_files(run.settings, script)
-    # scripts/parts/metrics.sh must compute the checksum of the installed files in the same way.
-    # Otherwise the checksums would never match, and every deploy would install the files again.
+    # scripts/parts/metrics.sh computes the checksum of the installed files, and must use the same
+    # method as the next line. With different methods, every deploy would reinstall the files.
     wanted = checksum(*texts.values()) if texts else None
     if run.facts(member).metrics != wanted:
         yield script_step(run, "metrics_timer", {"texts": encoded(texts)})

@@ -10,8 +10,8 @@ LOCAL_INTERFACES = ("docker", "br-", "virbr", "lxdbr", "lxcbr", "cni", "podman")
 def candidates(facts: SystemFacts) -> list[str]:
     """Return the addresses at which other hosts may reach a host, the best first.
 
-    The sort order prefers, first, the IP version of the kit's SSH connection; second, private
-    addresses; and third, the address on which the host accepted the SSH connection.
+    Addresses with the same IP version as the kit's SSH connection come first. Within each version,
+    private addresses come first. In a tie, the address that accepted the SSH connection wins.
     """
     ssh = next((each for each in facts.addresses if str(each.network.ip) == facts.ssh_to), None)
 

@@ -21,12 +21,12 @@ from session_cluster.shared.startup.refusals import showing_refusals
 def load_pyinfra() -> None:
     """Import pyinfra's command line, skipping slow startup work that the kit doesn't need.
 
-    The import monkey-patches Python's standard library, so only commands that use pyinfra call
-    this.
+    Call this function only from commands that need pyinfra, because importing pyinfra's command
+    line makes gevent patch Python's standard library.
     """
     metadata: Any = import_module("importlib.metadata")
     entry_points = metadata.entry_points
-    # Cache the entry points, or gevent rescans all installed packages for each module it patches.
+    # gevent scans all packages for entry points each time it patches a module, so cache the scan.
     installed = cache(entry_points)
     metadata.entry_points = lambda **chosen: installed().select(**chosen)
     # Save time by blocking paramiko's optional import of the package `invoke`. paramiko needs the
@@ -136,7 +136,7 @@ def logs(
 def journal_command(app_name: str, follows: bool, lines: int | None, since: str | None) -> str:
     """Return the shell command that prints the last `lines` lines of an app's journal.
 
-    If `lines` is None, the command prints everything after `since`, or 100 lines without `since`.
+    `lines` defaults to all lines if `since` is given, and to 100 otherwise.
     """
     # Select the app's journal entries; "+" means OR. The app runs in two systemd units (slots),
     # blue and green. _SYSTEMD_UNIT matches a unit's output, and UNIT matches systemd's messages
@@ -156,9 +156,9 @@ def journal_command(app_name: str, follows: bool, lines: int | None, since: str 
         return f"{journal} --lines={'all' if since else 100}"
     if follows or not since:
         return f"{journal} --lines={lines}"
-    # Select the last lines with tail. Before systemd 254, journalctl prints the first lines instead
-    # if --lines is combined with --since. The pipe to tail hides journalctl's exit code, so call
-    # journalctl once with --lines=0 beforehand to detect errors.
+    # Before systemd 254, --lines combined with --since prints the first lines instead of the last,
+    # so use tail. The pipe hides journalctl's exit code. An extra call with --lines=0 therefore
+    # checks for errors first.
     return f"{journal} --lines=0 --quiet && {journal} | tail -n {lines}"
 
 

@@ -23,8 +23,8 @@ from roles.agent.machine.machine import Machine
 # folder PORT/. It reads the app's environment from a file, so that no process list shows the
 # values.
 #
-# The script switches to the app's user before it applies that environment. Otherwise the app's
-# user, who controls the environment, could set LD_PRELOAD and so run code as root.
+# The app's user controls that environment, and could use LD_PRELOAD to run code as root. So the
+# script switches to the app's user before it applies the environment.
 LAUNCHER = """import os, pwd, signal
 for each in signal.SIGPIPE, signal.SIGXFSZ: signal.signal(each, signal.SIG_DFL)
 def read(name): return open(name, "rb").read()
@@ -49,7 +49,7 @@ def process_at(machine: Machine, port: int) -> int | None:
     """
     for process in machine.network.listeners(port)[:1]:
         arguments = machine.processes.arguments(process)
-        # Java reads further arguments from any @file argument, so such a file may contain -jar.
+        # An argument such as @options names a file with more arguments, which may include -jar.
         may_run_jar = any(each == "-jar" or each.startswith("@") for each in arguments)
         if may_run_jar and not any(each.startswith(PORT_OPTION) for each in arguments):
             return process

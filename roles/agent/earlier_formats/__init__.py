@@ -7,8 +7,8 @@ single_unit.py     formats 1 and 2: one unit, with a main JVM and possibly a dra
 into_slots.py      moves the running JVMs from that single unit into the blue and green units
 perl_hold.py       format 3: the Perl service that delayed requests during a restart
 
-If an old format only lacks a field or a file, the regular code handles the difference. The
-following files outside this package also contain compatibility code, each for the subject shown:
+Where an old format merely lacks a field or a file, no conversion is needed, because the code that
+reads the state allows for the gap. More compatibility code is in these files outside this package:
 
 roles/agent/slots/counts.py                        session reports of an older Java library
 roles/app/env_file.py                              the escapes in an adopted `.env`

@@ -4,9 +4,9 @@ Version 0.1.0 stored the current deploy in the folder `healthy`, and the deploy 
 folder `previous`. Both folders become revisions. Version 0.1.0 also listed release names in the
 files `history` and `rolled-back`. These names are replaced with revision names.
 
-The conversion also accepts a mix of both formats. The mix arises if someone deploys with version
-0.1.0 to a host that has already been converted. `previous` is then a link to a revision, and the
-two files contain both release names and revision names.
+If someone deploys with version 0.1.0 to a host that was already converted, the host has a mix of
+the old and the new format. `previous` is then a link to a revision, and `history` and `rolled-back`
+contain both release names and revision names. The conversion accepts this mix too.
 """
 
 from os.path import basename

@@ -41,8 +41,7 @@ SHARED_PHASES = ("share", "leave")
 # take over the slot's sessions.
 #
 # When a slot's drain time ends, the kit's supervisor service normally restarts the slot with the
-# new release. The service skips that restart if the marker exists, because the sessions might not
-# survive it.
+# new release. If the marker exists, that restart could lose the sessions, so the service skips it.
 REFUSED = "refused"
 
 
@@ -118,8 +117,8 @@ def share(machine: Machine, giver: HostSlot) -> str:
     order = read_order(machine.files, giver.layout)
     if order.phase != "rehearse":
         return "the server has rebooted during the handover"
-    # Ignore errors in the JVMs' responses, because the phase "share" can't be undone. A JVM that
-    # has crashed rejoins the handover when it restarts.
+    # The phase "share" can't be undone, so continue even if a JVM reports an error. A crashed JVM
+    # rejoins the handover when it restarts.
     _send_order_and_wait(
         machine, order._replace(phase="share"), (read_other(machine.files, giver), giver)
     )
@@ -166,7 +165,8 @@ def cancel_leave(machine: Machine, slot: HostSlot) -> None:
 def leave(files: Files, slot: HostSlot) -> None:
     """Assign a stopped slot's sessions to the other slot.
 
-    The other slot also inherits the ID prefixes by which nginx routes these sessions' requests.
+    nginx routes a request by the slot ID or session ID prefix in its cookie. The other slot
+    therefore inherits the stopped slot's IDs and prefixes.
     """
     other = read_other(files, slot)
     families = families_of(slot.record.ids + other.record.ids)
@@ -218,8 +218,8 @@ def _answer(machine: Machine, order: Order, slot: HostSlot) -> str:
     def answer() -> str:
         return _last_answer(machine.files, order, slot)
 
-    # Also stop waiting if the JVM has exited. systemd then deletes the file with the JVM's session
-    # counts, so `visitors` becomes None.
+    # Wait until the JVM has responded or exited. After an exit, `visitors` is None, because systemd
+    # deletes the file with the JVM's session counts.
     def is_over() -> bool:
         return bool(answer()) or count_sessions(machine, slot).visitors is None
 
@@ -233,9 +233,8 @@ def _clear(files: Files, layout: Layout) -> None:
         path = f"{layout.shared_sessions}/{name}"
         if path == layout.copies_in_redis or path.startswith(layout.exported_sessions):
             continue
-        # Rename the folder before deleting it, so that the whole folder disappears at once.
-        # Otherwise a JVM could see single session files disappear, and would treat each missing
-        # file as a logout.
+        # A JVM treats a session file that disappears from the folder as a logout. Deleting the
+        # files one by one could therefore end sessions, so rename the whole folder first.
         with suppress(OSError):
             files.move(path, f"{path}-")
             files.remove(f"{path}-")

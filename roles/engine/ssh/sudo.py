@@ -18,7 +18,7 @@ from roles.engine.pyinfra_internals import RunCallbacks, replace_connector, wrap
 from roles.engine.scripts import SudoPasswordRequiredError
 from roles.engine.text_files import is_one_line
 
-# In this setting, the user names the control machine's environment variable with the password.
+# The setting that names the local environment variable from which the kit reads the password.
 SETTING = "sudo_password_from"
 # The shell variable that holds the password on the host.
 VARIABLE = "SESSION_CLUSTER_SUDO"
@@ -44,7 +44,8 @@ WITH_ASKPASS = (
 # variable's name. With -S, sudo-rs may consume the command's input along with the password.
 #
 # The cached credentials apply only if both calls have the same parent process. A shell may exec its
-# last command, which would give the second call a different parent. The final `exit` prevents that.
+# last command instead of starting a child process. The code ends with `exit`, so that the second
+# sudo call is not the last command.
 WITH_TIMESTAMP = (
     f'printf "%s\\n" "${VARIABLE}" | sudo -S -v 2>/dev/null || '
     '{ echo "sudo refuses this user or its password" >&2; exit 1; }; sudo -H -n "$@"; exit'

@@ -84,7 +84,7 @@ def size_text(size: int) -> str:
 
 @dataclass
 class Report:
-    """The journey's result in each stage, and the findings, in which `secrets` are masked."""
+    """Each stage's result, and the findings. Values in `secrets` are masked in the findings."""
 
     app: str
     secrets: list[str] = field(repr=False)

@@ -32,11 +32,11 @@ from session_cluster.shared.visits.sessions import expects_session
 from session_cluster.shared.visits.walk import StepFailedError
 
 ALONE = STAGES[0]
-# The number of test visitors. The check looks for state that the servers don't share, by comparing
-# the app's Java fields before and after the last visitor. The first two visitors warm up both
-# servers, so that lazy initialisation isn't mistaken for such state.
+# The number of test visitors. The check compares the app's Java fields before and after the last
+# visitor. A changed field indicates state that only one server has. Lazy initialisation changes
+# fields too, so the first two visitors warm up both servers.
 VISITORS = 3
-# The advice for a failed journey, by the first stage that failed.
+# The advice to print for a failed journey. The key is the first stage in which the journey failed.
 FIXES = {
     ALONE: "Check the journey and the app's settings: docs/journey.md.",
     Profile.STICKY: "Look for something that depends on the site's URL or the client's address.",

@@ -58,9 +58,9 @@ def _facts(target: Target, member: Member) -> HostFacts:
 def _obstacles(target: Target, member: Member, artifact: Artifact) -> Iterator[str]:
     """Yield the reasons why a deploy would refuse this host.
 
-    `init` normally ends with `deploy --dry`, which runs the same checks. But `init` skips that dry
-    run if the user must first fix the app or its settings. Checking the host separately lets the
-    user see the problems of the host and of the app together.
+    `init` normally ends with `deploy --dry`, which repeats these checks. But `init` skips the dry
+    run if the app or its settings have errors. This function reports the host's problems even then,
+    so that the user can fix everything at once.
     """
     cluster, facts = target.cluster, _facts(target, member)
     yield from preflight_errors(cluster, member, facts, artifact)
@@ -78,8 +78,8 @@ def _network_errors(target: Target) -> Iterator[str]:
     port = cluster.settings.visitor_port
     for lb in filter(members.__contains__, cluster.lb):
         error = connection_error(target.logins[lb.name].route.address, port)
-        # Nothing listens yet, so "connection refused" means that the port is reachable. Other
-        # errors only cause a note, because the site may be private on purpose.
+        # Nothing listens yet, so "connection refused" means that the port is reachable. For an
+        # unreachable port, print a note instead of failing, because the site may be private.
         if error and not isinstance(error, ConnectionRefusedError):
             advice = opening_advice(target.ask, lb, [port], None)
             click.echo(f"\nNote: this machine can't connect to port {port} of {lb.name}. {advice}")

@@ -46,9 +46,9 @@ def read_list(
 ) -> StoredMigrations:
     """Read a revision's list of migrations from a server.
 
-    A revision that a previous kit version deployed may have no list. The list is then estimated
-    from `likely`, the migrations of another release. Each of these migrations is included if the
-    requested revision has a file with the same name.
+    The list may be missing if a previous kit version deployed the revision. This function then
+    returns an estimate. It takes `likely`, the migrations of another release, and keeps each
+    migration whose file also exists in the requested revision.
     """
     has_list = revision in run.facts(server).with_migrations
     if not has_list and not likely:
@@ -79,7 +79,8 @@ class DesiredMigrations:
     """The migrations in the JAR that is being deployed.
 
     `read` searches the JAR at the given Flyway or Liquibase locations. An app reports its locations
-    only once it has started, which is too late for planning the deploy. So there are two sources:
+    only after it has started, but the deploy is planned before the new release starts. This class
+    therefore keeps two sets of locations:
 
     - `running` has the locations of the old release. The plan is based on these locations.
     - `reported` has the locations of the new release by server name, once that release has started.

@@ -77,7 +77,7 @@ def _is_refusal(answer: ProbeResponse) -> bool:
 class SlotWitness:
     """Probes the slots of both releases. `Witness` in verdict.py documents the methods.
 
-    The methods that take a path return a pair of results: (new release, previous release).
+    The methods that take a URL path return a pair of results: (new release, previous release).
     """
 
     def __init__(self, run: Run, new: Sequence[Watched], previous: Sequence[Watched]) -> None:
@@ -105,9 +105,9 @@ class SlotWitness:
 
     def refuses(self, path: str) -> tuple[bool, bool]:
         new, old = self._try(path, _is_refusal)
-        # Report no refusal if the test is inconclusive. Unlike a real visitor's request, the test
-        # request has no session and no query string. If even the previous release demands a login
-        # or responds with 400, the page probably needs a session or a query string.
+        # The test request has no session and no query string. If even the previous release demands
+        # a login or responds with 400, the page probably needs one of the two. The test is then
+        # inconclusive, so report that neither release refuses the request.
         if not old or _needs_login(old) or old.status == 400 or not old.is_from_app:
             return False, False
         return new, _is_refusal(old)
@@ -115,10 +115,10 @@ class SlotWitness:
     def _try(
         self, path: str, is_bad: Callable[[ProbeResponse], bool]
     ) -> tuple[bool, ProbeResponse | None]:
-        """Return whether the new release's response is bad, and the previous release's response."""
+        """Request `path`; return (whether the new release fails, previous release's response)."""
         if self.old is None:
             return False, None
-        # Request the new release both before and after the previous release. Otherwise an outage
-        # that begins or ends between two requests would look like a fault of the new release.
+        # An outage that begins or ends between two requests could make only the new release fail.
+        # So the new release must fail twice: before and after the request to the previous release.
         first, old = (each.visits(self.run).answer(path) for each in (self.new[0], self.old))
         return is_bad(first) and is_bad(self.new[0].visits(self.run).answer(path)), old

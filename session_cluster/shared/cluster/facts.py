@@ -36,8 +36,8 @@ class HostFacts(
     # All facts as unparsed text, which `role_health` evaluates.
     reported: ReportedFacts = facts(ReportedFacts)
     redis_accepts_writes: bool = flag()
-    # The inode and the size of a load balancer's access log, such as "1234 56789". Requests that
-    # are logged later can be read from this position.
+    # The current end of a load balancer's access log, as "INODE SIZE". The kit can later read from
+    # this position to get only the new requests.
     log_end: str = text("0 0")
     # The Unix time at which a load balancer last loaded its nginx configuration, by that host's
     # clock.
@@ -64,8 +64,8 @@ class HostFacts(
     # operator's project. `site_inventory_path` is the full path on the machine that deployed.
     site_inventory: str = fact(_path)
     site_inventory_path: str = fact(_path)
-    # The kit overrides some of the app's Spring properties, and a deploy's plan reports each
-    # override only once. This field has a checksum of each override that was already reported.
+    # Checksums of the notices that deploys have already printed about Spring properties that the
+    # kit overrides. Later deploys don't repeat these notices.
     named_overrides: tuple[str, ...] = all_of("named_override")
 
 

@@ -50,14 +50,14 @@ from session_cluster.shared.startup.operator_files import (
     stray_settings,
 )
 
-# The settings that the user has put into an inventory file instead of group_data/. They have no
-# effect in an inventory, which `validate_cluster` reports. Maps each name to (file, value).
+# The settings that the user has put into an inventory file instead of group_data/, as {name: (file,
+# value)}. They have no effect in an inventory, so `validate_cluster` reports them.
 _stray: dict[str, tuple[str, Any]] = {}
 DEFAULTS = KIT / "group_data"
 
-# The settings whose --data values must not be parsed as numbers. pyinfra would turn a password such
-# as 0042 into 42. The settings in NAMES can still be parsed as other JSON values, such as null or a
-# list. The settings in TEXTS always remain strings.
+# A --data value is normally parsed as a number or as JSON, which would turn the password 0042 into
+# 42. These two sets of settings are exceptions. A setting in NAMES never becomes a number, but may
+# become another JSON value, such as null or a list. A setting in TEXTS is always a string.
 NAMES = {"spring_profiles", "without", *SSH_FILES, *SSH_NAMES, *SSH_PASSWORDS}
 TEXTS = {name for name, field in Settings.model_fields.items() if field.annotation is str} - NAMES
 
@@ -124,8 +124,8 @@ def _read_defaults(groups: Sequence[str]) -> dict[str, dict[str, Any]]:
     defaults = {file.stem: settings_of(run_file(file)) for file in files if file.is_file()}
     _warn_of_repeated_defaults(defaults)
     if not Path(state.cwd or "").samefile(KIT) and not isfile(defaults["all"][KNOWN_HOSTS]):
-        # Outside a checkout of the kit, change the default from inventory/known_hosts to
-        # known_hosts, unless the first file exists. A user's project may have no inventory/ folder.
+        # The default path, inventory/known_hosts, suits a checkout of the kit. This project is not
+        # a checkout and lacks that file, so use the path known_hosts instead.
         defaults["all"][KNOWN_HOSTS] = "known_hosts"
     return {group: resolve_file_paths(_folder(), settings) for group, settings in defaults.items()}
 
@@ -133,8 +133,8 @@ def _read_defaults(groups: Sequence[str]) -> dict[str, dict[str, Any]]:
 def _warn_of_repeated_defaults(defaults: Mapping[str, Mapping[str, Any]]) -> None:
     """Warn if a value in the kit's group_data/all.py is overridden by a file such as app.py.
 
-    A user who works in a checkout of the kit may have edited either file. The kit can't tell which
-    value is the user's, so it uses the value from the role's file and prints a warning.
+    The two values differ if a user has edited one of these files in a checkout of the kit. The kit
+    can't tell which file was edited, so it may be ignoring the user's value.
     """
     for group in ROLES:
         for name, value in defaults.get(group, {}).items():

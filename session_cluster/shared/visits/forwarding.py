@@ -16,8 +16,8 @@ PROHIBITED = 1
 # A dummy SSLContext that makes `start_tls` skip TLS. Clients pass it when they connect directly to
 # an app server, which expects plain HTTP even if the site's URL starts with https://.
 #
-# Passing a context also saves time. Without a context, httpx would load the CA certificates, which
-# takes longer than all of a test visitor's requests.
+# The dummy also keeps httpx from creating a default context. Loading the CA certificates for a
+# default context takes longer than all of a test visitor's requests.
 NO_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
 

@@ -47,8 +47,8 @@ version_of_java() { # version_of_java COMMAND: prints the major version, such as
 # Prints the path of a JDK's libjvm.so. The kit uses the modification time of that file to identify the JDK build.
 #
 # A class data sharing archive (app.jsa) works only with the build that created it. After a JDK update, the JVM silently
-# ignores the archive. To detect this, archive.sh gives a new archive the modification time of libjvm.so. If the two
-# times later differ, wants_archive reports the archive as stale.
+# ignores the archive. So archive.sh copies the modification time of libjvm.so to each new archive, and wants_archive
+# reports an archive with a different time as stale.
 libjvm_path() { # libjvm_path COMMAND
     leads_to=$(readlink -f "$1")
     echo "${leads_to%/bin/java}/lib/server/libjvm.so"

@@ -29,8 +29,9 @@ reload_sshd() {
     done
 }
 
-# Prints the shell commands that remove the baseline. The commands also serve as a rollback in case the baseline breaks
-# SSH. After the installation, a timer on the host runs them unless the kit confirms in time that SSH works.
+# Prints the shell commands that remove the baseline. The commands are also the rollback for a new baseline that breaks
+# SSH. Installing the baseline starts a timer on the host. If the kit hasn't confirmed that SSH works when the timer
+# expires, the host runs the commands.
 removal_commands() {
     echo "rm -f $sshd_baseline $kernel_baseline
         [ ! -e $kernel_before ] || $set_kernel $kernel_before

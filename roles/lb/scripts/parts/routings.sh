@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Tells running nginx workers that their routing is outdated, without a reload. A routing is the set of rules in an
-# upstream file that map cookies to JVMs. A marker file named after the routing's ID marks the routing as outdated, and
-# nginx's workers check for that file on each request.
+# Tells running nginx workers that their routing is outdated, without a reload. A routing is the map from cookies to
+# JVMs in an upstream file. To mark a routing as outdated, the kit creates a file named after the routing's ID. On each
+# request, a worker checks whether the marker file for its routing exists.
 
 routing_id() { # routing_id UPSTREAM_FILE: prints nothing if a previous kit version wrote the file without an ID
     sed -n 's/^# Routing: //p' "$1" 2>/dev/null || true

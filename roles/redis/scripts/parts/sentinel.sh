@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Configures Sentinel, which elects the primary of several Redis hosts. Sentinel rewrites its configuration file, so the
-# kit writes only the initial file (the seed), and changes a running Sentinel through commands.
+# Configures Sentinel, which elects one of several Redis hosts as the primary. Sentinel rewrites its configuration file,
+# so the kit writes only the initial file (the seed). Later changes are sent to the running Sentinel as commands.
 
 ask_sentinel() {
     # shellcheck disable=SC2046

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# Deletes the copies of live sessions on which a new release was tested, and prints how many copies the app has used.
-# Then stops the background job delete_copies_later.sh, which is the fallback in case this script never runs.
+# Cleans up after a new release was tested on copies of live sessions. Deletes the copies, and prints how many of them
+# the app has used. Then stops the background job delete_copies_later.sh, which would have deleted the copies if this
+# script had not run.
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 

@@ -2,8 +2,8 @@
 # Queries apt for a host's available updates, and for the reasons why some updates are skipped.
 unpinned="-o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o APT::Default-Release="
 with_phased="-o APT::Get::Always-Include-Phased-Updates=true"
-# The apt-get arguments that update the named packages. Despite its name, --mark-auto leaves an installed package marked
-# as it was, whether automatic or manual. Without the option, apt could mark the package as manually installed.
+# The apt-get arguments that update the named packages. `install` could mark an automatically installed package as
+# manually installed. --mark-auto prevents this. Despite its name, the option doesn't change existing manual marks.
 updating="install --only-upgrade --mark-auto --no-remove --no-install-recommends"
 
 half_installed() {
@@ -16,9 +16,9 @@ upgradable() { # upgradable OPTION...
     apt-mark "$@" showauto '?upgradable' && apt-mark "$@" showmanual '?upgradable'
 }
 
-# Prints the packages that have a pending security fix. apt is given only the package lists of the security sources, so
-# that a still newer version from another source doesn't hide a fix. An apt search pattern can't replace this method,
-# because patterns can neither match the label of a source nor compare versions.
+# Prints the packages that have a pending security fix. apt normally reports only a package's newest version, which may
+# come from a non-security source and so hide the fix. This function therefore gives apt only the package lists of the
+# security sources. An apt search pattern wouldn't work, because patterns can't match source labels or compare versions.
 with_security_fix() {
     # shellcheck disable=SC2016
     lists=$(apt-get indextargets --format '$(FILENAME) $(LABEL) $(SUITE) $(CODENAME)' 'Created-By: Packages') || return
@@ -68,11 +68,11 @@ print_updates() {
     else
         left=$(with_security_fix)
         [ -d "$work/lists" ] || say "lacks_security_source yes"
-        # Include phased updates, which Ubuntu releases to only some machines at first. The newest version of a package
-        # may be phased. apt would then skip the package, and its security fix would be delayed.
+        # Ubuntu releases a phased update to only some machines at first. If a package's newest version is phased, apt
+        # may skip the package and so delay its security fix. Include phased updates to prevent the delay.
         try_upgrade $with_phased
-        # Simulate the installation to find the dependencies that the fixes also update. They belong in the plan,
-        # because updating a dependency can restart a service too.
+        # Installing the fixes may also update their dependencies, which can restart further services. Simulate the
+        # installation, so that the printed list includes these dependencies.
         simulate $with_phased $updating $taken
     fi
     print_each update "$possible"

@@ -8,9 +8,9 @@ import org.apache.coyote.Response;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Runs a task just before Tomcat sends a response's first bytes, and again before the last bytes. Waiting until the app
- * returns would be too late, because Spring sends many responses earlier. A servlet filter could do the same, but the
- * Servlet API's types differ between Boot 2 and 3.
+ * Runs a task just before Tomcat sends a response's first bytes, and again before the last bytes. Running the task
+ * after the app has handled the request would be too late, because Spring has often sent the response by then. This
+ * class is a Tomcat hook rather than a servlet filter, because the Servlet API's types differ between Boot 2 and 3.
  */
 final class BeforeResponse implements ActionHook {
 

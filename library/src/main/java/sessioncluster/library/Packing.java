@@ -46,9 +46,9 @@ final class Packing {
 
     interface Limit {
         Limit NONE = shape -> true;
-        // Postpones the serialization on reaching an object that may take a lock while it is serialized. Use this limit
-        // while another request is using the session. That request could take the same locks in a different order, and
-        // the two threads would deadlock.
+        // The limit for a session that another request is using. Some objects take a lock while they are serialized. If
+        // the request took the same locks in a different order, the two threads would deadlock. So this limit postpones
+        // the serialization when it reaches an object that may take a lock.
         Limit NO_LOCKS = shape -> !shape.mayLock;
 
         /** Returns whether the next object may be serialized. `shape` describes the object's class. */
@@ -58,11 +58,10 @@ final class Packing {
     private static final Predicate<Object> IS_LISTENER = isA("javax.servlet.http.HttpSessionActivationListener")
             .or(isA("jakarta.servlet.http.HttpSessionActivationListener"));
     private static final Predicate<Object> IS_AUTHORITY = isA("org.springframework.security.core.GrantedAuthority");
-    // The free heap that is required for each object and each byte serialized so far. With less free heap, the
-    // serialization is aborted, so that a huge session can't cause an OutOfMemoryError.
-    //
-    // ObjectOutputStream keeps a table of all objects, and the output buffer grows by doubling. The factors let the
-    // table or the buffer use about a quarter of the free heap.
+    // Serializing a huge session could cause an OutOfMemoryError, because the output buffer and ObjectOutputStream's
+    // table of objects keep growing. So the serialization continues only while the heap has this many free bytes for
+    // each object, and for each byte, written so far. The factors limit the table and the buffer to about a quarter of
+    // the free heap each.
     private static final int FREE_BYTES_PER_OBJECT = 512;
     private static final int FREE_BYTES_PER_BYTE = 8;
     private static final int OBJECTS_BETWEEN_CHECKS = 1024;
@@ -111,7 +110,7 @@ final class Packing {
         }
     }
 
-    /** Serializes a session that no request is using. The session is passivated before, and activated afterwards. */
+    /** Passivates a session that no request is using, serializes it, and activates it again. */
     static Packing ofIdle(Slot slot, AppState appState, StandardSession session, Limit limit) throws PostponedException {
         session.passivate();
         try {
@@ -201,7 +200,7 @@ final class Packing {
         final List<String> names;
         Part part;
         Obstacle obstacle;
-        // The fields that have a value but weren't serialized, and that the app's classes must therefore restore.
+        // The fields whose values weren't serialized. The app's classes must restore them on deserialization.
         List<SessionOutput.Skipped> expected = List.of();
 
         // Maps each object to the field of an app class through which the object was reached.
@@ -216,8 +215,8 @@ final class Packing {
             try {
                 write();
             } catch (IOException | RuntimeException | LinkageError | StackOverflowError failure) {
-                // The app's writeObject may have wrapped the original exception, so the type of `failure` isn't enough.
-                // Also check its cause, and `stop`.
+                // The app's writeObject may have wrapped the original exception. So also check the cause of `failure`,
+                // and whether this class has aborted the serialization itself.
                 boolean isChanging = failure instanceof ConcurrentModificationException
                         || failure.getCause() instanceof ConcurrentModificationException;
                 if (isChanging || stop instanceof PostponedException) {
@@ -241,9 +240,9 @@ final class Packing {
                 stream.writeObject(values.get(name));
             }
             stream.flush();
-            // Take the checksum now, so that it excludes what `writeSkipped` appends: a list of the fields that have a
-            // value but aren't serialized. That list grows when the app fills a cache in a transient field, which must
-            // not count as a change to the session.
+            // The checksum detects changes to the session. Take it before `writeSkipped` appends the list of fields
+            // whose values weren't serialized. That list grows when the app fills a cache in a transient field, and
+            // filling a cache must not count as a change.
             long stamp = checksum.getValue();
             expected = stream.writeSkipped().stream().filter(each -> each.singleton == null).collect(Collectors.toList());
             if (stop != null) {
@@ -317,8 +316,8 @@ final class Packing {
          * Records an obstacle if the app also references the object from outside the session. After deserialization,
          * the session and the rest of the app would use two separate objects.
          *
-         * <p>Objects in Spring Security's context are exempt. An in-memory user store may reference the context's user
-         * object. Copying that object is harmless, because apps already treat a loaded user as a copy.
+         * <p>Objects in Spring Security's context are exempt. The logged-in user's object may also be referenced by an
+         * in-memory user store. A separate copy is harmless, because apps expect a user store to return copies anyway.
          */
         private void noteIfHeldByApp(Object object, Object place) {
             String holder = appState.holderOf(object);

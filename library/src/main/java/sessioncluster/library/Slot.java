@@ -69,7 +69,7 @@ final class Slot {
         return variable("SLOT_MOVE").map(Path::of);
     }
 
-    /** Returns the slot's ID, wherever the sessions are stored. In contrast, `id()` is empty for sessions in Redis. */
+    /** Returns the slot's ID. Unlike `id()`, this method also works if the slot stores its sessions in Redis. */
     String ownId() {
         return variable("SLOT_OWN_ID").orElseThrow();
     }
@@ -101,7 +101,8 @@ final class Slot {
      */
     void requireLoaded(long sessions) {
         long required = variable("SLOT_MUST_LOAD").filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf).orElse(0L);
-        // Sessions loaded into Tomcat don't count if this release uses another session store.
+        // If the library can't count the sessions, the app may use a session store other than Tomcat's. The sessions
+        // that Tomcat has loaded would then be useless, so treat them as not loaded.
         if ((report.hidden().isPresent() ? 0 : sessions) < required) {
             throw new IllegalStateException("This release cannot load the saved sessions");
         }
