@@ -111,11 +111,11 @@ def _other_sites_on_port(settings: LbSettings, facts: LbFacts, port: int) -> lis
 
     Debian's stock default site is excluded too.
     """
-    own = {*own_files(settings.paths, facts.entries), nginx_default_file(port)}
-    own.update(adopted_files(settings, facts))
+    excluded = {*own_files(settings.paths, facts.entries), nginx_default_file(port)}
+    excluded.update(adopted_files(settings, facts))
     if facts.debians_site:
-        own.add(LbPaths.default_site_link)
-    return [site for site in facts.nginx_sites if site.file not in own and port in site.ports]
+        excluded.add(LbPaths.default_site_link)
+    return [site for site in facts.nginx_sites if site.file not in excluded and port in site.ports]
 
 
 def _operator_block_clashes(settings: LbSettings, facts: LbFacts, ours: NginxSite) -> Iterator[str]:

@@ -145,13 +145,13 @@ def refuse_prompt(prompt: str) -> NoReturn:
 
 def reconnect(host: Host) -> str | None:
     """Switch a host to a new connection. On failure, keep the old one and return the error."""
-    before: Any = host.connector
-    connector = type(before)(host.state, host)
+    old_connector: Any = host.connector
+    connector = type(old_connector)(host.state, host)
     try:
         connector.connect()
     except ConnectError as error:
         return str(error)
     pass_sudo_password(connector, sudo_password(host.name, host.data.dict()))
-    host.connector_data.setdefault(REPLACED_CONNECTIONS, []).append(before)
+    host.connector_data.setdefault(REPLACED_CONNECTIONS, []).append(old_connector)
     replace_connector(host, connector)
     return None

@@ -60,8 +60,8 @@ class SlotSnapshot:
 
 def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> SlotSnapshot:
     address = instance.member.url_address
-    order = look_at_slot.SlotStatusQuery(instance.name, is_thorough, address, run.decision.actuator)
-    call = call_of(look_at_slot.main, run.paths.layout, order)
+    query = look_at_slot.SlotStatusQuery(instance.name, is_thorough, address, run.decision.actuator)
+    call = call_of(look_at_slot.main, run.paths.layout, query)
     result = run.ask(instance.member, *call, LOOK_SECONDS)
     return read_facts(SlotSnapshot, facts_in(result.lines))
 

@@ -21,7 +21,7 @@ final class Description {
     private String containerCookie = "";
     // The name of the session cookie, if a framework (Spring Session, WebFlux or Shiro) manages the sessions. The
     // Optional is empty without such a framework. It contains "" if the framework's cookie name is unknown.
-    private Optional<String> libraryCookie = Optional.empty();
+    private Optional<String> frameworkCookie = Optional.empty();
     private String actuator = "";
     private boolean isReady;
 
@@ -54,7 +54,7 @@ final class Description {
     }
 
     synchronized void setLibraryCookie(String name) {
-        libraryCookie = Optional.of(name);
+        frameworkCookie = Optional.of(name);
         write();
     }
 
@@ -82,7 +82,7 @@ final class Description {
         StringBuilder lines = new StringBuilder("ready " + (isReady ? 1 : 0) + "\n");
         add(lines, "server", server);
         add(lines, "sessions", store.isEmpty() ? "memory" : store);
-        add(lines, "cookie", libraryCookie.orElse(containerCookie));
+        add(lines, "cookie", frameworkCookie.orElse(containerCookie));
         flags.forEach(name -> add(lines, name, "1"));
         add(lines, "actuator", actuator);
         locations.forEach(location -> add(lines, "migrations", location));
