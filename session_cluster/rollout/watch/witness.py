@@ -75,7 +75,7 @@ def _is_refusal(answer: ProbeResponse) -> bool:
 
 
 class SlotWitness:
-    """Probes the slots of both releases. `Witness` in verdict.py documents the methods.
+    """Probes the slots of both releases. `ReleaseProbes` in verdict.py documents the methods.
 
     The methods that take a URL path return a pair of results: (new release, previous release).
     """
