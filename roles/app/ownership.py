@@ -82,9 +82,8 @@ def foreign_files(paths: AppPaths, entries: Entries) -> Iterator[str]:
     if is_app_server(paths, entries):
         return
     yield from filter(entries.__contains__, [*_other_units(paths), paths.current])
-    # Report the releases folder only if it contains something other than the kit's releases and
-    # uploads ("incoming*"). The folder's existence isn't enough, because an interrupted first
-    # deploy can leave the folder behind before the service is set up.
+    # The releases folder may be left over from an interrupted first deploy. So treat the folder as
+    # foreign only if it contains something other than the kit's releases and uploads ("incoming*").
     if any(
         f"{path}/{RELEASE_MARK}" not in entries and not basename(path).startswith("incoming")
         for path in entries

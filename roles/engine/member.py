@@ -41,7 +41,7 @@ class InventoryHost:
 def host_address(name: str, data: Mapping[str, Any]) -> str:
     """Return a host's `address` setting, or else its `ssh_hostname` setting, or else its name.
 
-    Raises RefusedError unless that value is an IP address that other hosts can connect to.
+    Raises RefusedError if the result isn't an IP address that other hosts can connect to.
     """
     try:
         return address_of(str(data.get("address") or data.get("ssh_hostname") or name))

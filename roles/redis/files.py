@@ -18,12 +18,13 @@ DATA_COMMANDS = (
     # For Actuator's health check.
     "+info",
 )
-# Additional commands, only for an app that keeps caches or locks in Redis. Such an app may list
-# keys despite the risk described above, because RedisCacheManager needs KEYS or SCAN to clear a
-# cache. Locks and rate limits use Lua scripts.
+# Additional commands, only for an app that keeps caches or locks in Redis. RedisCacheManager needs
+# KEYS or SCAN to clear a cache, so both are allowed although they reveal other apps' session IDs.
+# Locks and rate limits need the commands for Lua scripts.
 CACHE_COMMANDS = ("+keys", "+scan", "+eval", "+evalsha", "+script|load", "+script|exists")
-# Some apps configure Redis at startup, and need CONFIG GET to check that keyspace notifications are
-# on. Other apps don't get this command, because it also reveals the replication password.
+# An additional command, only for an app that configures Redis at startup. The app uses CONFIG GET
+# to check that keyspace notifications are on. The command is denied by default, because it also
+# reveals the replication password.
 CONFIGURING_COMMAND = "+config|get"
 
 

@@ -1,4 +1,4 @@
-"""The health checks that the control machine runs on slots (the app servers' JVM instances).
+"""Checks the health of slots (the app servers' JVM instances) from the control machine.
 
 Test visitors run the journey, a scripted series of requests. The rehearsal tests a release on
 copies of live sessions. The watch monitors errors after the cutover.
@@ -79,9 +79,9 @@ class Checks:
     ) -> dict[Slot, str]:
         """Run the rehearsal if needed, and return the updated `failures` of the health checks.
 
-        The health check "sessions" fails if the new release can't read a test session from the
-        previous release. The rehearsal tests the same with real sessions. It is skipped if any
-        other health check has failed.
+        The rehearsal tests whether the new release can read real sessions. The health check
+        "sessions" does so with a test session. If any health check other than "sessions" has
+        failed, the rehearsal is skipped.
 
         If the rehearsal finds unreadable sessions, the setting `rehearsal_tolerance` may accept
         their loss. In that case, failures of the check "sessions" are ignored too.
@@ -210,8 +210,8 @@ class Visitors:
         if slot in self._prepared:
             return
         visits = self._prepared[slot] = self._visits(slot)
-        # Read the revision's stored journey from the host now. During the restart, that round trip
-        # would add to the time for which visitors' requests are delayed.
+        # Fetch the journey that the host has stored for this revision. Fetching it later, during
+        # the restart, would delay visitors' requests for longer.
         self.journeys.read(visits.member, slot.revision)
         if self.facts(visits.member).profile.in_redis and slot.profile.in_redis:
             visits.write_probe()
@@ -261,15 +261,14 @@ class Visitors:
         return self._visits(slot).failed_attempt()
 
     def try_before_migration(self, slot: Slot, is_breaking: bool) -> None:
-        """Check whether the previous revision passes the configured journey before a migration.
+        """Run the configured journey on the previous revision, before the database is migrated.
 
-        After the database migration, a journey tests whether the previous revision still works. But
-        the journey in the current settings may have been written for the new release. If the
-        previous revision already fails that journey, a later failure can't be blamed on the
-        migration.
+        The result is a baseline for `harm_by_migration`, which repeats the journey after the
+        migration. The configured journey may have been written for the new release, and may never
+        work on the previous revision. Without a baseline, the migration would get the blame.
 
-        Each deploy stores its journey with the revision. This check is skipped if the previous
-        revision has a suitable stored journey, because later tests prefer that journey.
+        No baseline is needed if a suitable journey was stored when the previous revision was
+        deployed. `harm_by_migration` then uses the stored journey.
         """
         member, revision, journeys = self.cluster.member(slot.server), slot.revision, self.journeys
         if journeys.is_settled(revision) or not journeys.may_have_wrong_journey(member, revision):
@@ -323,9 +322,9 @@ class Visitors:
 
         Return whether the session will move, so that the caller can test it on `receiver`.
         """
-        # Skip the test if the two slots use different journeys. The test sends the last step of the
-        # receiver's journey. That step could fail just because the other journey didn't put the
-        # necessary data into the session.
+        # Skip the test if the two slots use different journeys. The session was created by the
+        # journey of `slot`, but would be tested with the last step of the receiver's journey. That
+        # step could need data that the session never had.
         if self._visits(receiver).journeys[0] != visitor.journey:
             self.progress.say(slot.server, ["no moved session is tried: the journey has changed"])
             return False

@@ -157,8 +157,9 @@ class Files:
     def lock(self, path: str) -> Iterator[Callable[[], bool]]:
         """Yield a function that tries to lock a file. The lock is released when the block ends."""
         os.makedirs(os.path.dirname(path), exist_ok=True)
-        # Pass O_CREAT only if the path is missing, because that flag fails on a folder. The lock
-        # file `step` can be a folder (mark_format.sh explains why).
+        # The path may be a folder: mark_format.sh replaces a lock file with a folder to lock out
+        # old kit versions. O_CREAT fails on a folder, so pass that flag only if the path is
+        # missing.
         descriptor = os.open(path, os.O_RDONLY | (0 if os.path.exists(path) else os.O_CREAT), 0o644)
         try:
             yield lambda: _try_to_lock(descriptor)

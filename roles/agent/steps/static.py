@@ -1,4 +1,4 @@
-"""Prepares a version of the static files, which the next reload of nginx can switch to.
+"""Prepares a new version of the static files, so that nginx can serve it after the next reload.
 
 The version that nginx currently serves is never changed. Each version's folder contains:
 
@@ -22,10 +22,10 @@ ASSET = re.compile(
     r"|a?png|jpe?g|gif|svg|webp|avif|ico|mp[34]|webm|ogg|wav))(\.(gz|br|zst))?",
     re.IGNORECASE,
 )
-# Matches file names with a content hash, such as app-3f9a1c2e.js. The pattern is used only for
-# folders that a previous kit version created, which lack the list `own`. In such a folder, a file
-# is a link to an older asset if its name matches this pattern but isn't listed in the file
-# `hashed`. All other files were uploaded with the folder's version.
+# Matches file names with a content hash, such as app-3f9a1c2e.js. `_own_names` needs this pattern
+# for folders from previous kit versions, which lack the list `own`. These folders have the list
+# `hashed` instead, which names the uploaded files that have a hash. Any unlisted file with a hash
+# is a link to an older version's asset.
 HASHED = re.compile(
     r"(.*[.-][\w-]{8,}|(.*/)?[0-9a-f]{8,})(\.\w+)+(?<!\.html)|_next/static/.*", re.ASCII
 )
@@ -91,7 +91,7 @@ def _unpack(machine: Machine, versions: Versions, folder: str) -> None:
 
 
 def _prepare(files: Files, new: str, served: str) -> None:
-    """Link the served version's assets into the new version, replacing any earlier such links."""
+    """Remove the old asset links from the folder `new`, then add links to the served assets."""
     own = _own_names(files, new)
     _write_own_names(files, new, own)
     _remove_all_except(files, f"{new}/files", own)

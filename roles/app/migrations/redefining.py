@@ -15,7 +15,7 @@ COMPARABLE = {"CHAR", "DATE", "DATETIME", "DECIMAL", "DOUBLE", "TINYINT", "BOOLE
 
 
 def is_wider_column(old_definition: str, new: exp.ColumnDef) -> bool:
-    """Return whether a column that MySQL's MODIFY redefines still accepts all previous values.
+    """Return whether a column still accepts all previous values after a MySQL MODIFY statement.
 
     The column's attributes, such as DEFAULT, are compared as well as its type. MySQL drops every
     attribute that the MODIFY statement doesn't repeat.

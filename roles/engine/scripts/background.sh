@@ -10,6 +10,6 @@ replace_service() {
 }
 
 wait_for_other_runs "$state" "$busy_timeout"
-# Retry, because systemd-run fails while the name of the service is still in use. systemd keeps the stopped service
-# loaded under that name as long as other units refer to the service.
+# systemd keeps the stopped service loaded as long as other units refer to it. During that time, systemd-run fails
+# because the service name is taken, so retry.
 await 20 replace_service || { cat "$work/error" >&2 && exit 1; }

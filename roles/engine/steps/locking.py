@@ -27,9 +27,9 @@ class DueSteps:
 
     def __init__(self, run: LockedRun) -> None:
         self.run = run
-        # `should_check_for_changes` is true if pyinfra will ask for confirmation (no -y option). In
-        # that case, never skip the lock and the steps. A host that needs nothing now may change
-        # while the prompt is open, so the run must read the hosts again under the lock.
+        # Assume that a step is due if pyinfra will ask the user for confirmation (no -y option). A
+        # host may change while the prompt is open, so the run must take the lock and read the hosts
+        # again.
         self._any_due = run.inventory.state.should_check_for_changes()
         self._checked = set[str]()
 
@@ -107,7 +107,7 @@ def _held_locks_of(run: LockedRun) -> HeldLocks:
 
 @cache
 def _abandoned_locks(run: LockedRun) -> dict[str, str]:
-    """Return the IDs of the locks that dead runs left, by host."""
+    """Return a dictionary that `take` fills with the ID of each host's abandoned lock, or ""."""
     return {}
 
 
@@ -156,8 +156,8 @@ def take_lock(run: LockedRun, member: Member) -> Commands:
         return
     result = _lock_acquirer_of(run).take(member)
     if result is None:
-        # No attempt was made to lock this host, because locking the run's first host has failed.
-        # This step also executes for the first host, and reports the error for that host.
+        # This host was skipped, because the run's first host couldn't be locked. The call of
+        # `take_lock` for the first host reports the error.
         return
     for line in result.lines:
         lock = read_lock(line.removeprefix(ABANDONED).removeprefix(HELD))

@@ -24,8 +24,8 @@ from session_cluster.shared.comparison.reading import plain_variables
 from session_cluster.shared.run.run import Run
 
 READING_TIMEOUT = 30
-# The key in the result of `_read` for a preview of nginx.conf with the planned worker limits. The
-# script files.sh generates the preview on the host. All other keys are paths of existing files.
+# `_read` returns file contents by path, plus one special entry under this key. The entry is a
+# preview of nginx.conf with the planned worker limits, generated on the host by files.sh.
 NGINX_CONF_PREVIEW = "sized"
 
 

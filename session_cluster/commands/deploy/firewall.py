@@ -27,9 +27,9 @@ def allow_new_hosts(run: Run, member: Member) -> None:
     # Ignore that error, because the preflight checks report it.
     with suppress(RefusedError):
         if run.command.rolls_back and run.decision.profile.in_redis:
-            # The release to be restored keeps its sessions in Redis, so open the ports for that
-            # release's session profile. The current settings may specify `sticky`, for which the
-            # firewall has closed Redis's port.
+            # Open Redis's port for the rollback, because the restored release keeps its sessions in
+            # Redis. The current settings may specify the `sticky` profile (in-memory sessions),
+            # which would leave the port closed.
             restored = cluster.settings.model_copy(update={"session_profile": run.decision.profile})
             cluster = replace(cluster, settings=restored)
     firewall.allow_new_hosts(run, member, services(cluster, member))
@@ -45,9 +45,10 @@ def block_other_hosts(run: Run, member: Member) -> None:
 def _still_needs_second_port(run: Run, member: Member) -> bool:
     """Return whether a draining JVM keeps the firewall from closing the second app port.
 
-    With the setting restarts = "in_place", a server runs one JVM, so the firewall normally closes
-    the second app port. But a JVM from an earlier blue-green deploy may still be draining. Both
-    ports must remain open until that JVM stops.
+    An app server has two app ports, one for the blue JVM and one for the green JVM. With the
+    setting restarts = "in_place", only one JVM runs, so the firewall normally closes the second
+    port. But a JVM from an earlier blue-green deploy may still be draining. Both ports must remain
+    open until that JVM stops.
     """
 
     def is_draining() -> bool:
@@ -62,11 +63,11 @@ def _still_needs_second_port(run: Run, member: Member) -> bool:
 
 
 def _draining_slot_needs_redis(run: Run, member: Member) -> bool:
-    """Return whether a draining JVM uses this host's Redis, which the settings no longer need.
+    """Return whether a draining JVM keeps the firewall from closing this host's Redis port.
 
-    This happens after a change to the `sticky` profile, while old JVMs still have sessions in
-    Redis. The check also covers a host that has been removed from the inventory group `redis` but
-    is still in another group.
+    After a change to in-memory sessions, the settings no longer need Redis, but old JVMs may still
+    have sessions in Redis. The port must then remain open, even if this host is no longer in the
+    inventory group `redis`.
     """
 
     def has_such_slot(server: Member) -> bool:

@@ -58,9 +58,10 @@ class Rehearsal:
             Counter(responses[copy].symptom for copy in worse),
             count_classes(self.pages.run, [copy.control for copy in worse], classes),
             untested=len(copies) - tested,
-            # `versions` pairs each incompatible class with the serialVersionUID found in the
-            # sessions. The error message advises the user to declare that UID in the new release.
-            # Omit the UIDs that the running release can't deserialize either.
+            # `versions` pairs each incompatible class with its serialVersionUID in the sessions.
+            # The kit will advise the user to declare these UIDs in the new release. Omit a UID if
+            # the running release rejects it too, because sessions with that UID are already
+            # unreadable.
             stored_versions=[each for each in versions if each not in self._unreadable_versions],
         )
 
@@ -114,9 +115,9 @@ class Rehearsal:
     ) -> tuple[RehearsalResponse | None, RehearsalResponse] | None:
         """Return the old and the new release's responses for a session that is known to be valid.
 
-        This detects a change to the page that has nothing to do with sessions. For example, if the
-        new release has moved the page, even a valid session gets 200 from the old release and 404
-        from the new release. A copy with the same pair of responses doesn't count as unreadable.
+        The two responses show how the page itself has changed. For example, if the new release has
+        removed the page, even a valid session gets 200 from the old release and 404 from the new
+        release. A copy that also gets 200 and 404 then doesn't count as unreadable.
         """
         new = self.pages.request(self.new, [session]).get(session)
         if self.old is None or new is None or new.is_error:

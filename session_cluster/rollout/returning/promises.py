@@ -44,9 +44,9 @@ def reason_to_tolerate_loss(
     app has agreed to move and save the test session like a real session.
     """
     is_shared = slot.is_shared or acts_on(done, ("share",), [slot])
-    # Find the slots that may have the test session. A handover (the step "share") moves in-memory
-    # sessions to the server's other slot. Once a handover has begun, the session may be on either
-    # slot, so a loss that the plan announces for either slot applies to it.
+    # Find the slots that may have the test session. After the step "share" has begun to move
+    # sessions between a server's two slots, the test session may be on either slot. Its loss is
+    # then tolerated if the plan has warned that either slot will lose sessions.
     slots = [s for s in site.slots if s.key == slot.key or (is_shared and s.server == slot.server)]
     if any(f"on {each}" in plan.losses for each in slots):
         return ANNOUNCED

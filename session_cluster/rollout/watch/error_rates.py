@@ -9,18 +9,18 @@ from operator import attrgetter
 from roles.agent.access_log.pages import SLOW_SHARE, RequestGroup
 from roles.lb.access_log import UNKNOWN_PAGE
 
-# A higher error rate counts as significant if its p-value is below this threshold. The comparison
-# is repeated many times after a cutover, and each repetition could raise a false alarm. The
-# threshold is therefore low.
+# The p-value threshold of the main test (`_is_worse`), which compares two error rates. The
+# threshold is low because the test is repeated many times after a cutover, and each repetition
+# could raise a false alarm.
 SIGNIFICANCE = 1e-4
 # The new error rate must exceed both FACTOR times the old error rate, and LEAST_SHARE.
 FACTOR, LEAST_SHARE = 2, 0.01
 # Imaginary errors and requests (a prior) that are added to the previous release's counts. If that
 # release had few requests, its error rate is thus assumed to be about 2 %.
 ASSUMED_ERRORS, ASSUMED_REQUESTS = 2, 100
-# The p-value threshold of a second test, which is applied to single pages and uses only real
-# counts. A rarely requested page may always have failed more often than the assumed 2 %. Without
-# the second test, its usual errors would be blamed on the new release.
+# The p-value threshold of a second test, which checks a single page without the imaginary counts. A
+# rarely requested page may always have had an error rate far above the assumed 2 %. The main test
+# alone would blame that page's usual errors on the new release.
 PAGE_SIGNIFICANCE = 0.005
 # A page counts as broken in the previous release only if it had at least this many errors. Fewer
 # errors could be a coincidence.
@@ -117,20 +117,20 @@ def _with_open_requests(new: Tally, old: Tally) -> Tally:
 def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list[str]:
     """Return the pages that make the new release clearly worse, sorted by most errors first.
 
-    The errors of the client with the most errors are ignored, because anyone can provoke errors.
+    A client could provoke errors on purpose. So the client with the most errors is left out of the
+    new release's error counts.
 
-    `untried` lists pages that the caller has yet to test by requesting them from both releases.
-    These pages skip the PAGE_SIGNIFICANCE test, because the caller's requests can confirm the
-    errors instead.
+    The pages in `untried` are exempt from the second test (PAGE_SIGNIFICANCE). The caller can
+    confirm their errors directly, by requesting these pages from both releases.
     """
     new, clients = _with_open_requests(new, old), Counter[str]()
     for (_, client), count in new.errors.items():
         clients[client] += count
     errors = new.errors_by_page(max(clients, key=clients.__getitem__, default=None))
     old_errors = old.errors_by_page()
-    # Add the old errors whose page is unknown to the old counts of every page. Such errors come
-    # from the logs of previous kit versions. If no app server responded, these versions logged the
-    # path of nginx's error page instead of the requested path.
+    # Some of the old release's errors may have no known page. When no app server responded,
+    # previous kit versions logged the URL of nginx's error page instead of the requested URL. These
+    # errors could belong to any page, so add them to the old counts of every page.
     unknown = old_errors[UNKNOWN_PAGE]
     new_total, old_total = new.requests.total(), old.requests.total()
 

@@ -9,12 +9,12 @@ from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import REDIRECTS
 from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 
-# A page becomes a suspect once the new release has refused this many clients on it. A suspect is
-# then tested: the kit requests the page from both releases, and compares the responses.
+# A page becomes a suspect once this many clients have had their requests for it refused. To test a
+# suspect, the kit requests the page from both releases and compares the responses.
 LEAST_CLIENTS = 2
 # Limits on the tests, because vulnerability scanners request thousands of pages that don't exist.
-# MOST_UNKNOWN_PAGES limits the total number of suspects that never appeared in the previous
-# release's access log. PROBES_PER_POLL limits the suspects that one call of `verdict` tests.
+# At most MOST_UNKNOWN_PAGES suspects may be pages that are missing from the previous release's
+# access log. Each call of `verdict` tests at most PROBES_PER_POLL suspects.
 MOST_UNKNOWN_PAGES, PROBES_PER_POLL = 20, 3
 
 

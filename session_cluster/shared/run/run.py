@@ -82,8 +82,9 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
     def description(self) -> str:
         """A description of the run, such as "rollback of shop to what ran before".
 
-        The description is stored in the deploy lock, so it is needed before this run holds the
-        lock. It doesn't use the hosts' facts, because another run may still be changing the hosts.
+        The description is written into the deploy lock, so it is built before this run holds the
+        lock. Another run may still be changing the hosts at that time, so the hosts' facts must not
+        be used.
         """
         settings = self.settings
         if self.command.installs_jar:
@@ -97,14 +98,15 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
     def _sets_up_redis(self, is_last: bool) -> bool:
         """Return whether any app server may send CONFIG commands to Redis when the app starts.
 
-        Spring Session may send CONFIG to enable keyspace events. The app's Redis user then needs
-        extra rights. The kit disables this behaviour by default, but the JAR or the settings can
-        enable it.
+        Spring Session can send CONFIG to enable keyspace events, which needs extra ACL rights. The
+        kit turns this feature off by default. The result is still True in three cases:
 
-        Previous kit versions didn't disable the behaviour, so the JVMs that are already running may
-        need the rights too. `is_last` is true after the rollout, when those JVMs have been replaced
-        and no longer count. If this run skips an app server, the result is always True, because
-        that server keeps its old JVM.
+        1. The JAR or the settings turn the feature on.
+
+        2. This run skips an app server, whose JVM may have the feature on.
+
+        3. A running JVM has the feature on, for example because a previous kit version started the
+        JVM. This case is ignored if `is_last` is set, which means that the rollout has finished.
         """
         artifact, servers = self.decision.artifact, self.cluster.app
         if (artifact and artifact.sets_up_redis) or servers != self.cluster.every_app:

@@ -4,9 +4,10 @@
 
 # Prints the processes that listen on the TCP ports in the variable `ports`, and the ports of sshd.
 #
-# The argument COUNTS is a flag. If it is not empty, every listening socket is printed too, for sockets.py to parse.
-# Each UDP socket is labelled "old" or "new", which helps to tell a service from a short-lived client. A socket is "old"
-# if it appears in the variable `earlier`, the output of an earlier call of ss while these facts were being gathered.
+# If the argument COUNTS is not empty, this also prints every listening socket, for sockets.py to parse.
+#
+# A UDP socket may belong to a service or to a short-lived client. To tell them apart, the calling script first saves a
+# list of the UDP sockets in the variable `earlier`. A socket is labelled "old" if it is in that list, and "new" if not.
 print_listeners() { # print_listeners COUNTS
     ss -Hltunwp | awk -v ports=" $ports " -v counts="$1" '
         # Returns the systemd unit of a process: the first part of its cgroup path that ends in .service or .scope, or
@@ -76,8 +77,8 @@ is_firewall_loaded() {
             "$(cat "$firewall_note" 2>/dev/null)" ]
 }
 
-# If another firewall filters incoming packets, prints the command that lists its rules. Ignores tables that only
-# translate addresses, such as Docker's, and the bans of single addresses by fail2ban, CrowdSec or sshguard.
+# Detects another firewall that filters incoming packets, and prints the command for listing that firewall's rules. NAT
+# tables, such as Docker's, don't count as a firewall. Neither do address bans by fail2ban, CrowdSec or sshguard.
 print_other_firewalls() {
     nft list ruleset 2>/dev/null | awk '
         $1 == "table" { table = $2 " " $3 }

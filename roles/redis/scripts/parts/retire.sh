@@ -33,9 +33,9 @@ other_users() {
     grep -s "^user " "$redis_users" | grep -v "^user \(default\|$app_name\|$sentinel_user\) "
 }
 
-# Succeeds if another app has a Redis user, or if a remote client other than this app is connected. Connections from the
-# other Redis hosts are ignored. CLIENT LIST shows them with Sentinel's user, or with "(superuser)" for a replica's
-# connection to its primary.
+# Succeeds if another app has a Redis user, or if a remote client other than this app is connected. Connections between
+# the Redis hosts are ignored. In CLIENT LIST, these connections have either Sentinel's user name or "(superuser)". The
+# latter marks a replica's connection to its primary.
 is_shared() {
     other_users | grep -q . ||
         clients | grep -qv "^\($app_name\|$sentinel_user\|(superuser)\) "

@@ -107,7 +107,7 @@ print_line start_pages "$state/start-pages"
 print_line host_format "$state/format"
 print_sockets
 print_firewall
-# Run the health checks of the requested roles, which send requests to the host's services.
-# roles/agent/health/judging.py computes the host's health from their output and from the facts above.
+# Run the health checks of each role in `health_of`. The checks send requests to the host's services.
+# roles/agent/health/judging.py computes the host's health from the checks' output and from the facts above.
 for role in $health_of; do "print_${role}_health"; done
 true

@@ -28,9 +28,9 @@ final class AppProperties {
     }
 
     /**
-     * Returns whether the app's properties explicitly set Spring Session's save mode to ON_SET_ATTRIBUTE. The session
-     * repository can't tell an explicit choice from the default, which is the same mode. Two property names are
-     * checked, because Spring Boot 4 renamed the property.
+     * Returns whether the app's properties explicitly set Spring Session's save mode to ON_SET_ATTRIBUTE. This mode is
+     * also the default, so reading the mode from the session repository wouldn't show whether the app chose it. Two
+     * property names are checked, because Spring Boot 4 renamed the property.
      */
     boolean savesOnlyOnSet() {
         return Stream.of("spring.session.redis.save-mode", "spring.session.data.redis.save-mode")

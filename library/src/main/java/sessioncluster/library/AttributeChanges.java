@@ -46,9 +46,10 @@ final class AttributeChanges {
     }
 
     /**
-     * Tracks a value that the app has just set. If no write is pending for the attribute, setAttribute has already
-     * written the value to Redis (`flush-mode=immediate`). The old checksum then no longer describes the value in
-     * Redis, so tracking restarts with a new checksum.
+     * Tracks a value that the app has just set.
+     *
+     * <p>With `flush-mode=immediate`, setAttribute writes the value to Redis at once, and leaves no pending write in
+     * `delta()`. The recorded checksum is then out of date, so tracking restarts with a new checksum.
      */
     void watchAfterSet(String name, Object value) {
         if (name != null && !delta().containsKey(FIELD_PREFIX + name)) {
@@ -66,8 +67,8 @@ final class AttributeChanges {
     }
 
     /**
-     * Returns Spring Session's map of the Redis hash fields that the next save writes. The result must not be cached,
-     * because RedisIndexedSessionRepository replaces the map after each save.
+     * Returns Spring Session's map of pending writes, keyed by Redis hash field. The result must not be cached, because
+     * RedisIndexedSessionRepository replaces the map after each save.
      */
     @SuppressWarnings("unchecked")
     private Map<String, Object> delta() {
@@ -100,9 +101,9 @@ final class AttributeChanges {
                 return stored;
             }
             if (current.equals(stored)) {
-                // Cancel any pending write of the unchanged value. A write may be pending because Spring calls
-                // setAttribute for every session-scoped bean that a request has merely read. That write could overwrite
-                // a change that a concurrent request has saved.
+                // Cancel any pending write, because the value is unchanged. Spring calls setAttribute for a
+                // session-scoped bean even if the request has only read the bean. Writing the unchanged bean to Redis
+                // could overwrite a concurrent request's change.
                 delta().remove(field);
                 return stored;
             }

@@ -12,8 +12,8 @@ import org.apache.catalina.core.AsyncContextImpl;
  * Ends idle streams of server-sent events when the JVM is about to stop. Browsers reconnect automatically. This class
  * never ends any other kind of request, however slow.
  *
- * <p>Spring's graceful shutdown waits for open requests, so an open stream would block the shutdown until its timeout.
- * During a restart, nginx delays all new requests, so every visitor would have to wait that much longer.
+ * <p>Spring's graceful shutdown waits for open requests, so one open stream would make Spring wait for the whole
+ * shutdown timeout. Every visitor would have to wait too, because nginx delays all new requests during a restart.
  */
 final class EventStreams {
 

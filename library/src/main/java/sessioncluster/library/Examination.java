@@ -6,7 +6,8 @@ import java.nio.file.Path;
 /**
  * Reports on the JVM's threads when the kit suspects that the JVM hangs. The kit requests reports by creating the file
  * `question`. While that file exists, this class writes a report to the file `answer` every second. Each report begins
- * with the counter `looks`. A growing counter shows the kit that the JVM isn't completely frozen.
+ * with the line `looks N`, where N counts the reports. A growing counter shows the kit that the JVM isn't completely
+ * frozen.
  */
 final class Examination {
 

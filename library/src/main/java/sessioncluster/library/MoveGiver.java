@@ -23,8 +23,8 @@ import sessioncluster.library.Visitors.Travel;
  * Moves this JVM's in-memory sessions into Redis, by sending them to MoveReceiver in the other slot (the server's
  * second JVM). Each session moves while it has no open request, and its later requests are forwarded to the other slot.
  *
- * <p>A session is served from memory or from Redis, never from both. Otherwise one copy could undo a logout in the
- * other.
+ * <p>A session is served from memory or from Redis, never from both. With two live copies, a visitor could log out of
+ * one copy and remain logged in through the other.
  */
 final class MoveGiver {
     private static final int SAMPLE = 200;
@@ -32,8 +32,8 @@ final class MoveGiver {
     private static final Duration RESERVATION_TIMEOUT = OtherSlot.TIMEOUT.multipliedBy(2);
     // The delay before retrying sessions that could not move.
     private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
-    // The time limit for moving test sessions, which belong to the kit's scripted visitors. A request header marks a
-    // session as a test session, so anybody can create many of them. Without a limit, they could stall the move.
+    // The time limit for moving the sessions of the kit's test visitors. Test visitors are recognised only by a request
+    // header, which anybody can send. Without a limit, a flood of fake test sessions could stall the move.
     private static final Duration TEST_MOVE_TIMEOUT = Duration.ofSeconds(3);
     private final StandardManager manager;
     private final Slot slot;
@@ -64,17 +64,16 @@ final class MoveGiver {
     }
 
     /**
-     * Returns the session whose save Redis has not confirmed, and which may therefore exist twice; null if there is
-     * none.
+     * Returns the session that has been sent to Redis without a confirmation, or null if there is none. This session
+     * may exist both in memory and in Redis.
      */
     Session sessionInDoubt() {
         return inDoubt;
     }
 
     /**
-     * Stops trying to undo a save that Redis has not confirmed. Called once the kit has ended the move by deleting the
-     * MoveOrder file. That file held the secret for requests to the other slot, so this JVM can no longer request the
-     * deletion of the copy in Redis.
+     * Gives up deleting the `inDoubt` session from Redis. Called after the kit has ended the move by removing the
+     * MoveOrder file. A request to the other slot needs the secret from that file, so no further retry is possible.
      */
     void endMove() {
         inDoubt = null;
@@ -122,8 +121,8 @@ final class MoveGiver {
         if (sessions.isEmpty()) {
             return "";
         }
-        // Check that Redis is up before sending a session. Otherwise the first save would fail and could not be undone.
-        // That session would remain `inDoubt`, and its requests would get status 503.
+        // Check that Redis is up before sending any session. If Redis were down, both the save and the attempt to undo
+        // it would fail. The session would remain `inDoubt`, and its requests would get status 503.
         String answer = receiver.ask(current, Question.PING, new byte[0]);
         if (!answer.equals(DONE) || inDoubt != null) {
             return answer.equals(DONE) ? MoveReceiver.REDIS_FAILS + "has just failed. Deploy again" : answer;
@@ -158,8 +157,8 @@ final class MoveGiver {
             StandardSession session = waiting.remove();
             String answer = offerIfIdle(current, Question.SAVE, session, appState);
             if (inDoubt != null) {
-                // Redis has not confirmed the save, so discard this test session. No real session can move while
-                // `inDoubt` is set.
+                // Discard this test session, because its save is unconfirmed. Leaving it in `inDoubt` would block the
+                // move of all real sessions.
                 release(session);
                 inDoubt = null;
             } else if (!answer.equals(DONE)) {

@@ -53,9 +53,9 @@ final class MovingSession {
         Snapshot snapshot = Snapshot.read(data);
         Map<String, Object> attributes = new TreeMap<>();
         for (Part part : snapshot.parts) {
-            // Deserialize this part of the session into `attributes`, and fail if a field has lost its value. That can
-            // happen to fields that serialization skips, such as transient fields. An app may restore such fields in an
-            // HttpSessionActivationListener, but Spring Session never calls these listeners.
+            // Deserialize this part of the session into `attributes`. Fail if a field, such as a transient field, has
+            // lost its value. The app can't restore the value later in an HttpSessionActivationListener, because Spring
+            // Session never calls these listeners.
             SessionInput.requireRestored(part.unpack(slot, classes, attributes));
         }
         return new MovingSession(id, snapshot.created, lastUsed, snapshot.timeout, attributes);

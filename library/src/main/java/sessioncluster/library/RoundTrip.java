@@ -46,8 +46,8 @@ final class RoundTrip {
     }
 
     /**
-     * Returns a test that assumes Java serialization, Spring Session's default. This test is for a JVM that still has
-     * in-memory sessions, and so can't know which serializer the app will use with Redis.
+     * Returns a RoundTrip that uses Java serialization, Spring Session's default. A JVM with in-memory sessions has to
+     * assume this default, because it doesn't know which serializer the app will use with Redis.
      */
     static RoundTrip byJava(AppCode code, ClassLoader classes) {
         return new RoundTrip(code, value -> {
@@ -159,9 +159,9 @@ final class RoundTrip {
                 return true;
             }
         }
-        // The two classes may differ if neither belongs to the JDK, because a proxy can be deserialized as another
-        // class. If either is a JDK class, they must be identical. This rule detects JSON without type information,
-        // which turns the app's objects into plain maps.
+        // Reject a change of class if either class belongs to the JDK. For example, JSON without type information turns
+        // the app's objects into plain maps. Allow a change between two non-JDK classes, because a proxy can be
+        // deserialized as another class.
         return copy != null && (original.getClass() == copy.getClass()
                 || !(AppCode.isJdk(original.getClass()) || AppCode.isJdk(copy.getClass())));
     }

@@ -118,9 +118,9 @@ final class TomcatHooks implements LifecycleListener {
         if (saves) {
             slot.requests.trackSessionsOf(manager);
         }
-        // Handover moves sessions to the server's other JVM. It must be set up before SavedSessions, because Tomcat
-        // calls their shutdown listeners in the same order. Handover's listener removes the sessions that have moved.
-        // With the opposite order, SavedSessions would also save these sessions to disk.
+        // Set up Handover before SavedSessions, because Tomcat calls shutdown listeners in the order of registration.
+        // At shutdown, Handover must first remove the sessions that it has moved to the server's other JVM.
+        // SavedSessions then writes only the remaining sessions to disk.
         if (saves && slot.orderFile().isPresent()) {
             handover = new Handover(manager, slot, streams);
             handover.start();
@@ -143,8 +143,8 @@ final class TomcatHooks implements LifecycleListener {
     }
 
     /**
-     * Returns the lines of the file from which the kit reads the session counts, or empty once Tomcat begins to stop.
-     * At shutdown, the sessions are saved to disk and removed from the manager, so later counts would be wrong.
+     * Returns the session counts, formatted for the report file that the kit reads. Returns an empty Optional once
+     * Tomcat begins to stop. The shutdown removes the saved sessions from the manager, so the counts would be too low.
      */
     private Optional<String> reportLines(StandardManager manager, boolean saves) {
         String lines = "loaded " + loaded + "\nlive " + manager.getActiveSessions() + "\nexpired " + manager.getExpiredSessions()
