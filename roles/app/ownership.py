@@ -105,13 +105,13 @@ def foreign_to_app(paths: AppPaths, facts: AppFacts) -> Iterator[str]:
         return
     # Detect whether the kit itself created the app's user. If so, the user and its folders may be
     # reused. They can be left over from the `retire` command or from an interrupted first deploy.
-    is_own = has_run(paths, entries) and facts.app_user == f"{paths.home}:{SHELL}"
+    kit_created_user = has_run(paths, entries) and facts.app_user == f"{paths.home}:{SHELL}"
     for path in filter(entries.__contains__, named_folders(paths)):
         entry = entries[path]
         # An existing data folder, such as /var/lib/APP, is usable only if it is empty, because
         # systemd would make the app's user the owner of all its content.
         is_free = entry.is_unused_folder if path in _data_folders(paths) else entry.is_usable_folder
-        if not is_free and not (is_own and entry.owner in ("root", name)):
+        if not is_free and not (kit_created_user and entry.owner in ("root", name)):
             yield path
-    if not is_own and (facts.app_user or facts.has_app_group):
+    if not kit_created_user and (facts.app_user or facts.has_app_group):
         yield f"the {'user' if facts.app_user else 'group'} {name}"

@@ -37,8 +37,8 @@ def redis_rights(settings: RedisSettings, sets_up: bool = False) -> str:
     """
     sessions, prefixes = settings.session_keys, settings.redis_key_prefixes
     # The indexed repository listens for deleted and expired keys of database 0.
-    ends = [f"__keyevent@0__:{event}" for event in ("del", "expired")]
-    channels = [f"{sessions}event:0:created:*", *ends, *map(_lock_channel, prefixes)]
+    keyevent_channels = [f"__keyevent@0__:{event}" for event in ("del", "expired")]
+    channels = [f"{sessions}event:0:created:*", *keyevent_channels, *map(_lock_channel, prefixes)]
     rights = [
         *("resetkeys", *(f"~{prefix}*" for prefix in (sessions, *prefixes))),
         *("resetchannels", *(f"&{channel}" for channel in channels)),

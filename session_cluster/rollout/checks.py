@@ -239,8 +239,8 @@ class Visitors:
         # All test visitors log in as the same user. If the app allows only one session per user,
         # the concurrent checks may have logged each other out, so retry one slot at a time.
         for slot in list(failures):
-            old = self.facts(self.cluster.member(slot.server))
-            if old.port == slot.port and failures[slot].startswith(SESSIONS):
+            facts = self.facts(self.cluster.member(slot.server))
+            if facts.port == slot.port and failures[slot].startswith(SESSIONS):
                 break
             self.prepare(slot)
             if self._visit(slot, is_urgent):
@@ -343,8 +343,8 @@ class Visitors:
         """Return a visitor with a session on a manually started app; None if that fails."""
         visitor, tried = watched_old_app(app).visits(self.run).new_session()
         if tried.failed:
-            said = f"no test session from the old app: {tried.failed}"
-            self.progress.say(app.member.name, [said])
+            message = f"no test session from the old app: {tried.failed}"
+            self.progress.say(app.member.name, [message])
         return visitor
 
     def unreadable(self, slot: Slot, visitor: Visitor) -> str | None:

@@ -70,7 +70,7 @@ def _draining_slot_needs_redis(run: Run, member: Member) -> bool:
     inventory group `redis`.
     """
 
-    def has_such_slot(server: Member) -> bool:
+    def uses_this_redis(server: Member) -> bool:
         stores = filter(None, (slot.session_store for slot in run.facts(server).slots))
         return any(member.url_address in store.hosts for store in stores)
 
@@ -78,6 +78,6 @@ def _draining_slot_needs_redis(run: Run, member: Member) -> bool:
         return False
     if run.stage == StateStage.Execute:
         # Refresh the facts, because the rollout may have stopped the draining JVMs.
-        for server in filter(has_such_slot, run.cluster.app):
+        for server in filter(uses_this_redis, run.cluster.app):
             run.refresh(server)
-    return any(map(has_such_slot, run.cluster.app))
+    return any(map(uses_this_redis, run.cluster.app))
