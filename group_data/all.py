@@ -11,8 +11,8 @@ from roles.engine.ssh.transport import nodelay_transport
 # Where sessions are stored. "clustered": round robin, sessions in Redis. "sticky": nginx ip_hash,
 # sessions in each server's memory. "local": round robin with sessions in memory, so visitors lose
 # their sessions. "local" exists only for comparison, and requires allow_session_loss = True. With
-# any profile, allow_session_loss lets the `drain` command stop JVMs that still have sessions. It
-# also lets a command continue if a test visitor loses its session.
+# any profile, allow_session_loss lets the `drain` command stop JVMs that still have sessions.
+# allow_session_loss also lets a command continue if a test visitor loses its session.
 session_profile = "clustered"
 allow_session_loss = False
 
@@ -28,8 +28,9 @@ minimum_version = ""
 session_namespace = "spring:session"
 session_timeout = "30m"
 
-# Prefixes of other keys that the app has in the same Redis, such as caches and locks:
-# ["products::", "locks:"]. The app's Redis user may read and write them, list keys and run scripts.
+# Key prefixes for the app's non-session data in the same Redis, such as caches and locks:
+# ["products::", "locks:"]. The app's Redis user may read and write keys with these prefixes, list
+# keys and run scripts.
 redis_key_prefixes: list[str] = []
 
 # The ports of Redis and, with several Redis hosts, of Sentinel.
@@ -77,18 +78,18 @@ session_cookie = ""
 
 # The parts of a hand-made site that the kit takes over (adopts). `session-cluster init --adopt`
 # writes both settings. adopt_apps lists the old app's upstream addresses, such as
-# ["127.0.0.1:8080"]. adopt_nginx lists the old nginx files, which the file in the nginx_site
-# setting replaces. The first deploy replaces the old app and the old files, but keeps both for a
-# rollback (docs/moving-in.md).
+# ["127.0.0.1:8080"]. adopt_nginx lists the old nginx files. The first deploy replaces those files
+# with the file named in nginx_site, and also replaces the old app. The old files and the old app
+# are kept for a rollback (docs/moving-in.md).
 adopt_apps: list[str] = []
 adopt_nginx: list[str] = []
 
-# Folders of a hand-made site's old app that the new app may use too. This setting is only for sites
-# that a previous kit version took over. For other sites, set app_user to the old app's user. Each
-# key is a folder, and its value is the name under which the folder appears in the app's working
-# directory: {"/home/ubuntu/shop/uploads": "uploads"}. The value "." makes the folder itself the
-# working directory, and "" only grants access. The folders keep their owner, and get an ACL for the
-# app's user.
+# Gives the deployed app access to folders of the old, hand-installed app. This setting is only for
+# sites that were taken over with a previous kit version. For other sites, set app_user to the old
+# app's user. Each key is a folder, and its value is the name under which the folder appears in the
+# app's working directory: {"/home/ubuntu/shop/uploads": "uploads"}. The value "." makes the folder
+# itself the working directory, and "" only grants access. The folders keep their owner, and get an
+# ACL for the app's user.
 adopt_folders: dict[str, str] = {}
 
 # A disposable database that the app uses during `session-cluster check`, and may migrate and fill:
@@ -107,7 +108,7 @@ apt_lock_timeout = 300
 # `retire` never wait.
 lock_wait = 0
 
-# Hosts to skip because they are down, on the command line: --data without=app3, or --data
+# Hosts to skip because they are down. Name them on the command line: --data without=app3, or --data
 # without=app3,lb2. The next deploy without this option brings the skipped hosts up to date.
 without = ""
 
@@ -117,15 +118,15 @@ without = ""
 allow_empty = ""
 replace_site = False
 
-# For the command line, after a deploy was rolled back because the site's responses changed: the IDs
-# of the differences to accept, as the failed deploy printed them.
+# The IDs of intended changes in the site's responses. A deploy that rolls back because responses
+# have changed prints these IDs. To accept the changes, pass the IDs on the command line.
 accept_differences = ""
 
-# Shell commands (hooks) that run on this machine; "" runs nothing. before_roll, such as a database
-# migration, runs just before the first app server changes, and its failure stops the run.
-# after_deploy, such as a notification, runs at the end of a command that changed something or
-# failed. Both hooks get the release, profile, hosts and outcome as SESSION_CLUSTER_* variables, and
-# time out after hook_timeout seconds each. See docs/commands.md.
+# Shell commands (hooks) that run on this machine; "" runs nothing. before_roll runs just before the
+# first app server changes, for example to migrate the database. If before_roll fails, the deploy
+# stops. after_deploy runs at the end of a kit command that has changed something or has failed, for
+# example to send a notification. Both hooks get the release, profile, hosts and outcome as
+# SESSION_CLUSTER_* variables, and time out after hook_timeout seconds each. See docs/commands.md.
 before_roll = ""
 after_deploy = ""
 hook_timeout = 600
@@ -187,9 +188,9 @@ firewall_open: dict[str, list[str]] = {}
 ssh_allow: list[str] = []
 
 # SSH host keys must be known in advance. Run `session-cluster host-keys INVENTORY` once: it shows
-# each key's fingerprint for you to verify, and adds the keys to ssh_known_hosts_file. Outside a
-# clone of the kit's repository, the default file is "known_hosts", unless inventory/known_hosts
-# exists.
+# each key's fingerprint for you to verify, and adds the keys to ssh_known_hosts_file. The default
+# file is inventory/known_hosts. If that file is missing and your project isn't a clone of the kit's
+# repository, the default is "known_hosts".
 ssh_strict_host_key_checking = "yes"
 ssh_known_hosts_file = "inventory/known_hosts"
 

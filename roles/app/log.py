@@ -18,13 +18,13 @@ CAUSE = re.compile(
     r'|(?:\\nCaused by: |"stack_trace": ?")([\w.$]+(?:Exception|Error)\b(?:[^"\\]|\\[^n])*)',
     re.MULTILINE,
 )
-# The kit's checks request this nonexistent page on purpose. An exception that names the page is
-# therefore never the root cause.
+# The kit requests this nonexistent page on purpose. An exception that names the page is therefore
+# never the root cause.
 MISSING_PAGE = "session-cluster-no-such-page"
 
-# Matches an error about a path that the app can't write to. "No such file" counts too.
-# File.mkdirs() throws no exception when it can't create a folder, so the app fails only later, when
-# it creates a file in the missing folder.
+# Matches an error about a path that the app can't write to. A failed File.mkdirs() throws no
+# exception. The app fails only later, with "No such file", when it writes into the missing folder.
+# So the pattern matches that message too.
 UNWRITABLE_PATH = re.compile(
     r"file\.(?:AccessDenied|NoSuchFile)Exception: (/[^\s:]*)"
     r"|(/[^\s:(),]*):? \(?(?:Read-only file system|Permission denied|No such file or directory)"
@@ -81,8 +81,8 @@ def masked(text: str, secrets: Iterable[str]) -> str:
     lines = {line.strip() for secret in secrets for line in secret.splitlines()}
     for secret in sorted(filter(None, lines), key=len, reverse=True):
         text = text.replace(secret, "***").replace(quote(secret), "***")
-    # Also mask every password in a URL, because the app may use passwords that aren't in `secrets`.
-    # They may come from a file inside the JAR, or from older settings that a rollback has restored.
+    # Also mask every password in a URL, because `secrets` may be incomplete. For example, a
+    # password may come from a file inside the JAR, or from older settings after a rollback.
     text = without_url_passwords(text)
     # A log may contain visitors' input, including escape sequences that a terminal would execute.
     return "".join(c if c.isprintable() or c in "\n\t" else ascii(c)[1:-1] for c in text)

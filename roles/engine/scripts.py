@@ -24,8 +24,8 @@ from roles.engine.without_python import with_query_results
 
 # The maximum number of concurrent scripts per SSH connection. Each script uses one SSH session. By
 # default, sshd allows ten sessions per connection (MaxSessions), and a hardened sshd may allow
-# fewer. When the kit updates many app servers at once, all these updates query the same Redis host.
-# Without this limit, that host's sshd could reject some of the queries.
+# fewer. When the kit updates many app servers at once, each update runs scripts on the same Redis
+# host. Without this limit, that host's sshd could reject some of the sessions.
 MAX_SSH_SESSIONS = 5
 # Matches a line `. path/file.sh`, which is replaced with that file's text before a script is sent.
 PART = re.compile(r"^\. ([\w/]+\.sh)$", re.MULTILINE)
@@ -64,9 +64,9 @@ def script_text(script: str, variables: Mapping[str, str]) -> str:
     Included files are inlined. The text sets the umask, so that new files get the usual modes even
     if root has a stricter umask on a hardened host.
 
-    The body is wrapped in a function whose standard input is /dev/null. The shell reads the script
-    itself from standard input. Without the wrapper, a command that reads standard input could
-    consume the rest of the script.
+    The shell reads the script from standard input, so a command that also reads standard input
+    could consume the rest of the script. To prevent this, the body is wrapped in a function whose
+    standard input is /dev/null.
     """
     body = _body(script)
     if entries := _agent_calls(body):

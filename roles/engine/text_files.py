@@ -25,9 +25,9 @@ def read_text(path: Path) -> str:
 def decoded(content: bytes) -> str:
     """Decode the content of a text file, and normalize its line ends.
 
-    The text is split at each line break and at each "#", which may start a comment. Only the pieces
-    that aren't valid UTF-8 are decoded as ANSI. A single comment in ANSI therefore doesn't garble
-    the UTF-8 in the rest of the file.
+    A UTF-8 file may contain a comment in ANSI, and decoding the whole file as ANSI would garble the
+    rest. So the text is split at each line break and "#". Only the pieces that aren't valid UTF-8
+    are decoded as ANSI.
     """
     parts = re.split("([\n#])", with_undecoded_bytes(content))
     return "".join(as_ansi(part) if UNDECODED.search(part) else part for part in parts)

@@ -43,10 +43,10 @@ def read_socket(line: str) -> Socket:
     """
     protocol, state, place, port_range, age, unit, *name = line.split()
     host, _, number = place.rpartition(":")
-    # Tell sockets with a port from raw sockets, for which ss prints the IP protocol's number in
-    # place of the port. The PROTOCOL column isn't enough, because ss may label a raw socket "raw",
-    # "icmp6", "???", or even "tcp" or "udp". A raw "udp" socket is recognised by the number 17,
-    # which is UDP's protocol number. A raw "tcp" socket has a state other than LISTEN.
+    # Detect raw sockets. A raw socket has no port, so ss prints its IP protocol number instead. The
+    # PROTOCOL column isn't enough, because ss may label a raw socket "raw", "icmp6", "???", or even
+    # "tcp" or "udp". A raw "udp" socket is recognised by the number 17, which is UDP's protocol
+    # number. A raw "tcp" socket has a state other than LISTEN.
     has_port = number != "17" if protocol == "udp" else (protocol, state) == ("tcp", "LISTEN")
     lowest, highest = map(int, port_range.split("-"))
     return Socket(
@@ -91,7 +91,7 @@ def is_service(socket: Socket, apps: Collection[str]) -> bool:
 def _is_udp_client(socket: Socket, apps: Collection[str]) -> bool:
     """Return whether a socket seems to belong to a UDP client, which only receives responses.
 
-    An ephemeral port alone isn't enough evidence, because a VPN may listen on such a port too.
+    A port in the ephemeral range isn't enough evidence, because a VPN may listen in that range.
     """
     if not (socket.port.endswith("/udp") and socket.is_random) or socket.process == KERNEL:
         return False

@@ -12,10 +12,9 @@ from roles.lb.syntax import Directive
 # Matches the variables for incoming forwarded headers, which a visitor can forge.
 INCOMING_FORWARDED_HEADER = re.compile(r"(?i)\$\{?(http_(x_forwarded_\w+|x_real_ip|forwarded))\}?")
 APPENDS_FORWARDED_FOR = re.compile(r"\$\{?proxy_add_x_forwarded_for\b")
-# Matches the usual values of `proxy_set_header`, such as $host, $scheme or $http_host. These values
-# describe the request as nginx received it. If another proxy is in front of nginx, that request may
-# differ from the visitor's request. So the kit prefers its own nginx variables, which take the
-# proxies in the setting trusted_proxies into account.
+# Matches the usual values of `proxy_set_header`, such as $host, $scheme or $http_host. Behind
+# another proxy, these values describe the proxy's request instead of the visitor's request. So the
+# kit prefers the nginx variables that it defines itself, which honour the setting trusted_proxies.
 USUAL = re.compile(r"(?i)\$(host(:\$server_port)?|scheme|server_port|proxy_host)|.*\$\{?http_.*")
 
 
@@ -26,7 +25,7 @@ def stated_headers(location: Directive) -> dict[str, str]:
 
 
 def _custom_value(stated: Mapping[str, str], *names: str) -> str:
-    """Return the first value of these headers that doesn't match USUAL; "" if there is none."""
+    """Return the first value that doesn't match USUAL among the headers in `names`, or ""."""
     values = (stated.get(name, "") for name in names)
     return next((value for value in values if value and not USUAL.fullmatch(value)), "")
 

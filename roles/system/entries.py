@@ -3,8 +3,8 @@
 Every released kit version writes the words "Made by the deploy" into the text files that it
 creates. A file with these words is called marked.
 
-The kit uses marks instead of keeping a list of its files. An interrupted deploy could create a file
-without updating such a list, whereas a mark is written together with its file.
+A separate list of the kit's files would be less reliable than marks. A deploy could be interrupted
+after creating a file, but before adding the file to the list.
 """
 
 from collections.abc import Iterable, Iterator, Mapping

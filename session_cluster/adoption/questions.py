@@ -18,8 +18,8 @@ from session_cluster.shared.cluster.settings import Settings
 MOST_REQUESTS = 300
 UNKNOWN_HOST = f"{MADE_UP}.invalid"
 # The kit pauses between requests to stay within nginx's rate limits (limit_req). The pause is the
-# interval that the limit requires, multiplied by MARGIN: rate=10r/s gives 0.11 s. An interval above
-# LONGEST_INTERVAL seconds is shortened to that value, so nginx may then reject the request.
+# interval that the limit requires, multiplied by MARGIN: rate=10r/s gives 0.11 s. The interval is
+# capped at LONGEST_INTERVAL seconds, so a stricter rate limit may still reject a request.
 LONGEST_INTERVAL, MARGIN = 1, 1.1
 
 
@@ -30,8 +30,8 @@ class ComparisonRequests:
     requests: list[ProbeRequest] = field(default_factory=list)
     # Maps each request that a strict rate limit may reject to the HTTP status of that rejection.
     refusals: dict[ProbeRequest, int] = field(default_factory=dict)
-    # The requests that the new server blocks (the setting `nginx_site`) still proxy to the
-    # hand-made site's app (the setting `adopt_apps`).
+    # The requests that still reach the hand-made site's app (the setting `adopt_apps`) under the
+    # new nginx configuration.
     to_old_app: set[ProbeRequest] = field(default_factory=set)
     # The locations that aren't tested, because a request to them might have side effects.
     # An example is "~ \.php$".
@@ -137,10 +137,10 @@ class _Chooser:
         blocks = self.blocks_at.get(request.entrance, [])
         handlers = [(block, block.handler(request.path)) for block in blocks]
         unsafe = [h for block, h in handlers if block.configuration.leaves_the_site(h, self.known)]
-        # Skip a request that may run a program or reach a third party. Two kinds of request are
-        # sent anyway: GET /, and any request that the new site proxies to the app. The old
-        # configuration may refer to the app by an unknown host name, which would make the app look
-        # like a third party.
+        # Skip a request that may run a program or reach a third party. GET / is never skipped.
+        #
+        # The app itself looks like a third party if the old configuration uses an unknown host name
+        # for it. So also keep every request that the new configuration proxies to the app.
         reaches_app = any(self._proxies_to_app(block, handler) for block, handler in handlers)
         is_start_page = (request.method, request.path) == ("GET", "/")
         if unsafe and not reaches_app and not is_start_page:
@@ -179,7 +179,7 @@ def _one_per_port(entrances: Sequence[Entrance]) -> list[Entrance]:
 
 
 def _app_pages(settings: Settings) -> list[str]:
-    """Return the app's paths to compare: start page, GETs of the setting `journey`, Actuator."""
+    """Return the URL paths of the start page, the test visitor's GET requests and Actuator."""
     actuator = settings.actuator
     journey = [step.path for step in settings.journey if step.method == "GET"]
     endpoints = [f"{actuator.base}/{name}" for name in ("health", *settings.public_endpoints)]

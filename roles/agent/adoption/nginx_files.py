@@ -15,7 +15,7 @@ REWRITTEN = "# Changed by session-cluster."
 
 
 def rewritten_mark(adopted: str) -> str:
-    """Return the first line of a file that an adoption has changed."""
+    """Return the comment that the adoption puts on the first line of each file it rewrites."""
     return f"{REWRITTEN} The original is in {adopted}/nginx."
 
 
@@ -45,12 +45,12 @@ def backed_up_paths(machine: Machine, adopted: str) -> list[str]:
 def restore_original_files(
     machine: Machine, nginx: NginxPaths, revised: Mapping[str, bytes]
 ) -> None:
-    """Restore the old site's nginx files, and disable the site file that replaced them.
+    """Restore the old site's nginx files, and disable their replacement.
 
-    That site file is the installed copy of the file in the `nginx_site` setting.
+    The replacement is the operator's new server configuration (the setting `nginx_site`).
 
-    Restoring an original unchanged could break other sites on the host. For such a file, `revised`
-    maps the path to the content to write instead (computed by roles/lb/leaving.py).
+    Some originals would break other sites on the host if they were restored unchanged. `revised`
+    maps their paths to the content to write instead (computed by roles/lb/leaving.py).
 
     If nginx rejects the restored files, undo the change and raise FailedError.
     """
@@ -79,8 +79,8 @@ def restore_original_files(
             files.write(path, revised[path], original.mode & 0o777 if original else 0o600)
     tested = machine.commands.run("nginx", "-tq")
     if tested.code and copies:
-        # Test again without the kit's site file and upstream file. These files depend on each
-        # other, so the first test fails if the restored nginx.conf includes only one of them.
+        # The kit's generated site file and upstream file depend on each other. The test fails if
+        # the restored nginx.conf includes only one of them. So hide both files and test again.
         hidden += _hide(files, nginx.site_link, nginx.upstream_file)
         tested = machine.commands.run("nginx", "-tq")
     if tested.code:

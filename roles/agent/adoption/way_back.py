@@ -62,8 +62,8 @@ def restore_nginx(
 
     `revised` maps paths to the content to write instead of the original content.
 
-    The kit's internal server block, which proxies to the app, normally remains enabled. Requests
-    that nginx accepted before the reload may still need that block.
+    The kit's internal `server` block, which proxies to the new app, normally remains enabled.
+    Requests that nginx accepted before the reload may still be routed through that block.
     """
     files, originals, link = machine.files, f"{adoption.adopted}/nginx", adoption.own_site_link
     if not files.exists(originals) and not files.exists(link):

@@ -1,7 +1,7 @@
 """Stops hold.pl, which previous kit versions used to delay requests during a restart.
 
 During a kit upgrade, the replacement service (services/hold.py) takes over the path of hold.pl's
-Unix socket. hold.pl doesn't exit by itself then, so the replacement uses this module to stop it.
+Unix socket. hold.pl would keep running forever, so the new service stops it with this module.
 """
 
 import os
@@ -28,9 +28,8 @@ class PerlHoldProcess:
         # hold.pl is idle if its listening socket is the only socket that it has left.
         # /proc/net/unix has one line for the listening socket, and one line for each connection.
         #
-        # The count excludes the sockets of the replacement service. That service binds to a
-        # temporary path and then renames the file, and /proc/net/unix keeps showing the temporary
-        # path.
+        # The replacement service binds its socket to a temporary path, and then renames the file.
+        # /proc/net/unix keeps showing the temporary path, so only hold.pl's sockets are counted.
         sockets = self._machine.files.text("/proc/net/unix").count(f" {self._socket_file}\n")
         if self.is_running and sockets <= 1:
             with suppress(ProcessLookupError):

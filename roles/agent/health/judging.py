@@ -86,7 +86,7 @@ def _serves_site(facts: ReportedFacts) -> bool:
 
 
 def _replication(facts: ReportedFacts) -> Sequence[str]:
-    """Return Redis's role, and for a replica its primary's address and the state of the link."""
+    """Return Redis's role, followed on a replica by the primary's address and the link status."""
     return [*facts["redis_replication"].split(), "", "", ""][:3]
 
 

@@ -64,9 +64,9 @@ def _restore_old_site(
         stop_slots(machine, layout, adoption)
     start_old_apps(machine, layout, adoption)
     restore_nginx(machine, layout, adoption, revised={})
-    # If a load balancer runs on another host, wait before stopping the new app. The guard on that
-    # host may detect the dead deploy later than this guard. Until then, that load balancer still
-    # sends requests to the new app.
+    # Each host runs its own guard, and another guard may detect the dead deploy later. A load
+    # balancer on another host may therefore still send requests to the new app. Give that host time
+    # to roll back before stopping the new app.
     if site.lb_count != 1 or not machine.files.exists(site.site_file):
         machine.clock.sleep(SILENCE_SECONDS)
     stop_slots(machine, layout, adoption)

@@ -63,12 +63,11 @@ def _poll_and_respond(
 
     Return the updated `holds`, which track the backends that are restarting.
     """
-    # Read `announced_file` before the upstream file. During a cutover, a deploy first writes the
-    # next version of nginx's upstream file to `announced_file`. The deploy then replaces the
-    # upstream file, and deletes `announced_file`.
+    # A cutover changes nginx's upstream file in three steps. It writes the new content to
+    # `announced_file`, replaces the upstream file, and deletes `announced_file`.
     #
-    # With the two reads swapped, this code could miss the new version. It could read the upstream
-    # file just before the replacement, and then find `announced_file` already deleted.
+    # Read `announced_file` first, so that at least one read sees the new content. In the opposite
+    # order, this code could read the old upstream file, and then find `announced_file` deleted.
     announced = machine.files.text(site.announced_file)
     upstream = machine.files.text(site.upstream_file)
     backends = backends_in(upstream)

@@ -16,7 +16,8 @@ from roles.agent.slots.outdated import with_current_network, with_installed_java
 class NewRevision(NamedTuple):
     """The content of a new revision.
 
-    `file_lines` has the app's additional files, encoded as one string by `file_lines()` below.
+    The field `file_lines` holds the app's additional files, with one line of name and base64
+    content per file.
     """
 
     release: str

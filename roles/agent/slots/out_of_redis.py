@@ -1,4 +1,4 @@
-"""Moves sessions from Redis into a JVM's memory, when the session profile becomes `sticky`.
+"""Moves sessions from Redis into a JVM's memory, when a site switches to in-memory sessions.
 
 The main functions are:
 
@@ -42,8 +42,8 @@ def assign(machine: Machine, slot: HostSlot, prefixes: str, families: str) -> st
         if reason := move_order.await_answer(machine, slot, order, HANDOVER_SECONDS).reason:
             return reason
         save_slot_record(files, other, other.record._replace(prefixes=prefixes))
-    # Save the slot's prefixes last, because a later deploy takes them as proof that `assign` has
-    # completed.
+    # If the slot's record has prefixes, a later deploy assumes that `assign` has completed. So save
+    # the record last.
     _write_prefixes(files, slot.layout, prefixes)
     save_slot_record(files, slot, slot.record._replace(prefixes=prefixes, families=families))
     return ""
@@ -78,7 +78,7 @@ def export_failure(files: Files, slot: HostSlot) -> str:
 
 
 def reason_to_keep_release(files: Files, redis_slot: HostSlot) -> str:
-    """Return why a draining slot could not serve its sessions with the active release, or ""."""
+    """Return why the draining `redis_slot` can't restart with the other slot's release, or ""."""
     if has_flag(files, read_other(files, redis_slot), "memoryonly"):
         return LACKS_SPRING_SESSION
     is_refused = files.exists(redis_slot.path(REFUSED))

@@ -127,12 +127,12 @@ class Changelogs:
     ) -> Iterator[Migration]:
         unread = self._load_files(written, path)
         # If the change set refers to a file that the kit can't read, `unread` is a stand-in
-        # migration for that file. Normally only the stand-in is yielded, and the deploy reports it
-        # as pending. In two cases the stand-in may not be reported, so the change set is yielded as
-        # well. Otherwise a new change set would go unnoticed.
-        # - The file is outside the JAR. A stand-in for such a file never counts as pending.
-        # - An earlier change set refers to the same file. Both change sets have the same stand-in,
-        #   which a previous deploy may already have recorded as applied.
+        # migration for that file. Normally the deploy reports the stand-in as pending, so the
+        # change set itself isn't needed. In two cases, the stand-in alone would not reveal a new
+        # change set, so both are yielded:
+        # - The file is outside the JAR, so its stand-in never counts as pending.
+        # - An earlier change set refers to the same file, and therefore has the same stand-in. A
+        #   previous deploy may already have recorded that stand-in as applied.
         if not unread or unread.is_outside or unread.file in self._unread_files:
             yield self._migration(written, path, logical_path, applies)
         if unread:
@@ -163,8 +163,10 @@ class Changelogs:
 
         `written` is the change set before ${property} values are substituted. The key and the
         checksum are computed from `written`, so that they match the keys and checksums that earlier
-        deploys have stored on the hosts. If a new property value could make the change set run
-        again, a second checksum that covers the substituted values is appended.
+        deploys have stored on the hosts.
+
+        Some change sets run again when a property changes, for example if their ID contains the
+        property. Their checksum gets a suffix that covers the substituted values.
         """
         node = self._conditions.with_values(written)
         identity = f"{written['id']}::{written['author']}"
@@ -181,10 +183,9 @@ class Changelogs:
         unclear = next(unclear_parts(changes), "")
         if node.is_malformed or node["sql"] or node["sqlFile"] or node["body"]:
             unclear = "has a part that the kit can't read (changeSet)"
-        # Allow the checksum to change if a change has both a file and a ${property} in `dbms`. The
-        # checksum covers the file's content only if `dbms` matches the app's database. A new value
-        # of the property can therefore alter the checksum, although nobody has edited the change
-        # set.
+        # The checksum covers a change's file only if the change's `dbms` attribute matches the
+        # app's database. If `dbms` contains a ${property}, a new property value can therefore alter
+        # the checksum of an unedited change set. Set `may_change` in this case.
         has_optional_file = any(each["path"] and "${" in each["dbms"] for each in written.children)
         is_optional = _is_optional(node)
         return Migration(
@@ -207,8 +208,9 @@ class Changelogs:
     def _stand_in_for(self, file: str) -> Migration:
         """Return a stand-in migration for a file that is missing or too large.
 
-        A stand-in counts as a pending migration whenever its checksum changes. The stand-in for a
-        large file gets that file's checksum, so that changes to other files don't make it pending.
+        A stand-in counts as a pending migration whenever its checksum changes. For a large file,
+        the checksum covers only that file. For a missing file, the checksum covers every file in
+        the JAR that the missing file might include.
         """
         try:
             return opaque(file, self._files.checksum(file))
@@ -232,7 +234,7 @@ def _changes(change_set: Node) -> list[Node]:
 
 
 def _is_optional(change_set: Node) -> bool:
-    """Return whether Liquibase may skip the change set and continue if a precondition fails."""
+    """Return whether a failed precondition makes Liquibase skip the change set and continue."""
     return any(
         child[event].upper() not in ("", "HALT", "WARN")
         for child in change_set.children

@@ -5,8 +5,8 @@
 . redis/scripts/parts/redis_cli.sh
 wait_for_other_runs "$redis_state" "$busy_timeout"
 systemctl disable --quiet --now "$sentinel_service"
-# Delete the Redis user that the Sentinels log in as. Sentinels may still be running on hosts that were removed from the
-# cluster. If those Sentinels could log in, they could turn this Redis into a replica.
+# Sentinels may still be running on hosts that were removed from the cluster, and could turn this Redis into a replica.
+# Lock those Sentinels out by deleting their Redis user.
 REDISCLI_AUTH=$(cat "$redis_admin_password_file")
 export REDISCLI_AUTH
 # shellcheck disable=SC2046

@@ -1,4 +1,4 @@
-"""Backs up a snapshot of the sessions, and the certificates, to a file on this machine.
+"""Backs up the TLS certificates and the sessions in Redis to a file on this machine.
 
 This module also removes old backups. A backup needs neither the deploy lock nor the app servers.
 """
@@ -40,9 +40,9 @@ from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.settings import Settings
 
 SCRIPT_TIMEOUT = 30
-# The number of sessions that could plausibly all expire during a backup. Each snapshot is tested by
-# restoring it into a temporary Redis. If the test recovers no sessions although the live Redis had
-# more than this number, the snapshot is considered broken and the backup fails.
+# Each snapshot is tested by restoring it into a temporary Redis. If the test recovers no sessions,
+# either the snapshot is broken or all sessions have just expired. Expiry is plausible only for a
+# few sessions, so the backup fails if the live Redis had more than MAX_EXPIRED_SESSIONS.
 MAX_EXPIRED_SESSIONS = 5
 # A glob for the timestamp in a backup's name. A plain * would also match the backups of another app
 # whose name begins with this app's name.

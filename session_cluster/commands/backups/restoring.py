@@ -115,7 +115,7 @@ def _backup_of(stored: BackupHosts) -> Backup:
 
 
 def _redis(stored: BackupHosts, backup: Backup) -> Member | None:
-    """Return the Redis primary, which gets the sessions; None if there are none to restore.
+    """Return the Redis primary to restore into; None if there are no sessions or no Redis.
 
     Raises RefusedError if the expected primary doesn't respond, or has become a replica.
     """

@@ -38,7 +38,7 @@ class Taken:
 def avoid_site_conflicts(
     site: NewSite, inventory: Path, settings: Settings, asks_hosts: bool
 ) -> NewSite:
-    """Return `site` with a name, ports and session namespace that avoid other sites on its hosts.
+    """Return `site`, changed so that its name, ports and namespace are unique on its hosts.
 
     The new site's inventory and other files must already exist on disk. Other sites are found in
     the other inventories of the same folder. With `asks_hosts`, the hosts are also queried over SSH

@@ -20,9 +20,9 @@ from session_cluster.shared.run.run import Run
 COPY_SECONDS = 180
 SCRIPT_SECONDS = 120
 MOST_BYTES = 256 * 2**20
-# A session is copied only if its TTL exceeds this value (or half the session timeout, if that is
-# less). Spring Session's indexed repository keeps an ended session in Redis for five more minutes,
-# so a session with a shorter TTL may already have ended.
+# The minimum TTL of a session to copy. Spring Session's indexed repository keeps an ended session
+# in Redis for five more minutes, so a session with a lower TTL may already have ended.
+# `make_copies` caps this minimum at half the session timeout.
 ENDED_SECONDS = 330
 
 
@@ -124,7 +124,7 @@ def _run(run: Run, script: str, variables: Mapping[str, str]) -> list[str]:
 
 
 def _on_redis_hosts(run: Run, action: Callable[[RedisAccess], ScriptResult]) -> list[str]:
-    """Return the output of all hosts; raises RehearsalError if one fails."""
+    """Run `action` on each Redis host and return the output, or raise RehearsalError."""
     login = redis_listing_access(run.redis.group)
     hosts = [replace(login, member=member) for member in run.cluster.redis] or [login]
     results = Group().map(action, hosts)

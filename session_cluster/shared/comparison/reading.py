@@ -46,8 +46,8 @@ def app_changes(run: Run) -> list[AppChange]:
 
 
 def _change_on(run: Run, server: Member) -> AppChange:
-    # For a rollback, the desired configuration is also read from a host. `Once` starts that query
-    # in the background, so that both queries run concurrently.
+    # In a rollback, both the desired and the running configuration must be read from a host. `Once`
+    # runs `_desired` in the background, so that the two reads overlap.
     desired = Once(partial(_desired, run, server))
     running = _stored(run, server)
     return AppChange(running, desired.get(), plain_variables(run), run.command.rolls_back)

@@ -31,8 +31,8 @@ class ReturningResults:
     """The results of the returning visitors.
 
     A returning visitor is a test visitor who gets a session before a change, and uses the session
-    again afterwards. Each visitor is identified by the place where its session is stored: Redis, or
-    a specific JVM.
+    again afterwards. The fields identify each visitor by the session's store, which is Redis or a
+    specific JVM.
     """
 
     survived: set[str] = field(default_factory=set)
@@ -40,8 +40,8 @@ class ReturningResults:
     # Whether any test session still worked right after nginx had switched to the new JVMs (the
     # cutover). This remains true if the session is lost later.
     has_passed_cutover: bool = False
-    # Maps a session's place (Redis or a JVM) to the reason why the session wasn't fully checked.
-    # The key "" means the whole site.
+    # Maps a session store to the reason why its test session wasn't fully checked. The key "" means
+    # the whole site.
     gaps: dict[str, str] = field(default_factory=dict)
 
 
@@ -59,7 +59,7 @@ class RunRecord:
     # An entry is added whenever an nginx upstream address begins to serve a release: (Unix time,
     # address, release).
     releases: list[tuple[float, str, str]] = field(default_factory=list)
-    # The number of sessions that each restart, stop or crash has ended; None is an unknown number.
+    # The number of sessions lost in each restart, stop or crash; None if the number is unknown.
     lost_sessions: list[int | None] = field(default_factory=list)
     # The number of sessions that each candidate lost at its start. These losses are provisional
     # until the candidate passes its health checks. If the candidate fails them, the previous
@@ -76,8 +76,8 @@ class RunRecord:
     moved_by_candidate: dict[str, int] = field(default_factory=dict)
     # Whether a JVM exited before it could report how many sessions it had moved.
     has_uncounted_moves: bool = False
-    # (server, PID) of each JVM that the run has stopped permanently. The hosts' cached facts can't
-    # show this, because they were read before the stop.
+    # (server, PID) of each JVM that the run has stopped permanently. The hosts' cached facts were
+    # read earlier, so they still list these JVMs as running.
     stopped: set[tuple[str, int]] = field(default_factory=set)
     # (server, slot name) of each slot that the run has changed, for example started or stopped.
     changed: set[tuple[str, str]] = field(default_factory=set)
@@ -85,7 +85,7 @@ class RunRecord:
     # slot's session cookie. "" means that the name is unknown.
     cookies: dict[str, str] = field(default_factory=dict)
     # The session cookie names that candidates have reported. Test visitors need the names during
-    # the health checks, before `cookies` has them.
+    # the health checks, but `cookies` is filled only afterwards.
     candidate_cookies: set[str] = field(default_factory=set)
     returning: ReturningResults = field(default_factory=ReturningResults)
     # The findings of the watch (error monitoring after the cutover): whether a JVM crashed, and the

@@ -132,9 +132,9 @@ def lb_client(
     trusts `certificate` and its chain.
     """
     context = trusting(certificate)
-    # Skip the host name check if the operator supplies both the nginx file and a certificate on the
-    # hosts. That certificate may not cover the name that this client requests. The `verify` command
-    # reports such a mismatch separately.
+    # With a custom nginx file and a certificate that the operator has installed on the hosts, skip
+    # the host name check. The certificate may not cover the host name in this client's URL. The
+    # `verify` command reports a name mismatch separately.
     context.check_hostname = not (settings.nginx_site and settings.has_certificate_on_hosts)
     return httpx.Client(
         base_url=site_url(settings, address),

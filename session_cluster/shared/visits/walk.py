@@ -49,9 +49,9 @@ SERVER_FAULT = 500
 # The cookie and header that carry the CSRF token for JavaScript clients (Spring's
 # CookieCsrfTokenRepository).
 CSRF_COOKIE, CSRF_HEADER = "XSRF-TOKEN", "X-XSRF-TOKEN"
-# The form field with the CSRF token. A request with this field must omit CSRF_HEADER. If both are
-# sent, Spring reads only the header. The header has the token from the cookie, which isn't encoded
-# in the way that Spring expects from a form.
+# The form field with the CSRF token. If a request has both this field and CSRF_HEADER, Spring reads
+# only the header. Spring would then reject the form, because the token from the cookie lacks the
+# expected encoding. So a request with this field omits the header.
 CSRF_FIELD = "_csrf"
 NO_FORM = "no page has a login form"
 NAME_THE_LOGIN = "Give this step the login page's path, or see docs/journey.md for other logins"
@@ -137,8 +137,8 @@ class Walk:
     journey: Sequence[JourneyStep]
     secrets: Mapping[str, str]
     unique: Unique = field(default_factory=Unique)
-    # A warning that the journey may miss errors. `rule_out_error_page` sets the warning if the text
-    # that the last step expects also appears in a successful response for a nonexistent page.
+    # A warning that the last step may pass even on an error page. `rule_out_error_page` sets the
+    # warning if a nonexistent URL returns a 2xx status and the text that the last step expects.
     doubt: str | None = None
     # The URL that the login was sent to, and the last HTML page since then. The logout needs both.
     login_url: httpx.URL | None = None
@@ -154,8 +154,8 @@ class Walk:
     # like a rejection, so the journey continues. If a step then gets an unexpected response with a
     # status below 500, this error is raised as the likely cause.
     _refusal: StepFailedError | None = None
-    # If the login was posted although no login form was found, this text says so. The text is
-    # appended to the error message of any step that then fails.
+    # A note that the credentials were posted although no login form was found. If a step fails
+    # afterwards, the note is appended to the error message.
     _missing_form_note: str = ""
 
     def arrive(self) -> Steps:
@@ -209,9 +209,10 @@ class Walk:
         """The path and query of the journey's last page. The result may contain a secret.
 
         Callers send an OPTIONS request to this path, to make the app load the session without
-        running a controller. That may not work with the path of a download, where the app may load
-        the session only in the controller. So downloads don't count as pages. A download is a step
-        that specifies the exact response body in its `gives` field.
+        running a controller.
+
+        Downloads (steps whose `gives` field specifies the exact response body) don't count as
+        pages. For a download, the app may not load the session until the controller runs.
         """
         steps = list(filter(self.can_take, self.journey))
         pages = [step for step in steps if step.method == "GET" and step.gives is None]
@@ -367,7 +368,8 @@ class Walk:
             raise self._refusal
         page = title(answer)
         where = f' on the page "{page}"' if page else ""
-        # Name the path only after a redirect, because the step's own path may contain a secret.
+        # Print the URL path only if it came from a redirect. A path from the journey may contain a
+        # secret, filled in for an {env:NAME} placeholder.
         via = f" from {answer.request.url.path}" if self._redirected else ""
         step = self.journey[number - 1]
         status = answer.status_code

@@ -26,7 +26,7 @@ put_back() {
 }
 
 # A change that could lock out the operators is made as a trial, like "commit confirmed" on a router. A timer reverts
-# the change unless confirm.sh runs in time, over a new connection.
+# the change unless the kit opens a new SSH connection and runs confirm.sh in time.
 #
 # The timer and the trial's folder in /run don't survive a reboot. If a reboot must also undo the unconfirmed change,
 # the caller has to arrange that, for example by writing the permanent files only on confirmation.
@@ -36,7 +36,7 @@ begin_trial() { # begin_trial FOLDER SECONDS REVERT KEEP: call before the change
     trial=$1
     unit_on_trial=session-cluster-trial-$(basename "$trial")
     systemctl stop "$unit_on_trial.timer" 2>/dev/null || true
-    # Wait if an earlier trial is still being reverted, because that could undo the new change.
+    # The revert script of an earlier trial may still be running, and could undo the new change. Wait for it to end.
     while systemctl is-active --quiet "$unit_on_trial.service"; do sleep 0.1; done
     rm -rf "$trial" "$trial.over"
     place "$trial/take-back.sh" 0700 "$3"

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Writes the state file `site`, which names the inventory that deployed the site. The file also records which overrides
-# of Spring properties a deploy has already shown to the user, so that later deploys don't repeat them.
+# Writes the state file `site`, which names the inventory that deployed the site. The file also lists the overridden
+# Spring properties that a deploy has already reported, so that each override is reported only once.
 #
 # The file has `key value` lines, because facts.sh prints it verbatim as part of the host's facts.
 . engine/scripts/parts/common.sh

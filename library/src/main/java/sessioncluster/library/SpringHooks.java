@@ -50,9 +50,9 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
     }
 
     /**
-     * Installs the hook that fits the bean's type, if any. This must happen after the bean's initialization, because
-     * one hook adds a listener to the web server factory. The app's customizers run before the factory's
-     * initialization, and could replace a listener that had already been added.
+     * Installs the hook that fits the bean's type, if any. One hook adds a listener to the web server factory, and the
+     * app's customizers could replace that listener. The hooks are therefore installed after initialization, when the
+     * customizers have already run.
      */
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
@@ -63,9 +63,9 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             slot.testOrders.springSessionFilter = bean;
             // Read the cookie's name first, because MoveReceiver replaces the filter's resolver of session IDs.
             recordFrameworkCookie(() -> SessionCookies.ofSpringSession(bean));
-            // Install the MoveReceiver, which saves sessions from the server's other JVM in the kit's Redis. Skip this
-            // if `slot.id()` is set, which means that the kit is configured for in-memory sessions (the profile
-            // `sticky`). In that case, the app has set up Spring Session itself.
+            // The MoveReceiver accepts sessions from the server's other JVM, and saves them in the kit's Redis.
+            // `slot.id()` is set only if the kit is configured for in-memory sessions. In that case, the app has set up
+            // Spring Session independently of the kit, so no MoveReceiver is installed.
             if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
                 Tasks.attempt("hook into this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
             }
@@ -96,7 +96,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         }
     }
 
-    /** Records a change of the readiness state that Actuator also reports. The app may change it at any time. */
+    /** Records Spring Boot's readiness state, which the app may change at any time. */
     private void recordReadiness(Object payload) {
         if (isReadiness.test(payload)) {
             slot.description.setReady(payload.toString().equals("ACCEPTING_TRAFFIC"));
@@ -105,7 +105,8 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
 
     /**
      * Returns whether the event is the start of this context's web server. This is the fallback for detecting a web
-     * server whose factory is not a bean. The event's class is matched by name, because it has moved in Boot 4.
+     * server whose factory is not a bean. The event is matched by its class name, because Boot 4 has moved the class to
+     * another package.
      */
     private boolean isOwnWebServerStart(ApplicationEvent event) {
         return event.getClass().getName().endsWith("WebServerInitializedEvent")
@@ -141,9 +142,9 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
     }
 
     /**
-     * Records the name of the session cookie of Spring Session, WebFlux or Shiro. The name is first set to ""
-     * (unknown), in case the lookup fails. With no name set at all, the servlet container's cookie would be reported,
-     * which the app doesn't use.
+     * Records the name of the session cookie of Spring Session, WebFlux or Shiro. If no name were recorded, the kit
+     * would assume the servlet container's cookie, which this app doesn't use. So "" (unknown) is recorded first, in
+     * case the lookup fails.
      */
     private void recordFrameworkCookie(Supplier<String> name) {
         slot.description.setLibraryCookie("");
@@ -157,8 +158,8 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             // The default registry is not a bean, so read it from the filter.
             inspectSecurityBean(new DirectFieldAccessor(bean).getPropertyValue("sessionRegistry"));
         } else if (hasClientsInSession.test(bean)) {
-            // Allow the sessions to move to another JVM, because they contain the OAuth2 tokens. Spring Boot still
-            // creates the in-memory token service that the next branch detects, but logins don't use that service.
+            // The OAuth2 tokens are stored in the sessions, so moving the sessions to another JVM loses no tokens.
+            // Spring Boot still creates an unused in-memory token service. The flag makes the next branch ignore it.
             areClientsInSession = true;
             slot.reasonToStay = Optional.empty();
         } else if (hasClientsInMemory.test(bean) && !areClientsInSession) {

@@ -13,8 +13,8 @@ final class Tasks {
         void run() throws Exception;
     }
 
-    // How often the library checks the files through which the kit sends it commands, such as to move the sessions. A
-    // shorter interval would cost CPU time: in an idle app, this polling is most of the library's work.
+    // How often the library polls for commands, such as "move the sessions", which the kit writes to files. A shorter
+    // interval would cost CPU time: in an idle app, this polling is most of the library's work.
     static final Duration IDLE_POLL_INTERVAL = Duration.ofMillis(250);
 
     private static final Set<String> ALREADY_LOGGED = ConcurrentHashMap.newKeySet();
