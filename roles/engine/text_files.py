@@ -35,9 +35,9 @@ def decoded(content: bytes) -> str:
 
 def with_undecoded_bytes(content: bytes) -> str:
     """Like `decoded`, but keep invalid UTF-8 bytes as surrogates, which `UNDECODED` matches."""
-    marked = (name for mark, name in ENCODINGS.items() if content.startswith(mark))
+    bom_encodings = (name for mark, name in ENCODINGS.items() if content.startswith(mark))
     try:
-        text = content.decode(next(marked, "utf-8"), errors="surrogateescape")
+        text = content.decode(next(bom_encodings, "utf-8"), errors="surrogateescape")
     except UnicodeDecodeError:
         text = content.decode(errors="surrogateescape")
     return text.replace("\r\n", "\n").replace("\r", "\n")

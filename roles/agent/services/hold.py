@@ -41,15 +41,15 @@ def main(machine: Machine, site: HoldSettings) -> None:
         machine.files.write(site.hold_pid_file, f"{process}\n", 0o644)
         return
     # On a reload, systemd sets MAINPID to the previous process.
-    earlier = PerlHoldProcess(machine, int(os.environ.get("MAINPID", "0")), site.hold_socket)
+    perl_process = PerlHoldProcess(machine, int(os.environ.get("MAINPID", "0")), site.hold_socket)
     questions, probes = RoutingQueryServer(listener, machine.clock), Probes(machine.clock)
     holds: Holds = {}
     is_replaced = False
-    while not is_replaced or questions.are_open() or earlier.is_running:
+    while not is_replaced or questions.are_open() or perl_process.is_running:
         is_replaced = _inode(machine, site.hold_socket) != own_inode
         questions.receive()
         holds = _poll_and_respond(machine, site, questions, probes, holds)
-        earlier.end_if_idle()
+        perl_process.end_if_idle()
 
 
 def _poll_and_respond(

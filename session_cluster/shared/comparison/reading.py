@@ -58,12 +58,12 @@ def _desired(run: Run, server: Member) -> AppSetup:
         environment, properties, unit = run.decision.app_files(server).values()
         return read_setup(environment, properties, unit, read_app_files(run.settings.app_files))
     revision = run.decision.revision
-    keepers = (
+    servers_with_revision = (
         each
         for each in (server, *run.cluster.app)
         if any(kept.name == revision for kept in run.facts(each).revisions)
     )
-    return _stored(run, next(keepers, server), revision)
+    return _stored(run, next(servers_with_revision, server), revision)
 
 
 def _stored(run: Run, server: Member, revision: str = "") -> AppSetup:

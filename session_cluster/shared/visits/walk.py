@@ -342,11 +342,11 @@ class Walk:
 
     def _check_redirect(self, number: int, answer: httpx.Response, redirects: int) -> None:
         assert answer.next_request is not None
-        there = answer.next_request.url
+        target = answer.next_request.url
         if _leaves_site(answer):
-            self._fail(number, answer, "a redirect within this site", f"one to {there}")
+            self._fail(number, answer, "a redirect within this site", f"one to {target}")
         if redirects > MOST_REDIRECTS:
-            found = f"another to {there.path}"
+            found = f"another to {target.path}"
             self._fail(number, answer, f"at most {MOST_REDIRECTS} redirects", found)
 
     def _check(self, number: int, answer: httpx.Response) -> None:
