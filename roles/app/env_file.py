@@ -32,11 +32,12 @@ ESCAPE = re.compile(r"\\([\s\S])")
 # (which takes over a hand-made site) wrote every value in single quotes, and doubled each
 # backslash.
 #
-# ADOPTED_PATH is where that command writes the file. In a file at that path, the parser reads two
-# backslashes in single quotes as one.
+# ADOPTED_PATH is where `init --adopt` writes the file. In a file at that path, the parser reads a
+# doubled backslash inside single quotes as one backslash.
 #
-# ADOPTED_TEXT matches the content of such a file. A matching file at another path may have been
-# moved, or may be hand-written. Two backslashes are then ambiguous, so the parser rejects them.
+# ADOPTED_TEXT matches a file in which every value is single-quoted. Outside ADOPTED_PATH, the
+# parser can't tell whether `init --adopt` or a person wrote the file. So if the file matches, the
+# parser rejects a doubled backslash as ambiguous.
 ADOPTED_TEXT = re.compile(r"(?:\w+='(?:\\[\\']|[^'\\])*+'\s*)+")
 ADOPTED_PATH = "private/*/app.env"
 # Matches the Spring property names that the parser rejects. The parser normally converts a name
@@ -189,5 +190,5 @@ def _is_western(text: str) -> bool:
         is_in_word = run[0].isalpha() and before.isalpha() and (run[0].islower() or word.isupper())
         if len(run[0]) > (2 if is_in_word else 1):
             return False
-    # ƒ suggests Japanese text: its byte in Windows-1252 is the first byte of katakana in Shift JIS.
+    # Japanese katakana in Shift JIS produce ƒ when they are decoded as Windows-1252.
     return not re.search("[\ufffdƒ]", text)

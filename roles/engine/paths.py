@@ -24,7 +24,8 @@ class EnginePaths:
 
     app_name: str
 
-    # The folder that records the last successful deploy, for later deploys to compare with.
+    # The folder that records the last successful deploy, so that the next deploy can detect
+    # changes.
     state = AppPath("/var/lib/session-cluster/{app}")
     lock_file = AppPath("/var/lib/session-cluster/{app}/lock")
     # lock.sh holds a flock on this file while it reads or changes `lock_file`. Unlike `lock_file`,

@@ -88,9 +88,9 @@ class FirewallAction(StrEnum):
 def _rules(run: FirewallRun, member: Member, services: Sequence[Service]) -> list[str]:
     """Return the app's rules for a host, or an empty list if the host needs none.
 
-    A host that is shared with other apps gets this app's rules even if the host has no firewall
-    yet. One of the other apps may want to enable the firewall later. With firewall="auto", that app
-    does so only if all other apps have a rules file, because an app without rules would be blocked.
+    On a host shared with other apps, this app's rules are installed even if there is no firewall
+    yet. Missing rules would prevent another app with firewall="auto" from enabling the firewall
+    later, because the firewall would block this app.
     """
     facts = run.facts(member)
     others_need_them = run.settings.firewall != "off" and facts.firewall.other_apps

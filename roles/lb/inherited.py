@@ -8,8 +8,8 @@ so the kit's block resets the inherited directives.
 from roles.lb.own_site import OwnSite
 
 # For each directive, a neutral value that overrides the inherited value. The kit's block always
-# sets these values, even if the http block doesn't use the directive. The operator may add the
-# directive to nginx.conf after the deploy.
+# sets all of these directives, because the operator may add any of them to the http block after the
+# deploy.
 NEUTRAL_VALUES = {
     "allow": "all",
     "auth_basic": "off",
@@ -30,9 +30,9 @@ NEUTRAL_VALUES = {
     "satisfy": "all",
     "ssi": "off",
 }
-# More neutral values, which are set only if the operator's configuration uses the directive. Some
-# of these directives belong to optional modules, so nginx would reject them if the module is
-# missing. Setting the other directives would add needless work to each request.
+# More neutral values, which are set only if the operator's configuration uses the directive.
+# Setting them everywhere would do harm. Some need an optional module that nginx may lack, and the
+# rest add work to each request.
 IF_IN_USE = {
     "add_after_body": '""',
     "add_before_body": '""',
@@ -48,9 +48,9 @@ IF_IN_USE = {
     "sub_filter_types": "text/html",
     "userid": "off",
 }
-# The directives that the kit moves from the installed copy of nginx_site to the top of the kit's
-# upstream file. nginx accepts these directives only before the first `map`. In nginx_site they
-# would come too late, because nginx has already read the maps in the upstream file.
+# nginx accepts these directives only before the first `map`. The kit's upstream file contains maps,
+# and nginx reads it before nginx_site. So the kit moves these directives from the installed copy of
+# nginx_site to the top of the upstream file.
 BEFORE_ALL_MAPS = ("map_hash_bucket_size", "map_hash_max_size")
 
 

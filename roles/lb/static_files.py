@@ -80,12 +80,12 @@ def pack(folder: StaticFolder, file: Path) -> None:
 def bridge_between(served: str, version: str) -> str:
     """Return the name of the bridge, an intermediate version between `served` and `version`.
 
-    The bridge contains the currently served files plus the new version's assets, such as scripts
-    and images. All load balancers switch to the bridge before any of them serves the new version.
-
     Load balancers don't reload at the same moment. A browser could get a new page from one load
-    balancer, and request the page's assets from another that hasn't reloaded yet. Without the
-    bridge, those requests would return 404.
+    balancer, and then get 404 for the page's assets from another that hasn't reloaded yet.
+
+    The bridge prevents this. It contains the currently served files plus the new version's assets,
+    such as scripts and images. All load balancers switch to the bridge before any of them serves
+    the new version.
     """
     return f"{served}+{version}"
 

@@ -138,8 +138,8 @@ class RedisSettings(SiteSettings):
     def cache_prefixes(self) -> list[str]:
         """The entries of `redis_key_prefixes` that look like cache prefixes, such as "products::".
 
-        keep-room.sh, which deletes cache entries before Redis is full, has a similar rule. Unlike
-        this property, that script also treats a prefix such as "cache-locks:" as a cache.
+        The script keep-room.sh, which deletes cache entries before Redis is full, recognises caches
+        in a similar way. But "cache-locks:", for example, counts as a cache only in the script.
         """
         return [
             prefix

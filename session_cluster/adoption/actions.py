@@ -27,7 +27,7 @@ from session_cluster.shared.run.run import Run
 
 
 def revised_files(run: Run, lb: Member) -> dict[str, str]:
-    """Return the text to restore, by path, for each nginx file whose saved original is outdated.
+    """Return the nginx files that a rollback can't restore unchanged, as {path: text to write}.
 
     A rollback to the hand-made site normally restores each nginx file as it was before the
     adoption. But the file may also have server blocks of other sites, and these sites may have

@@ -24,7 +24,8 @@ from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
 
-# The plan's phrase for where sessions are lost if the setting adopt_apps is empty.
+# The deploy's plan shows where sessions will be lost. It uses this phrase if the setting
+# adopt_apps, which lists the old site's JVMs, is empty.
 LOSS_IN_UNLISTED_APP = "in the old app, which adopt_apps doesn't name"
 
 
@@ -32,8 +33,8 @@ LOSS_IN_UNLISTED_APP = "in the old app, which adopt_apps doesn't name"
 class OldApps:
     """The running JVMs of the hand-made site. `apps` maps each JVM to its name in messages.
 
-    `backends` are nginx's upstream entries for these JVMs. With these entries, the JVMs keep
-    serving their in-memory sessions after the switch. The list is empty if no JVM does so.
+    `backends` has an nginx upstream entry for each old JVM that keeps serving its in-memory
+    sessions after the switch.
     """
 
     apps: Mapping[OldAppEndpoint, str]
@@ -142,8 +143,8 @@ def restore_old_site(run: Run, hosts: Sequence[Member], crowded: Sequence[Member
 def _route(run: Run, backends: Sequence[Backend]) -> None:
     """Point nginx at these backends, ignoring errors.
 
-    This routing only serves to delay requests while the old app starts. If it can't be loaded,
-    requests fail for a while, but the old site can still be restored.
+    The caller changes the routing only to delay requests while the old app starts. If nginx can't
+    load the change, requests fail for a while, but the old site can still be restored.
     """
     if backends:
         routing = Router(run).routing(Step("route"), backends)

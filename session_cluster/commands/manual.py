@@ -4,8 +4,8 @@ import click
 
 from roles.engine.folders import KIT
 
-# Maps each page to the former pages that were renamed to it or merged into it. The `docs` command
-# still accepts the former names.
+# The former names of each page, from before pages were renamed or merged. The `docs` command still
+# accepts these names.
 OLD_NAMES = {
     "benchmarks": ("evidence",),
     "commands": ("hooks", "lock", "operations"),

@@ -90,16 +90,16 @@ class RequestGroup:
 class PageHistory:
     """The statistics of one page's responses.
 
-    `served_at`, `streak_began` and the parameter `now` are not Unix times. Each is the number of
-    seconds, up to that moment, in which the site had any request. A period without traffic
-    therefore doesn't make a page appear to have failed for longer.
+    `served_at`, `streak_began` and the parameter `now` are times on a clock that counts only the
+    seconds in which the site had a request. With Unix times, a period without any traffic would
+    count as time during which the page was failing.
     """
 
     served: int = 0
     slow: int = 0
     served_at: int = 0
     refused: int = 0
-    # The refusals per client since the page's last success, and the time of the first such refusal.
+    # The streak consists of the refusals since the page's last success, counted per client.
     streak: Counter[str] = field(default_factory=Counter)
     streak_began: int = 0
     last_refused: RequestGroup | None = None
@@ -127,9 +127,10 @@ class PageHistory:
     def _is_streak_significant(self, now: int) -> bool:
         """Return whether the current streak of refusals is statistically significant.
 
-        Both of these probabilities must be below SIGNIFICANCE. `by_refusals` is the probability of
-        so many consecutive refusals, given the page's earlier rate of refusals. `by_silence` is the
-        probability of so long a time without a success, given the page's earlier successes.
+        Two probabilities must both be below SIGNIFICANCE. `by_refusals` is the probability that the
+        page refuses this many requests in a row, given its earlier rate of refusals. `by_silence`
+        is the probability that the page goes this long without a success, given its earlier
+        successes.
 
         The client with the most refusals is left out of the streak, because a single client can
         provoke any number of 4xx responses from a working page.

@@ -74,8 +74,8 @@ def _has_app_files(files: Files, slot: HostSlot) -> bool:
 def _options_of_drop_ins(files: Files, slot: HostSlot) -> str:
     """Return the JDK_JAVA_OPTIONS that the operator has set with Environment= in a drop-in.
 
-    The caller copies these options into the slot's EnvironmentFile=, in which the kit sets the same
-    variable. systemd prefers that file to Environment=, so the options would otherwise be lost.
+    The kit sets JDK_JAVA_OPTIONS in the slot's EnvironmentFile=, which overrides Environment=. To
+    preserve the operator's options, the caller appends them to the kit's value.
     """
     folders = (f"{slot.layout.unit_file}.d", f"{slot.unit_file}.d")
     paths = (f"{folder}/{name}" for folder in folders for name in files.names(folder))
@@ -96,14 +96,14 @@ def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
     files.write(slot.unit_file, unit, 0o644)
     files.make_folder(f"{slot.unit_file}.d")
     options = [f"SyslogIdentifier={slot.name}/{release}"]
-    # Make the JVM run in the folder of this slot's release. A unit from a previous kit version
-    # (state format 1) uses the link `current`, which may point to the other slot's release.
+    # Set the working directory to this slot's release. Units from a previous kit version (state
+    # format 1) use the symlink `current` instead, which may point to the other slot's release.
     if f"WorkingDirectory={layout.current}" in unit.splitlines():
         options.append(f"WorkingDirectory={layout.releases}/{release}")
     _write_drop_in(files, f"{slot.unit_file}.d/00-release.conf", options)
-    # Turn the unit's "# Mounts:" comments into BindPaths= options in 10-mounts.conf. In the unit
-    # itself, the options would have no effect, because the kit's drop-in 00-slot.conf resets
-    # BindPaths=. systemd reads 10-mounts.conf after that reset.
+    # The unit lists its bind mounts as "# Mounts:" comments. It can't set BindPaths= directly,
+    # because the kit's drop-in 00-slot.conf resets that option. So write the mounts to
+    # 10-mounts.conf, which systemd reads after the reset.
     mounts = [f"BindPaths={each}" for each in re.findall("^# Mounts: (.*)", unit, re.MULTILINE)]
     if _has_app_files(files, slot):
         mounts.insert(0, f"BindReadOnlyPaths={slot.app_files}:{layout.app_files_folder}")

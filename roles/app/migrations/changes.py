@@ -107,9 +107,9 @@ def as_sql(change: Node) -> str:
             delimiter = change["endDelimiter"].replace("\\n", "").replace("\\", "").strip()
             if delimiter in ("", "$$"):
                 return script
-            # Replace the change's custom endDelimiter with a semicolon. The script's existing
-            # semicolons will also count as statement separators. That is intended, because the text
-            # between two custom delimiters may hold several statements.
+            # Replace the custom endDelimiter with a semicolon. Keep the script's existing
+            # semicolons, because they may separate several statements between two custom
+            # delimiters.
             return re.sub(rf"(?m)(?<!\*){re.escape(delimiter)}[ \t]*$", ";", script)
         case "addColumn":
             return _fill_template(ALTER, change) + ", ".join(map(_add_column_clause, columns))
@@ -173,10 +173,9 @@ def _add_column_clause(column: Node) -> str:
             r"(?i)serial|\b(DEFAULT(?!\s+NULL)|GENERATED|AUTO_INCREMENT)\b", column["type"]
         )
     )
-    # Use json as a placeholder for the column's type, because the real type depends on the
-    # database. A later migration may change the type. With a placeholder such as varchar, the kit
-    # could mistake that change for a harmless widening. A change from json never counts as a
-    # widening.
+    # The column's real type depends on the database, so use json as a placeholder. If a later
+    # migration changes the type, the kit never rates a change from json as a harmless widening. A
+    # placeholder such as varchar could make a risky change look harmless.
     parts = [f"ADD COLUMN {_names(column['name'])} json"]
     if _is_required(column):
         parts.append("NOT NULL")

@@ -19,9 +19,8 @@ DEFAULT_SCHEMA, UNKNOWN_SCHEMA = "", "?"
 SELECTS_SCHEMA = re.compile(
     r'(?:USE\b|SET (?:SESSION )?"?(?:search_path|SCHEMA)\b"? ?(?:=|TO\b)?)(?P<names>.*)', re.I
 )
-# Matches a schema switch with a quoted name, such as SET SCHEMA 'shop'. The quotes are removed
-# before the script is split. Otherwise the name would be lost, because the function `statements`
-# replaces every string literal with ''.
+# Matches a schema switch with a quoted name, such as SET SCHEMA 'shop'. The function `statements`
+# empties every string literal, and would lose the name. So the quotes are removed beforehand.
 SCHEMA_AS_STRING = re.compile(r"(SET\s+(?:SCHEMA|search_path\s*(?:=|TO)))\s*'(\w+)'", re.I)
 # Matches statements after which the kit can't tell which schema is selected. For example, SET ROLE
 # may change the search path. SET LOCAL search_path selects a schema, but only until the end of the
@@ -126,9 +125,10 @@ def split_list(text: str) -> list[str]:
 
 def statements_and_switches(script: str, mysql: bool) -> Iterator[tuple[str, str | None]]:
     """Yield each statement, paired with the schema that it switches to, or with None."""
-    # A call such as set_config('search_path', …) also switches the schema. The call's arguments
-    # aren't visible in the loop below, because `statements` empties all string literals. So if the
-    # script mentions such a setting anywhere, treat every set_config call as a possible switch.
+    # A call such as set_config('search_path', …) also switches the schema. The loop below can't see
+    # the arguments, because the function `statements` empties all string literals. So if
+    # SCHEMA_SETTING matches anywhere in the script, assume that any set_config call may switch the
+    # schema.
     mentions_schema_setting = SCHEMA_SETTING.search(script)
     may_be_local = False
     for statement in statements(SCHEMA_AS_STRING.sub(r"\1 \2", script), mysql):

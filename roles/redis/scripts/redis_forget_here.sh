@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2034
-# Deletes from this host's Redis the sessions that the kit's own test requests have created. On a replica, nothing is
-# deleted. The script connects with the port and TLS mode that Redis currently uses. These may differ from the
-# operator's settings, if a change hasn't been deployed yet.
+# Deletes the kit's test sessions from this host's Redis, unless that Redis is a replica. The script connects with the
+# port and TLS mode that Redis currently uses, because the operator's settings may have changes that aren't deployed
+# yet.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/forget.sh

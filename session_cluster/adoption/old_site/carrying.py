@@ -62,9 +62,9 @@ PLAIN_OPTION = re.compile(r"[\w@%+=:;,./*-]+")
 OPTIONS_FILE = "jvm.options"
 OPTIONS_FILE_ESCAPES = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
 DISTRIBUTIONS_JAVA = re.compile(r"/usr/lib/jvm/java-\d+-openjdk-\w+/bin/java")
-# Matches the options of the old app's systemd unit that aren't reported as "Not carried over". The
-# kit's unit has an equivalent for most of these options. For the rest, such as UMask, the kit reads
-# the effective value from the old process.
+# Matches the systemd options that the kit takes care of. Most have an equivalent in the kit's unit.
+# A few, such as UMask, are read from the old process. Any other option in the old app's unit is
+# reported as "Not carried over".
 UNIT_OPTIONS = re.compile(
     r"Description|Documentation|After|Wants|WantedBy|Type|User|Group|WorkingDirectory|ExecStart"
     r"|Environment(File)?|SuccessExitStatus|Restart(Sec)?|Standard\w+|SyslogIdentifier|LimitNOFILE"
@@ -129,9 +129,9 @@ def carry_over(
     _carry_config_locations(started, configuration)
     _carry_from_files(carried, started, files, configuration, defaults)
     _carry_defaults(carried, configuration, has_both_schemes)
-    # Remove each environment variable and -D option that a command-line argument overrides. The
-    # arguments move to the setting `spring_properties`, which has a lower precedence than variables
-    # and options. An overridden value would otherwise take effect in the new app.
+    # Remove each environment variable and -D option that a command-line argument overrides. In the
+    # new app, the arguments become `spring_properties`, which can't override a variable or an
+    # option. So a leftover variable or option would take effect.
     started.remove_overridden()
     _carry_properties(carried, started)
     _carry_options(carried, started, defaults.paths.app_files_folder)
@@ -207,8 +207,8 @@ def _carry_redis(
 def _carry_config_locations(started: LaunchConfiguration, configuration: Configuration) -> None:
     """Turn properties such as spring.config.location into -D options of the JVM.
 
-    These properties tell Spring which configuration files to load. The setting `spring_properties`
-    is itself deployed as a configuration file, so Spring would read them too late from there.
+    Spring needs these properties before it loads any configuration file. They can't go into the
+    setting `spring_properties`, because that setting is deployed as a configuration file.
     """
     location_properties = {
         name: configuration.value(name)
@@ -235,8 +235,8 @@ def _carry_from_files(
 ) -> None:
     """Copy some properties from the app's configuration files on the host to the kit's settings.
 
-    A deploy doesn't read those files, so two kinds of property need a copy. The first kind is read
-    by the kit's checks. The second kind would otherwise be overridden by a default of the kit.
+    A deploy doesn't read those files. So a property is copied if the kit's checks need its value,
+    or if one of the kit's defaults would override it.
     """
     set_by_kit = {*plain_names(defaults, True, ()), canonical(ADDRESS)}
     on_host = [each for each in configuration.in_order if each.source.startswith("/")]
@@ -267,8 +267,9 @@ def _carry_from_files(
 def _carry_defaults(carried: Carried, configuration: Configuration, has_both_schemes: bool) -> None:
     """Handle the properties for which the kit and Spring have different defaults.
 
-    Forwarded headers keep their old behaviour. So does the cookie's Secure attribute, if visitors
-    use both HTTP and HTTPS. SameSite gets the kit's default, with a note for the operator.
+    The new app treats forwarded headers as the old app did. The session cookie keeps its old Secure
+    setting if visitors use both HTTP and HTTPS. If SameSite is unset, the kit's default applies,
+    and the operator gets a note.
     """
     if not configuration.value(FORWARDING):
         carried.properties[FORWARDING] = "none"

@@ -18,9 +18,8 @@ LOOPBACK = "127.0.0.1"
 # The ports to choose from. They are below the ephemeral range, so that the kernel doesn't assign a
 # chosen port to another program's connection.
 PORTS = range(20_000, 32_000)
-# The maximum number of ports that `reserve` keeps reserved, each with an open socket. When the
-# limit is exceeded, the oldest reservation is released. A single `session-cluster check` stays
-# below the limit.
+# Each port reservation keeps a socket open. Above this number of reservations, `reserve` releases
+# the oldest. One `session-cluster check` needs fewer ports than this.
 MAX_RESERVED_PORTS = 64
 START_SECONDS = 20
 PROGRAMS = ("java", "javac", "nginx", "redis-server", "redis-cli")
@@ -47,9 +46,9 @@ def program(name: str) -> str:
 
 def reserve(port: int) -> bool:
     """Try to reserve a free TCP port, and return whether that succeeded."""
-    # Bind the UDP port with the same number as a lock. The TCP port remains free until its server
-    # starts, which is much later. Without the lock, a concurrent `session-cluster check` could
-    # choose the same port in the meantime.
+    # The TCP port remains free until its server starts, so a concurrent `session-cluster check`
+    # could choose the same port. To prevent that, bind the UDP port of the same number. The UDP
+    # socket acts as a lock.
     with suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as udp_lock:
         udp_lock.bind((LOOPBACK, port))
         socket.create_server((LOOPBACK, port)).close()

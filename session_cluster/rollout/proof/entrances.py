@@ -1,7 +1,7 @@
 """Finds the entrances of nginx server blocks.
 
-An entrance is a host name, address and port with which a request from the load balancer itself
-reaches a particular server block.
+An entrance is a combination of host name, IP address and port. A client that runs on the load
+balancer uses an entrance to send a request to a particular server block.
 """
 
 import re

@@ -1,7 +1,8 @@
 """The watch: monitors a release after the cutover, to decide whether to roll it back.
 
-It reads nginx's access logs, checks the slots (JVM instances) for crashes, and repeats the journey
-(a test visitor's scripted requests).
+The watch reads nginx's access logs, checks the slots (JVM instances) for crashes, and repeats the
+journey (a test visitor's scripted requests). The new release is compared with a baseline, which
+consists of the logged requests to the previous release.
 """
 
 from collections.abc import Iterable, Sequence
@@ -27,11 +28,10 @@ from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 WATCH_POLL_SECONDS, JOURNEY_SECONDS = 1, 10
-# The maximum age of the previous release's requests that serve as the baseline.
+# Requests older than this are left out of the baseline.
 BASELINE_SECONDS = 3600
-# Limits for extending a watch when a page may be hanging. The sign of a hang is that at least
-# STUCK_REQUESTS requests have each been open for STUCK_SECONDS. MOST_EXTRA_SECONDS limits the
-# length of the extension.
+# A page may be hanging if at least STUCK_REQUESTS requests have each been open for STUCK_SECONDS.
+# The watch can then be extended by up to MOST_EXTRA_SECONDS.
 STUCK_REQUESTS, STUCK_SECONDS, MOST_EXTRA_SECONDS = 3, 5, 300
 
 
@@ -69,9 +69,9 @@ class TrafficComparison:
 class Watch:
     """Monitors the slots in `new`. `previous` holds the slots that still run the previous release.
 
-    `cutover` is the Unix time at which the new release went live, or 0 if that has only just
-    happened. The time is needed, for example, when an interrupted deploy is resumed. The log then
-    already has requests to the new release, which must not count towards the baseline.
+    `cutover` is the Unix time at which the new release went live, or 0 if it has only just gone
+    live. Requests after that time are left out of the baseline. This matters when an interrupted
+    deploy is resumed, because the log already contains requests to the new release.
     """
 
     def __init__(
@@ -95,9 +95,8 @@ class Watch:
 
     def _read(self, back: int = 0, until: int = 0) -> list[RequestGroup]:
         def read(log: AccessLog) -> list[RequestGroup]:
-            # By default, read back only as far as the previous cutover (not the cutover that is
-            # being watched). Older requests may have gone to a faulty release that was then rolled
-            # back, and their errors would distort the baseline.
+            # If `until` is 0, skip the requests from before the previous release went live. They
+            # may have gone to an older, faulty release, whose errors would distort the baseline.
             since = until - BASELINE_SECONDS if until else self.before[log.lb].last_cutover
             return log.read(back, since, until) or []
 
@@ -111,9 +110,9 @@ class Watch:
             return self._read(BASELINE_BYTES, cutover)
         addresses = {each.address for each in self.previous or self.new}
         earlier = self._read(BASELINE_BYTES)
-        # Add the requests logged during this deploy, if the previous release still runs in its own
-        # slots. After a restart in place, these requests could belong to either release, because
-        # both releases had the same upstream address.
+        # Add the requests that were logged during this deploy. Skip this if the app was restarted
+        # in place (`previous` is empty). Both releases then have the same upstream address, so
+        # their requests can't be told apart.
         if self.previous:
             earlier += self._read()
         oldest = self.began - BASELINE_SECONDS
@@ -187,9 +186,9 @@ class Watch:
                     return self._prefer_crash_verdict(found)
                 if left <= 0 and not error and self._may_hang(seconds, -left):
                     left = JOURNEY_SECONDS
-                # When the time is up, end the watch if the journey has passed, or if an outage
-                # unrelated to the release explains its failure. Otherwise repeat the journey to
-                # confirm the failure.
+                # End the watch when the time is up, unless the last journey has failed. A failed
+                # journey is repeated to confirm the failure. No confirmation is needed if an outage
+                # unrelated to the release explains the failure.
                 if left <= 0 and (not error or self.judge.excused):
                     return self._final_verdict(error)
                 wait = 0 if error else min(JOURNEY_SECONDS, left)
@@ -203,9 +202,9 @@ class Watch:
 
         nginx logs a request only when it ends, so requests that still wait are not in the log.
         """
-        # Allow enough extra time for two of nginx's read timeouts. Some hangs can't be reproduced
-        # with a test request. For such a hang, the first timeouts of real requests only raise a
-        # suspicion, and a second round of timeouts must confirm it.
+        # Allow enough extra time for nginx's read timeout to expire twice. The first requests that
+        # time out only suggest a hang. If a test request can't reproduce the hang, later requests
+        # from visitors must time out too in order to confirm it.
         most = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
         if extra <= most and self.requests.hangs.is_undecided(time()):
             return True

@@ -1,6 +1,6 @@
 """Reads the secrets on the control machine, and keeps them out of logs and public files.
 
-The public files are in the folder that the static_folder setting names, which nginx serves.
+A file is public if it is in the folder that nginx serves to visitors (the setting static_folder).
 """
 
 import filecmp
@@ -30,9 +30,8 @@ MIN_MASKED_LENGTH = 8
 # characters.
 NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
 PRIVATE = ("app_env_file", "nginx_site", "tls_key", "redis_tls_key", "backup_private_key")
-# The file types that may be both in the app_files setting and in static_folder. The app and the
-# browser may both need such a file, for example a logo. All other files in app_files count as
-# private.
+# Files in the setting app_files normally count as private, and must not be in static_folder. These
+# file types are exempt, because the app and the browser may need the same file, such as a logo.
 MAY_BE_PUBLIC = re.compile(
     r"(?i)\.(png|jpe?g|gif|svg|webp|ico|pdf|css|html|[ot]tf|woff2?|crt|pub)$"
 )

@@ -21,8 +21,8 @@ KNOWN_HOSTS = "ssh_known_hosts_file"
 def prepared(data: Mapping[str, Any]) -> dict[str, Any]:
     """Convert the paths and the `without` setting (hosts to skip) in `data` to strings.
 
-    pyinfra and the selection of hosts read these values before the settings are validated, so the
-    values need this early conversion. Raises RefusedError for invalid data.
+    The conversion can't wait until the settings are validated, because pyinfra and the code that
+    selects the hosts read these values earlier. Raises RefusedError for invalid data.
     """
     if error := data_error(data):
         raise RefusedError(error)
@@ -53,7 +53,8 @@ def resolve_file_paths(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
     """
     found = prepared(data)
     for name in FILES & found.keys():
-        # Keep the path of known_hosts relative, because messages quote it in suggested commands.
+        # Use a relative path for known_hosts, because the path appears in commands that the kit
+        # suggests to the operator.
         path_of = relpath if name == KNOWN_HOSTS else str
         found[name] = _each(partial(_found, folder, path_of), found[name])
     return found

@@ -73,9 +73,8 @@ final class Forwarding {
         try {
             send(mark);
         } catch (IOException cutOff) {
-            // Close only the sending side of the socket. If the visitor has disconnected during an upload, this stops
-            // the other JVM from waiting for the rest of the body. Sending can also fail because the other JVM has
-            // responded without reading the body, so the response is still read below.
+            // Close the sending side of the socket, so that the other JVM doesn't wait for the rest of an aborted
+            // upload. Keep the receiving side open, because the other JVM may have responded without reading the body.
             Tasks.attempt("end a forwarded request", () -> {
                 if (!socket.isClosed()) {
                     socket.shutdownOutput();
@@ -166,9 +165,8 @@ final class Forwarding {
 
     private void openTunnel() throws IOException {
         response.setHeader("Connection", "upgrade");
-        // Flush first, so that this method throws if the visitor has disconnected. Once the tunnel is open, the tunnel
-        // is responsible for closing the socket to the other JVM. But Tomcat never starts the tunnel of a disconnected
-        // visitor, so the socket would leak.
+        // Flush in order to detect a disconnected visitor before the tunnel takes over the socket to the other JVM.
+        // Tomcat never starts a tunnel for a disconnected visitor, so nothing would close that socket.
         flushToVisitor();
         WebSocketTunnel.open(request, socket, in);
         isTunnel = true;
@@ -197,8 +195,8 @@ final class Forwarding {
     }
 
     /**
-     * Returns whether the visitor has disconnected. Tomcat reports a closed connection as available input. nginx sends
-     * nothing between the end of a request and its response, so available input can only mean a disconnect.
+     * Returns whether the visitor has disconnected. When a connection is closed, Tomcat reports that bytes are ready to
+     * be read. These can't be real bytes, because nginx sends nothing more while it waits for the response.
      */
     private boolean hasVisitorLeft() {
         if (!hasReadWholeRequest) {
@@ -229,8 +227,8 @@ final class Forwarding {
     }
 
     /**
-     * Reads from the other JVM, and checks at each read timeout whether the visitor is still connected. Normally, a
-     * failed write to the visitor reveals a disconnect. But nothing is written while the other JVM sends no data.
+     * Reads from the other JVM, and checks at each read timeout whether the visitor is still connected. Without this
+     * check, a disconnect would go unnoticed until the other JVM sends data and the write to the visitor fails.
      */
     private final class WhileVisitorWaits extends FilterInputStream {
 

@@ -5,7 +5,7 @@ import org.apache.catalina.session.StandardSession;
 
 /**
  * Checks whether a sample of the in-memory sessions could be stored in Redis, and estimates the size of all sessions.
- * Inspection uses this class before the sessions move into Redis.
+ * The class Inspection runs this check before the sessions move into Redis.
  */
 final class RedisFit {
     private final AppCode code;
@@ -34,8 +34,8 @@ final class RedisFit {
     }
 
     /**
-     * Returns the lines for the report. "kilobytes N" is the size of the sample, extrapolated to `all` sessions. "unfit
-     * REASON" follows if a session can't move into Redis.
+     * Returns one or two lines for Inspection's report. The line "kilobytes N" estimates the total size of `all`
+     * sessions from the sample. The line "unfit REASON" is added if a session can't move into Redis.
      *
      * <p>`ofAnyMove` is a problem, found by the caller, that prevents a session from leaving this JVM at all. If
      * present, that problem is reported instead of any problem specific to Redis.

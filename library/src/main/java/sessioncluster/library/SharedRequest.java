@@ -27,9 +27,9 @@ final class SharedRequest {
     }
 
     /**
-     * Takes the session's turn, without waiting, and holds it until the request ends. The other JVM is not expected to
-     * have the turn. For an existing session, this JVM has acquired the turn before this call. For a new session ID,
-     * the other JVM doesn't know the ID yet.
+     * Takes the session's turn, and holds it until the request ends. There is no need to wait for the other JVM. If the
+     * session already existed, this JVM has acquired the turn before this call. If the ID is new, the other JVM doesn't
+     * know it yet.
      */
     synchronized void hold(String id) {
         if (!hasEnded && SessionFolder.isUsableId(id) && !turns.contains(id) && sessions.turns.tryToBegin(id)) {
