@@ -68,13 +68,13 @@ def _names(folder: Path, prefix: str = "") -> Iterator[str]:
 
 def pack(folder: StaticFolder, file: Path) -> None:
     """Write the archive that roles/agent/steps/static.py unpacks on the load balancer."""
-    own = b"".join(os.fsencode(name) + b"\0" for name in folder.names)
+    name_list = b"".join(os.fsencode(name) + b"\0" for name in folder.names)
     with tarfile.open(file, "w:gz", compresslevel=1, dereference=True) as archive:
         for name in folder.names:
             archive.add(folder.path / name, f"files/{name}")
         entry = tarfile.TarInfo("own")
-        entry.size = len(own)
-        archive.addfile(entry, BytesIO(own))
+        entry.size = len(name_list)
+        archive.addfile(entry, BytesIO(name_list))
 
 
 def bridge_between(served: str, version: str) -> str:

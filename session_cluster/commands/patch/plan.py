@@ -59,9 +59,9 @@ def restart_error(
     others = [redis_version(all_facts[each]) or () for each in cluster.redis if each != member]
     if len(others) < cluster.redis_group.majority:
         return f"Without {member.name}, Redis would reject writes: bring back the others first."
-    own = all_facts[member]
-    updated = replace(own, redis_version=updates.redis_version or own.redis_version)
-    if is_primary(own) and min(others) > (redis_version(updated) or ()):
+    current = all_facts[member]
+    updated = replace(current, redis_version=updates.redis_version or current.redis_version)
+    if is_primary(current) and min(others) > (redis_version(updated) or ()):
         return (
             f"{member.name} has an older Redis than all others, and could not follow them after a "
             "restart: replace it instead (docs/patching.md)."

@@ -197,7 +197,7 @@ class Watch:
             journey.kill()
         return None
 
-    def _may_hang(self, seconds: int, extra: float) -> bool:
+    def _may_hang(self, seconds: int, extra_seconds: float) -> bool:
         """Return whether to extend the watch because a page may be hanging.
 
         nginx logs a request only when it ends, so requests that still wait are not in the log.
@@ -205,10 +205,10 @@ class Watch:
         # Allow enough extra time for nginx's read timeout to expire twice. The first requests that
         # time out only suggest a hang. If a test request can't reproduce the hang, later requests
         # from visitors must time out too in order to confirm it.
-        most = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
-        if extra <= most and self.requests.hangs.is_undecided(time()):
+        limit = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
+        if extra_seconds <= limit and self.requests.hangs.is_undecided(time()):
             return True
-        if extra > most or not (unanswered := self.requests.hangs.missed(seconds)):
+        if extra_seconds > limit or not (unanswered := self.requests.hangs.missed(seconds)):
             return False
         if not self._is_prolonged:
             ports = {each.port for each in self.new}
