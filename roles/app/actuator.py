@@ -17,8 +17,8 @@ PORT = "management.server.port"
 MANAGEMENT_CONTEXT_PATH = "management.server.base-path"
 ADDRESS = "management.server.address"
 BASE_PATH = "management.endpoints.web.base-path"
-# The Spring properties that change the URL of the health checks. `find_actuator` doesn't read the
-# app's JAR, so a value that is set inside the JAR needs to be copied into the kit's settings.
+# The Spring properties that affect the URL of the health checks. `find_actuator` doesn't read the
+# app's JAR, so the `init` command copies these properties from the JAR into the kit's settings.
 HEALTH_URL_PROPERTIES = (CONTEXT_PATH, SERVLET_PATH, PORT, MANAGEMENT_CONTEXT_PATH, BASE_PATH)
 LOOPBACK = "127.0.0.1"
 # The accepted values of management.server.address. The health checks connect to Actuator's separate
@@ -87,9 +87,9 @@ def find_actuator(
     base_path = _path(properties, BASE_PATH, "/actuator")
     site = _path(properties, CONTEXT_PATH) + _path(properties, SERVLET_PATH)
     prefix = _path(properties, MANAGEMENT_CONTEXT_PATH) if has_own_port else site
-    # If readiness_path is one of Actuator's health endpoints, take the prefix from readiness_path
-    # instead. For example, /shop/actuator/health has the prefix /shop. The prefix computed above
-    # can be wrong, because `properties` doesn't include a context path that is set inside the JAR.
+    # The prefix computed above is wrong if the context path is only set inside the JAR. So prefer
+    # the prefix of readiness_path, if that setting names one of Actuator's health endpoints. For
+    # example, /shop/actuator/health has the prefix /shop.
     health = re.match(rf"({PATH.pattern}?){re.escape(base_path)}/health(/|\?|$)", readiness_path)
     if health and base_path:
         prefix = health[1]

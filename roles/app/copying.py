@@ -1,4 +1,4 @@
-"""Copies the target revision of a rollback to the app servers that lack it.
+"""Before a rollback, copies the target revision to the app servers that lack it.
 
 A revision is a release plus its settings. The control machine downloads the revision from a server
 that has it, and uploads it to the other servers.

@@ -1,4 +1,4 @@
-"""Finds the @Scheduled methods that have no ShedLock lock, and so run in every JVM of the app."""
+"""Finds @Scheduled methods without a ShedLock lock. Every JVM of the app executes these methods."""
 
 import re
 from collections.abc import Iterator, Sequence

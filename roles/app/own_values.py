@@ -1,7 +1,7 @@
-"""Finds the properties in the app's configuration files that the kit overrides.
+"""Finds out where the kit overrides a Spring property from the app's configuration files.
 
-The module also works out which settings would preserve the app's values. The `init` command writes
-these settings, and the warnings in a deploy's plan suggest them.
+The module also works out which kit settings would preserve the app's values. The `init` command
+writes these settings, and a deploy suggests them in warnings.
 """
 
 import json
@@ -46,14 +46,15 @@ COPIED = (
     "server.servlet.session.cookie.same-site",
     "spring.lifecycle.timeout-per-shutdown-phase",
 )
-# Properties that are never reported as overridden. The kit only adds to the app's list of excluded
-# auto-configurations, and spring.profiles.active has a separate warning.
+# Properties that are never reported as overridden. EXCLUDE is the list of excluded
+# auto-configurations, which the kit extends but doesn't replace. spring.profiles.active has a
+# separate warning.
 NOT_COMPARED = (EXCLUDE, "spring.profiles.active")
 # The properties that `init --adopt` converts into settings of the kit. That command takes over a
 # hand-made site, and reads the values from the app that already runs on the server.
 ADOPTED = (
-    # The resulting setting, app_port, deliberately differs from server.port. The hand-made app
-    # still listens on server.port when the kit starts the new JVM.
+    # The hand-made site's app still listens on server.port when the kit starts the new JVM. So
+    # `init --adopt` deliberately gives the setting app_port a different value.
     "server.port",
     *TIMEOUTS,
     *NAMESPACES,
@@ -82,7 +83,7 @@ class Override:
 
     @property
     def mark(self) -> str:
-        """A checksum of the override, which hosts store so that later deploys don't warn again."""
+        """The override's checksum. It is stored on the hosts, so that only one deploy warns."""
         return checksum(canonical(self.name), self._change)[:12]
 
     @property
@@ -113,7 +114,7 @@ class Override:
 def overrides(
     artifact: Artifact, settings: AppSettings, environment: Mapping[str, str]
 ) -> Iterator[Override]:
-    """Yield each property in the app's configuration files that the kit changes.
+    """Yield each overridden property of the app's configuration files.
 
     `environment` is the app's complete environment, including the operator's variables.
     """
@@ -193,9 +194,9 @@ def settings_for(properties: Mapping[str, str]) -> dict[str, Any]:
         # A negative size means unlimited. nginx must allow the largest request that the app
         # accepts.
         largest = MOST_UPLOAD_MB if min(sizes) < 0 else ceil(max(sizes) / BYTES["MB"])
-        # Set upload_limit_mb only if the app needs more than the default. A lower value would
-        # restrict all requests, although the app's limit applies to only one kind, such as forms.
-        # `init` preserves such a lower limit in spring_properties instead.
+        # Never lower upload_limit_mb below the default. This setting limits all requests, whereas
+        # each Spring property limits only one kind, such as forms. If the app has a low limit,
+        # `init` copies that property into spring_properties.
         if largest > DEFAULT_REQUEST_MB:
             found["upload_limit_mb"] = min(largest, MOST_UPLOAD_MB)
     for port in given("server.port"):

@@ -28,8 +28,8 @@ _inventory_files: dict[Inventory, Path] = {}
 
 
 def _module(name: str) -> Any:
-    # Import a module when it is needed, instead of at the top of this file. Importing pyinfra_cli
-    # has a side effect: gevent monkey-patches Python's standard library.
+    # Importing pyinfra_cli makes gevent monkey-patch Python's standard library. To avoid that side
+    # effect when this file is imported, modules are imported on demand.
     return importlib.import_module(name)
 
 
@@ -95,7 +95,7 @@ def keep_failed_hosts(state: State) -> None:
 
 
 def wrap_fail_hosts(state: State, fail: Callable[[Callable[[], None]], None]) -> None:
-    """Wrap `state.fail_hosts` in `fail`, which receives the original call as a function.
+    """Wrap `state.fail_hosts` in `fail`, whose argument is a function that calls the original.
 
     `fail_hosts` may raise a PyinfraError that names neither the hosts nor the cause. The wrapper
     can catch that error and raise a more helpful one.
@@ -111,7 +111,7 @@ def on_failed_hosts(state: State, stop: Callable[[State], bool]) -> None:
 
 
 def limit_hosts(state: State, hosts: list[Host]) -> None:
-    """Restrict pyinfra to these hosts, which is otherwise only possible with --limit."""
+    """Restrict pyinfra to `hosts`, as the option --limit does."""
     state.limit_hosts = hosts
 
 
@@ -129,9 +129,8 @@ def skip_steps(host: Host) -> None:
 def commands_of(operation: Any, **arguments: Any) -> Iterable[str | PyinfraCommand]:
     """Return the commands of a pyinfra operation without queueing them.
 
-    The caller can then run the commands under the deploy lock, which prevents concurrent deploys.
-    If the operation were called normally, pyinfra would run the commands without checking that
-    lock.
+    pyinfra runs queued commands without checking the kit's deploy lock, which prevents concurrent
+    deploys. This function lets the caller run the commands under that lock.
     """
     commands: Iterable[str | PyinfraCommand] = operation._inner(**arguments)
     return commands
@@ -175,7 +174,7 @@ def replace_ssh(
 ) -> None:
     """Replace pyinfra's functions for opening an SSH connection and for resolving an SSH alias.
 
-    The originals parse ssh's configuration themselves, whereas the kit leaves that to OpenSSH.
+    pyinfra's functions have their own parser for ssh_config. The kit lets OpenSSH parse the file.
     """
 
     def connect_once(connector: Any) -> None:
@@ -234,9 +233,10 @@ def ssh_agent_keys(path: str) -> Iterator[list[PKey]]:
 
 
 def replace_execution(execute: Callable[[Callable[[], Any], Host], Any]) -> None:
-    """Run each remote command through `execute`, which receives the original call and the host.
+    """Wrap each remote command in `execute`.
 
-    The wrapper can see the command's exit code, which pyinfra doesn't expose otherwise.
+    `execute` receives two arguments: a function that runs the command, and the host. The wrapper
+    gives the kit the command's exit code, which pyinfra doesn't expose.
     """
     ssh = _module("pyinfra.connectors.ssh")
     with_retry = ssh.execute_command_with_sudo_retry
@@ -275,8 +275,8 @@ def replace_readers(
 ) -> None:
     """Replace pyinfra's functions for reading inventories, group_data and --data.
 
-    The originals silently skip files in group_data that don't end in .py. They also convert any
-    --data value that looks like a number.
+    pyinfra's functions silently skip files in group_data that don't end in .py. They also turn a
+    numeric --data value into a number, even if the setting needs a string.
 
     `override_data` receives two arguments: the unparsed items of --data, and the parsed options for
     the SSH login, such as --ssh-user.
@@ -321,11 +321,11 @@ def are_readers_replaced() -> bool:
 
 
 def cache_calculations() -> None:
-    """Speed up pyinfra by avoiding repeated work, which takes most of the time with many hosts.
+    """Skip the redundant work that takes most of pyinfra's time when there are many hosts.
 
-    pyinfra inspects the call stack of each operation to order the operations. Python's `inspect`
-    module also reads the source code of every frame, which pyinfra doesn't need. `_stack` and
-    `_caller` are replacements that read no source code.
+    pyinfra orders the operations by their call stacks, which it gets from Python's `inspect`
+    module. That module needlessly reads the source code of every frame. `_stack` and `_caller` are
+    replacements that read no source code.
 
     This function also caches the types of pyinfra's global arguments, and the search for connectors
     in the installed packages.

@@ -1,8 +1,8 @@
-"""Determines the cookies by which nginx tells sessions in memory from sessions in Redis.
+"""Determines the cookies that show nginx whether a session is in memory or in Redis.
 
-The session cookie's name can be set in the operator's properties, in the JAR or in the app's code,
-and can differ between the session profiles. So the name that a running JVM has reported takes
-precedence over the properties.
+The session cookie's name can be set in the operator's properties, in the JAR or in the app's code.
+It can also differ between the session profiles, `sticky` (memory) and `clustered` (Redis). So the
+kit prefers the name that a running JVM has reported.
 """
 
 import re
@@ -16,8 +16,8 @@ from roles.profile import Profile
 SERVLET_COOKIE = "JSESSIONID"
 # The default name of Spring Session's session cookie.
 SPRING_COOKIE = "SESSION"
-# Matches Spring Session's default cookie value, a Base64-encoded UUID. A UUID has its hyphens at
-# fixed positions, so the encoded value always has the letters t, L and t at the same positions.
+# Matches Spring Session's default cookie value, a Base64-encoded UUID. The letters t and L in the
+# pattern come from the UUID's hyphens, which are at fixed positions.
 ENCODED_UUID = r"\w{11}t\w{12}L\w{6}t\w{16}"
 PLAIN_UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 COOKIE_START = "(^|[; ])"
@@ -86,9 +86,8 @@ class SessionCookies:
         pair = (self.in_memory, self.in_redis)
         if self.in_memory == self.in_redis or not all(map(fits_nginx_variable, pair)):
             return False
-        # Allow the deletion only if JVMs have reported both names, or if both names are the
-        # defaults. Otherwise a name may be wrong, and nginx might delete a cookie that belongs to
-        # another site on this domain.
+        # With a wrong name, nginx might delete a cookie of another site on this domain. So trust
+        # the names only if JVMs have reported both, or if both are the defaults.
         are_reported = all(map(self._reported, (Profile.STICKY, Profile.CLUSTERED)))
         return are_reported or pair == (SERVLET_COOKIE, SPRING_COOKIE)
 

@@ -49,8 +49,8 @@ class LbFacts(SystemFacts, CertificateFacts):
     worker_rlimit_nofile: int | None = number()
     nginx_sites: tuple[NginxSite, ...] = _in_nginx(NginxSite)
     nginx_upstreams: tuple[NginxUpstream, ...] = _in_nginx(NginxUpstream)
-    # The text of nginx's configuration files, by path. This also covers the files that the user's
-    # own server blocks (the setting nginx_site) name in `include` directives.
+    # The text of nginx's configuration files, by path. If the operator's server blocks (the setting
+    # nginx_site) have `include` directives, the included files are listed too.
     nginx_files: dict[str, str] = facts(
         lambda found: files_in(
             _from_base64(found.get("nginx_includes", ()))
@@ -95,7 +95,7 @@ class LbFacts(SystemFacts, CertificateFacts):
     redirects_to_tls: bool = flag()
     # Whether the site's nginx file has no connection limits, as in the kit's first version.
     lacks_limits: bool = flag()
-    # Whether the site's nginx file buffers responses and comes from kit version 0.4.0 or earlier.
+    # Whether the site's nginx file still buffers responses, as in kit version 0.4.0 and earlier.
     buffers_responses: bool = flag()
     # Whether the site trusts every X-Forwarded-For header, as in the kit's first version.
     trusts_any_proxy: bool = flag()

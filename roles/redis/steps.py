@@ -43,9 +43,9 @@ def _check(redis: RedisRun, member: Member, earlier_visits: int = 0) -> ScriptRe
     The first call starts the checks of all hosts in parallel. Each result is cached for the current
     pyinfra stage (planning or execution).
 
-    `earlier_visits` is the number of turns that the host has already had in this deploy. The
-    primary may get a second turn after new replicas have joined. The number is part of the cache
-    key, so the second turn gets a fresh check.
+    A deploy configures the hosts in turn, and may return to the primary after new replicas have
+    joined. `earlier_visits` is how many turns this host has already had. The number is part of the
+    cache key, so that the primary is checked again on its second turn.
     """
     _start_checks(redis)
     result: ScriptResult = _start_check(redis, member, redis.run.stage, earlier_visits).get()

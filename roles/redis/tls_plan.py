@@ -170,8 +170,9 @@ def is_tls_current(
     `protocols` are the desired protocols, and `files` is the desired checksum of the TLS files.
     `supplied` is the operator's certificate, which the host must have.
 
-    If `supplied` is empty, the host generates its own certificate, and a systemd timer renews it.
-    In case the timer has failed, a generated certificate that expires soon counts as outdated.
+    If `supplied` is empty, the host generates a certificate, which a systemd timer normally renews.
+    If that certificate expires soon, the result is False, so that the deploy renews it even if the
+    timer has failed.
     """
     certificate = found_redis_certificate(found)
     if found is None or certificate is None:

@@ -20,13 +20,13 @@ from session_cluster.rollout.proof.differences import (
 )
 from session_cluster.shared.cluster.settings import Settings
 
-# The requests are sent in several rounds. The first number is the timeout of one request, and the
-# second is the time limit of a whole round, both in seconds. The new site gets more time, because
-# its JVM hasn't warmed up yet.
+# The same requests go to the old (hand-made) site and to the new site, in several rounds each.
+# ProbeTimeouts takes the seconds allowed for one request and for a whole round. The new site gets
+# more time, because its JVM hasn't warmed up yet.
 OLD_SITE_TIMEOUTS, NEW_SITE_TIMEOUTS = ProbeTimeouts(4, 30), ProbeTimeouts(15, 60)
-# The pause before each round, in seconds. The pauses let transient errors clear. They also ensure
-# that a timestamp in a redirect's URL differs between rounds. The comparison then ignores the
-# timestamp, instead of reporting it as a difference between the two sites.
+# The pause before each round, in seconds. The pauses let transient errors clear. They also make
+# timestamps, for example in a redirect's URL, differ between rounds. The comparison ignores parts
+# that vary between rounds, so a timestamp isn't reported as a difference between the sites.
 PAUSES_OF_OLD, PAUSES_OF_NEW = (0, 1), (0, 1, 2)
 # The statuses of temporary failures. A request that gets such a status from the old site is not
 # compared, because the normal response to that request is unknown.

@@ -48,7 +48,7 @@ def ends_draining(run: Run) -> bool:
 
 
 def keeps_visitors(run: Run) -> bool:
-    """Return whether the hand-made site's app must keep serving the sessions in its memory."""
+    """Return whether the hand-made site's app must keep serving its in-memory sessions."""
     if not run.settings.adopt_apps or ends_draining(run) or not running_apps(run):
         return False
     if is_pending(run):

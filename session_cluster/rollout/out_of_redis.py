@@ -1,4 +1,4 @@
-"""Moves sessions from Redis into memory, when the session profile changes to `sticky`.
+"""Moves sessions out of Redis when a site switches to the `sticky` profile (sessions in memory).
 
 The control machine lists the session IDs in Redis, and divides them among the app servers. Each
 server then moves its share of the sessions into the memory of a slot (one of its two JVMs).
@@ -35,7 +35,7 @@ COMPLETE = "complete"
 
 @dataclass(frozen=True)
 class OutOfRedis:
-    """Runs a rollout's steps that take sessions out of Redis."""
+    """Executes the rollout steps that move sessions out of Redis."""
 
     slots: SlotController
     list_sessions: Callable[[], SessionList]
@@ -52,8 +52,8 @@ class OutOfRedis:
     def restart(self, step: Step, slot: Slot, may_decline: bool) -> Problem | None:
         """Restart a slot's JVM with the `sticky` profile, and load its sessions from Redis.
 
-        If sessions would be lost and `may_decline` is true, a problem is returned. If `may_decline`
-        is false, the restart goes ahead despite the loss.
+        `may_decline` decides what happens if sessions would be lost. If true, the method returns a
+        Problem. If false, the restart goes ahead despite the loss.
         """
         listed = self.list_sessions()
         if listed.failure and may_decline:
@@ -63,9 +63,8 @@ class OutOfRedis:
         ids = id_lines(listed, slot, step.owners)
         problem = self.slots.act(Actions.start, slot, may_decline, ids)
         if problem and problem.retry_with == "blue-green":
-            # The release can't load the sessions, and the problem suggests retrying with a second
-            # JVM (blue-green). Return a problem without that suggestion. If blue-green were
-            # possible, the rollout's plan would not have used a restart.
+            # The release can't load the sessions. Drop the suggestion to retry with a second JVM
+            # (blue-green), because the rollout only uses a restart when blue-green is impossible.
             return _declined_restart(slot, "the release can't load them")
         return (
             _declined_restart(slot, problem.reason) if problem and problem.is_refusal else problem
@@ -85,8 +84,9 @@ class OutOfRedis:
             due = [slot for slot in moving if number == 0 or id_lines(listed, slot, step.owners)]
             problems += problems_of(partial(self._move_listed, listed, step), due)
             moving = [slot for slot in moving if all(slot.server != e.host for e in problems)]
-            # Stop once a round finds no new IDs, even if Redis still lists old IDs. Spring
-            # Session's indexed repository keeps the key of a deleted session for a while.
+            # Stop once a round finds no new IDs, instead of waiting for an empty list. A moved
+            # session may still be listed, because Spring Session's indexed repository keeps the key
+            # of a deleted session for a while.
             if not moving or (number > 0 and listed.ids <= known):
                 return problems
             known |= listed.ids
@@ -106,9 +106,8 @@ def id_lines(listed: SessionList, slot: Slot, owners: Sequence[Slot]) -> str:
 
 
 def _declined_restart(slot: Slot, reason: str) -> Problem:
-    # Prevent the automatic rollback if Redis itself has failed. `stays` is the reason not to roll
-    # back. The Java library and `list_sessions` both report a Redis failure with a message that
-    # begins with "Redis ".
+    # If Redis has failed, prevent the automatic rollback by giving a reason in `stays`. Messages
+    # about a Redis failure begin with "Redis ", both in the Java library and in `list_sessions`.
     stays = ROLLBACK_NEEDS_REDIS if reason.startswith("Redis ") else None
     return Problem(slot.server, unfit_for_memory(slot, reason), stays=stays)
 
@@ -136,9 +135,8 @@ def list_sessions(run: Run) -> SessionList:
 def _calls(run: Run) -> Iterator[tuple[Member, str, dict[str, str]]]:
     """Yield the host, script and variables of each call that may be able to list the sessions.
 
-    The calls go to the Redis that the app servers currently use, according to the hosts' facts. The
-    settings being deployed can't be used for this, because they may name a different Redis, or
-    none.
+    The hosts' facts determine which Redis is queried, because they show what the app servers
+    currently use. The settings being deployed may name a different Redis, or none.
     """
     for server in run.cluster.app:
         slot = slot_with_redis_sessions(run.facts(server))

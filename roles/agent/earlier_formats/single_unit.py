@@ -1,4 +1,4 @@
-"""Reads the JVMs of an app server that a previous kit version left in state format 1 or 2.
+"""Finds an app server's JVMs if its state files have format 1 or 2, from previous kit versions.
 
 These formats have a single systemd unit, with a main JVM and possibly an older, draining JVM. This
 module presents each JVM as a slot (the blue or green JVM instance of the current format), so that

@@ -115,10 +115,10 @@ def _running(
 ) -> Facts:
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
-    # The systemd unit is part of the fact `fingerprint`, a checksum that shows whether the JVM
-    # needs a restart. Previous kit versions (state format 2) wrote a different unit, which is
-    # recognisable by its ExecReload line. Use only the ExecStart line of such a unit, so that its
-    # other lines don't cause a needless restart.
+    # A deploy compares the fact `fingerprint`, a checksum, to decide whether to restart the JVM.
+    # The checksum normally covers the whole systemd unit. A unit with ExecReload comes from a
+    # previous kit version (state format 2), and would never match. To avoid a needless restart, use
+    # only that unit's ExecStart line. The deploy accepts this form of the checksum too.
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)
@@ -189,9 +189,9 @@ def _active(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int
     yield "running_user", user
     opened = machine.processes.open_files(process)
     if user in ("", layout.app_name):
-        # `log_file` names an open file that a second JVM would write to as well. A deploy uses this
-        # fact to avoid running two JVMs side by side. Despite its name, the fact also covers open
-        # files in the app's state folder, which would cause the same conflict.
+        # Find open files that a second JVM would write to as well, whether logs or the app's data.
+        # The fact `log_file` reports the first one, so that a deploy can avoid running two JVMs
+        # side by side.
         app_folders = (f"{layout.app_logs}/", f"{layout.app_state}/")
         logs = [path for path in opened if path.startswith(app_folders)]
     else:

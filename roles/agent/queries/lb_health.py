@@ -21,9 +21,11 @@ HEALTH_TIMEOUTS = ProbeTimeouts(request_seconds=4, round_seconds=4)
 
 
 class LbHealthInputs(NamedTuple):
-    """The site's paths on a load balancer, and the pages that were removed on purpose.
+    """Where the site's files are on a load balancer, and which pages may return 4xx.
 
-    `removed_pages` has the path patterns from the setting of that name, one per line.
+    `site_file` is the site's nginx file, and `site_link` is the symlink that enables it. `state` is
+    the kit's state folder. `removed_pages` has one URL path pattern per line, for the pages that
+    the operator has removed on purpose.
     """
 
     site_file: str
@@ -56,13 +58,16 @@ def main(machine: Machine, site: LbHealthInputs, page: HealthPage) -> None:
 
 
 def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> str:
-    """Return the health page's HTTP status if it fails twice (000: no response); otherwise ""."""
+    """Request the health page, with one retry, and return "" on success.
+
+    If both attempts fail, return the last HTTP status, or "000" if there was no response.
+    """
     entrance = Entrance(
         page.site_host, "127.0.0.1", page.visitor_port, page.has_tls, page.has_proxy_protocol
     )
-    # Mark the request as a health check, so that the analysis of the access log skips it. The mark
-    # is a fixed request ID, because nginx may still use the log format of a previous kit version.
-    # That format has no other field that could carry the mark.
+    # Send a fixed request ID, so that the kit can skip health checks when it analyses the access
+    # log. A dedicated log field wouldn't work, because nginx may still use the log format of a
+    # previous kit version.
     mark = ("--header", f"X-Request-ID: {HEALTH_CHECK.decode()}")
     for _ in range(2):
         response = send(
@@ -73,8 +78,8 @@ def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> 
         )
         if response.is_from_app or (in_maintenance and response.status == 503):
             return ""
-    # Report no failure if curl, which sends the requests, is missing. A host that a previous kit
-    # version has set up may lack curl although the site works.
+    # The requests also fail if curl is missing, as it may be on a host set up by a previous kit
+    # version. Don't report the site as down in that case.
     if not machine.commands.succeeds("curl", "--version"):
         return ""
     return str(response.status) if response.status > TIMED_OUT else "000"

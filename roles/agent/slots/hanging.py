@@ -1,4 +1,4 @@
-"""Detects and restarts a hung JVM, as part of the supervisor service.
+"""A watchdog that restarts a hung JVM. It runs in the supervisor, a service on each app server.
 
 A timeout alone doesn't justify a restart, because the JVM may be busy or waiting for the database.
 So the watchdog also examines the process and its threads.
@@ -28,10 +28,9 @@ LEAST_PROBES, PROBES_IF_BUSY = 3, 24
 # request's thread is waiting with a timeout, because that wait will end by itself.
 STUCK_SECONDS, LONG_STUCK_SECONDS = 8, 60
 DUMP_SECONDS = 2
-# The watchdog pauses for this many seconds before and after the end of a JVM's drain time (the
-# `linger` setting). When the drain time ends, the supervisor must restart the draining JVM with the
-# active release within a few seconds. A probe blocks the supervisor, which could then miss that
-# deadline.
+# The watchdog pauses for this many seconds before and after a JVM's drain deadline (the `linger`
+# setting). At that deadline, the supervisor has only a few seconds to restart the draining JVM with
+# the active release. A probe would block the supervisor, and could make the restart too late.
 BEFORE_LINGER_SECONDS = 10
 FROZEN = "frozen"
 
@@ -51,7 +50,7 @@ class FailedProbe(NamedTuple):
 
 
 def cause_of(silences: list[FailedProbe], has_sessions: bool) -> str:
-    """Return one word for the cause of a hang; "" unless the JVM has certainly hung."""
+    """Return the cause of a hang in one word, or "" if it isn't certain that the JVM has hung."""
     if len(silences) < LEAST_PROBES:
         return ""
     recent, threads = silences[-LEAST_PROBES:], silences[-1].threads
@@ -138,9 +137,8 @@ class Watchdog:
         with try_step_lock(machine, self._layout.state) as is_free:
             if machine.systemd.main_process(slot.unit) != process:
                 return
-            # A restart that saves the sessions is allowed only while no deploy is in progress. A
-            # deploy doesn't expect the supervisor to restart a JVM, but it can handle a crash. So
-            # during a deploy, the JVM is killed instead.
+            # During a deploy, kill the JVM instead of restarting it with its sessions. A deploy can
+            # handle a crash, but doesn't expect the supervisor to restart a JVM.
             no_deploy_is_running = is_free and not has_live_run(machine, self._layout.lock_file)
             if has_sessions and can_save and no_deploy_is_running:
                 self._supervisor.restart(slot, "it has hung")

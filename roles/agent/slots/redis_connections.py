@@ -1,7 +1,7 @@
 """Closes the connections to an unreachable Redis host, so that the app reconnects.
 
-Otherwise Linux would retransmit for 15 minutes before it closed such a connection. Spring Boot has
-no property for that timeout. Lowering net.ipv4.tcp_retries2 would affect all of the host's
+By default, Linux retransmits for 15 minutes before it closes a dead connection. Spring Boot has no
+property for that timeout. Lowering net.ipv4.tcp_retries2 would affect all of the app server's
 connections, including those of visitors, SSH and the database.
 """
 
@@ -61,9 +61,9 @@ class RedisConnections:
     def _filters(self) -> Iterator[str]:
         """Yield an `ss` filter for each remote Redis and Sentinel that either JVM uses."""
         files = self._machine.files
-        # Find Redis's port if the app uses Sentinel, because the app's environment then lists only
-        # the Sentinels' ports. Redis's port is in the unit file of the "follower", the kit's
-        # service that makes the app reconnect after a failover.
+        # With Sentinel, the app's environment lists only the Sentinels' ports. So read Redis's port
+        # from the unit file of the follower, the kit's service that makes the app reconnect after a
+        # failover.
         other_ports = re.findall(r"REDIS_PORT=(\d+)", files.text(self._follower_unit_file))
         for slot in read_slots(files, self._layout):
             environment = files.text(slot.environment)

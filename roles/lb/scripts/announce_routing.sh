@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Tells this load balancer about the next routes (the rules that map session cookies to JVMs) before any load balancer
-# reloads nginx. Load balancers don't reload at the same moment. Another load balancer may reload first, and send
-# visitors to a new JVM. This host's nginx would then not know where the sessions of those visitors are.
+# Gives this load balancer the next routes (the rules that map session cookies to JVMs) before any load balancer reloads
+# nginx. Another load balancer may reload first, and send visitors to a new JVM. If these visitors then reach this host,
+# nginx needs the next routes to find their sessions.
 #
 # The script stores a copy of the next upstream file, whose content is in the variable `upstream`. It also creates a
 # marker file, which tells nginx that the loaded routes are outdated (see parts/routings.sh). nginx then queries the

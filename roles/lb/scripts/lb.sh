@@ -11,8 +11,7 @@
 interval=0.05
 # The time at which this script reloaded or restarted nginx; empty until then.
 told=
-# "yes" once this script has made systemd load the new unit files. After a failure, go_back must then make systemd load
-# the restored unit files.
+# "yes" once systemd has loaded the new unit files. The rollback function, go_back, then needs a daemon-reload.
 units_read=
 
 # Lists only the children of the service's master process, because the host may run a second nginx.
@@ -39,8 +38,8 @@ give_up() { # give_up ERROR DETAILS
     exit 1
 }
 
-# Backs up an nginx file of the old site, so that an adoption can be undone. In an adoption, the kit takes over a
-# hand-made site (the old site), and removes or rewrites that site's files.
+# Backs up an nginx file of the old site, the hand-made site that the kit adopts (takes over). The adoption removes or
+# rewrites the file, so undoing the adoption requires the backup.
 set_aside() { # set_aside PATH
     keep "$1"
     mkdir -p "$adopted/nginx${1%/*}"
@@ -56,8 +55,8 @@ disable_old_site() {
     done
     while read -r path text; do
         ! grep -qF "$rewritten_mark" "$path" || continue
-        # If the path is a symlink to a file in nginx's folder, edit that file. Replacing the link in sites-enabled with
-        # a copy would make nginx ignore the operator's later edits in sites-available.
+        # If a symlink points into nginx's folder, edit the link's target. Writing to the link's path would replace the
+        # link in sites-enabled with a regular file. nginx would then ignore later edits in sites-available.
         target=$(readlink -f "$path")
         case "$target" in "${nginx_conf%/*}"/*) path=$target ;; esac
         set_aside "$path"
@@ -163,8 +162,8 @@ if [ "$hold_before" != "$(cat "$hold_unit_file" "$hold_script")" ] || ! systemct
     # `systemctl enable` also reloads the unit files.
     units_read=yes
     systemctl enable --quiet "$hold_unit"
-    # The hold service delays requests while a JVM restarts. Prefer reloading the service, because restarting it would
-    # drop these requests.
+    # The hold service delays requests while a JVM restarts. Reload the service if possible, because a restart would
+    # drop the waiting requests.
     systemctl reload-or-restart "$hold_unit"
 fi
 replace_routing "$routing_before" "$(routing_id "$upstream_file")"

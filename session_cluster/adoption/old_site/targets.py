@@ -34,10 +34,9 @@ def target_of(proxy_pass: Directive) -> ProxyTarget | None:
     for _ in range(MAX_EXPANSIONS):
         if (found := URL.fullmatch(url)) and not found[2].endswith((":", ".", "-", "_")):
             target = ProxyTarget(*found.groups())
-            # Reject a URL such as http://$backend/shop/, which has a variable host and a fixed
-            # path. Because of the variable, nginx replaces the whole request path with /shop/. With
-            # the variable expanded, nginx would replace only the location's prefix, so the app
-            # would get different paths.
+            # Reject a variable host with a fixed path, because expanding the variable would change
+            # what the app receives. For http://$backend/shop/, nginx replaces the whole request
+            # path with /shop/. For http://app/shop/, nginx replaces only the location's prefix.
             has_fixed_path = url != proxy_pass.value and target.rest and "$" not in target.rest
             return None if has_fixed_path else target
         url = VARIABLE.sub(lambda name: _constant(proxy_pass, name), url, count=1)

@@ -70,10 +70,10 @@ def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
 
 
 def checked_site(jar: str | None, inventory: str, data: Sequence[str], allows: bool) -> Cluster:
-    """Return the site with the settings that `check` starts the app with.
+    """Return the site, with its settings adjusted for the `check` command.
 
-    Raises RefusedError if the app could use the deployed site's database. To identify that
-    database, the site is also read without the --data options that can override a database URL.
+    Raises RefusedError if the app could use the deployed site's database. A --data option may
+    override that database's URL, so the site is read a second time without these overrides.
     `allows` is true if the user passed --allow-database.
     """
     checked, site_data = _read_site(jar, inventory, data), _without_app_overrides(data)

@@ -1,4 +1,4 @@
-"""Builds the commands that error messages suggest, with all options needed to run as printed."""
+"""Builds the commands suggested in error messages, including all required options."""
 
 from roles.profile import Profile
 
@@ -10,9 +10,9 @@ def deploy_command(profile: Profile) -> str:
 def stop_draining_command(active: Profile) -> str:
     """Return the command that stops the draining JVMs, even if that ends their sessions.
 
-    `active` is the session profile that the site runs with (sessions in memory or in Redis).
-    `drain` requires the setting session_profile to match `active`. The user may have just edited
-    that setting for a deploy that was then refused. So the command overrides the setting.
+    `active` is the site's current session profile (sessions in memory or in Redis). The `drain`
+    command requires the setting session_profile to match `active`, but the user may already have
+    changed the setting for the next deploy. So the returned command overrides the setting.
     """
     return (
         f"`session-cluster drain INVENTORY --data session_profile={active} "

@@ -28,8 +28,8 @@ IN_UNIT = {
     "the writable folders": r"^RequiresMountsFor=(.*)",
 }
 LONGEST_VALUE = 40
-# The variables that depend on the session profile. They aren't listed when the profile changes,
-# because the plan reports that change separately.
+# The variables that depend on the session profile (sessions in memory or in Redis). The plan
+# reports a change of profile separately, and then omits these variables.
 PROFILE_DEPENDENT_VARIABLES = re.compile(f"{ANY_REDIS}|{EXCLUDE}")
 # The variables that depend on the cluster's hosts, such as Redis's address. A rollback doesn't
 # restore their old values, but uses the values for the current hosts. So the plan of a rollback
@@ -158,8 +158,8 @@ class AppChange:
             for name, value in setup.variables.items()
             if canonical(name) not in self.plain_names
             and not PROFILE_DEPENDENT_VARIABLES.match(name)
-            # Also skip the JVM's options and the kit's aliases for Spring Boot 2. An alias is a
-            # variable with a Spring Boot 2 name and a value of the form ${SERVER_...}.
+            # Also skip the JVM's options and the kit's aliases. An alias makes another variable
+            # available under its Spring Boot 2 name, through a value of the form ${SERVER_...}.
             if name != "JAVA_OPTS" and not value.startswith("${SERVER_")
         }
 
@@ -184,8 +184,8 @@ class AppChange:
         """Yield the names of the variables, properties and files that would lose their secret."""
         before, after = self.before, self.after
         declared = {*settings.app_secrets, *settings.env_file_variables}
-        # Compare properties and variables together, because a secret may move from one kind to the
-        # other. A variable overrides the property of the same name.
+        # Merge properties and variables, because the operator may move a secret from a property to
+        # a variable, or back. A variable overrides the property of the same name.
         live = {
             canonical(name): value
             for name, value in {**before.properties, **before.variables}.items()

@@ -106,10 +106,10 @@ def _must_record(run: Run, facts: HostFacts, inventory: Path) -> bool:
     is_renamed = recorded.parent == inventory.parent and not recorded.exists()
     if is_renamed or not facts.site_inventory or run.settings.replace_site:
         return True
-    # Another inventory deployed the site last. Update the record when pyinfra executes the steps,
-    # but leave the update out of the plan. Two inventories may take turns, for example one in a
-    # pipeline and one on a laptop. Their plans would otherwise show a pending change even when the
-    # site is up to date.
+    # The site was last deployed from another inventory. Update the record during execution, but
+    # omit the update from the plan. A team may alternate between two inventories, for example in a
+    # pipeline and on a laptop. If the update were listed, their plans would show a change even when
+    # the site is up to date.
     return run.stage == StateStage.Execute
 
 

@@ -1,4 +1,4 @@
-"""Prints a command's plan, phases and result instead of pyinfra's output."""
+"""Prints a command's plan (the intended changes), phases and result instead of pyinfra's output."""
 
 import atexit
 import logging
@@ -23,9 +23,8 @@ PACKAGES = Path(pyinfra.__path__[0]).parent
 # Informational messages are hidden if the code that logs them is in one of these folders. The
 # folder pyinfra/operations isn't listed, because its messages contain the output of --diff.
 PYINFRA_INTERNAL_FOLDERS = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
-# Either of these messages signals that the kit's plan is complete and can be printed. pyinfra logs
-# the message after it has collected the operations of all hosts, and before it asks for
-# confirmation.
+# pyinfra logs one of these messages after collecting all hosts' operations, and before asking for
+# confirmation. At that point, the kit's plan is complete and can be printed.
 PREPARED = ("--> Detected changes:", "--> Skipping change detection")
 # These patterns match generic error messages, which are hidden because they name no cause.
 # STEP_ERROR matches the line after each failed step, and LAST_ERROR the last line of the output.
@@ -70,9 +69,8 @@ class QuietRun(logging.Filter):
             self.measured = message
         elif hasattr(record, PLAN):
             if self.plan is None:
-                # Print this line at once, because the buffered plan has already been printed. The
-                # line belongs to a second plan, which the kit makes if the hosts' state has changed
-                # since the first plan.
+                # The plan has already been printed, but the hosts' state has changed since then, so
+                # the kit is making a second plan. Print the new lines without buffering.
                 return True
             self.plan.append(message.removeprefix("    "))
         elif message in PREPARED:

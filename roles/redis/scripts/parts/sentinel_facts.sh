@@ -11,9 +11,8 @@ print_sentinel() {
     echo "sentinel_primary ${primary:--}"
 }
 
-# Succeeds if the follower is enabled and running. While the app is stopped, the follower only has to be enabled. If
-# this check fails, for example after a manual stop, the facts omit the follower. The next deploy then treats the
-# follower as missing, and starts it again.
+# Succeeds if the follower is enabled and running. While the app is stopped, the follower only has to be enabled. A
+# follower that fails this check is left out of the facts, so that the next deploy starts it again.
 follower_runs() {
     follower=${follower_unit_file##*/}
     [ -e "$follower_unit_file" ] && systemctl is-enabled --quiet "$follower" || return 1

@@ -45,9 +45,9 @@ print_keepalived() {
         number=$(sed -n 's/^ *virtual_router_id //p' "$file")
         echo "virtual_address $address $number$(apps_with "$address")"
     done
-    # Report keepalived as running only if its last change is confirmed. The path virtual_ip_trial marks a change that
-    # no deploy has confirmed, and that the host will therefore revert (see virtual_ip.sh). Omitting the fact makes the
-    # next deploy apply the change again.
+    # The path in virtual_ip_trial exists while a change to keepalived awaits confirmation by a deploy. The host reverts
+    # an unconfirmed change (see virtual_ip.sh). So while the path exists, don't report keepalived as running. The next
+    # deploy then applies the change again.
     if [ ! -e "$virtual_ip_trial" ] && systemctl is-enabled --quiet keepalived 2>/dev/null &&
         systemctl is-active --quiet keepalived; then
         echo "keepalived runs"

@@ -18,7 +18,7 @@ import org.springframework.cache.CacheManager;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotationUtils;
 
-/** Finds state outside the session in the app's beans and static fields. */
+/** Searches the app's beans and static fields for state that is kept outside the session. */
 record Beans(ConfigurableApplicationContext context) {
 
     private Set<Object> singletons() {

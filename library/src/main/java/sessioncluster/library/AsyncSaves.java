@@ -9,8 +9,8 @@ import org.apache.catalina.core.AsyncContextImpl;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Saves the session of a request that ends with AsyncContext.complete(). Such a request doesn't pass Spring Session's
- * filter again, so its last changes would be lost.
+ * Saves the session of a request that ends with AsyncContext.complete(). Spring Session's filter doesn't run again for
+ * that request, so the last changes to the session would be lost.
  */
 final class AsyncSaves implements InvocationHandler {
     // The name of Spring Session's repository interface. Spring Session's filter stores the repository in a request
