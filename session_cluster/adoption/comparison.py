@@ -45,7 +45,7 @@ class SiteComparison:
     sleep: Callable[[float], object]
     # The old site's responses, for the requests that can be compared.
     _before: dict[ProbeRequest, Parts] = field(default_factory=dict)
-    _asked_old: int = 0
+    _sent_to_old_site: int = 0
     _compared: int = 0
 
     def ask_old_site(self) -> None:
@@ -60,7 +60,7 @@ class SiteComparison:
             for request, response in found.items():
                 seen[request].append(response)
             requests = list(found)
-        self._asked_old = len(requests)
+        self._sent_to_old_site = len(requests)
         if all(each.status == NO_RESPONSE for request in requests for each in seen[request]):
             return
         for request in requests:
@@ -130,12 +130,12 @@ class SiteComparison:
 
     def _omissions(self) -> Mapping[str, int]:
         questions, before = self.questions, len(self._before)
-        unsent = len(questions.requests) - self._asked_old
+        unsent = len(questions.requests) - self._sent_to_old_site
         return {
             f"beyond the limit of {MOST_REQUESTS}": questions.beyond_limit,
             f"beyond the limit of {OLD_SITE_TIMEOUTS.round_seconds} s "
             "or for another host's address": unsent,
-            "because the old site had no steady response": self._asked_old - before,
+            "because the old site had no steady response": self._sent_to_old_site - before,
             f"because of a rate limit, maintenance mode or the limit of "
             f"{NEW_SITE_TIMEOUTS.round_seconds} s": before - self._compared,
         }

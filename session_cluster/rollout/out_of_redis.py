@@ -101,8 +101,8 @@ def id_lines(listed: SessionList, slot: Slot, owners: Sequence[Slot]) -> str:
 
     Each line has one ID, followed by " test" if the session belongs to a test visitor.
     """
-    own = (each for each in sorted(listed.ids) if owner_of(each, owners) == slot.server)
-    return "".join(f"{each} test\n" if each in listed.test_ids else f"{each}\n" for each in own)
+    share = (each for each in sorted(listed.ids) if owner_of(each, owners) == slot.server)
+    return "".join(f"{each} test\n" if each in listed.test_ids else f"{each}\n" for each in share)
 
 
 def _declined_restart(slot: Slot, reason: str) -> Problem:

@@ -113,11 +113,11 @@ class Watchdog:
         last = FailedProbe(
             process, processes.is_stopped(process), processes.ticks(process), threads
         )
-        self._failed_probes[slot.name] = silences = [*earlier[-PROBES_IF_BUSY:], last]
+        self._failed_probes[slot.name] = probes = [*earlier[-PROBES_IF_BUSY:], last]
         has_sessions = slot.record.profile.saves_sessions and not handover.is_shared(
             machine.files, slot
         )
-        if cause := process and cause_of(silences, has_sessions):
+        if cause := process and cause_of(probes, has_sessions):
             self._dump_threads(slot, process, cause)
             self._restart(slot, process, has_sessions, can_save=cause != FROZEN)
         return bool(cause)

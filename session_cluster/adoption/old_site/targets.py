@@ -57,8 +57,8 @@ def _constant(proxy_pass: Directive, variable: re.Match[str]) -> str:
         return variable[0]
     applying = (block for block in proxy_pass.outward() if block.name in ("location", "server"))
     for block in applying:
-        if own := [each for each in definitions if each.parent is block]:
-            return own[-1].values[-1]
+        if assignments := [each for each in definitions if each.parent is block]:
+            return assignments[-1].values[-1]
     return variable[0]
 
 

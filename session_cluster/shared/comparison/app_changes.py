@@ -73,8 +73,8 @@ def read_setup(
     # A manual edit on the server may have made the YAML invalid. Treat the file as empty then, so
     # the plan lists all of its desired properties as added.
     with suppress(yaml.YAMLError):
-        if isinstance(own := yaml.safe_load(properties), dict):
-            values |= dict(flattened(own))
+        if isinstance(parsed := yaml.safe_load(properties), dict):
+            values |= dict(flattened(parsed))
     service = {
         name: " ".join(re.findall(pattern, unit, re.MULTILINE)) for name, pattern in IN_UNIT.items()
     }
@@ -207,8 +207,10 @@ class AppChange:
             if before.files.get(name, b"").strip() and not content.strip():
                 yield name
         if settings.app_env_file and not settings.env_file_variables:
-            own = self._operators_variables(before)
-            yield from (name for name in own if own[name] and canonical(name) not in desired)
+            previous = self._operators_variables(before)
+            yield from (
+                name for name in previous if previous[name] and canonical(name) not in desired
+            )
 
 
 def _loses_url_password(old: str, new: str) -> bool:

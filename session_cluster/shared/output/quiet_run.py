@@ -149,9 +149,9 @@ def _changes(state: State) -> list[str]:
 
 
 def replace_output(state: State, command: str) -> None:
-    run = QuietRun(state, command)
-    logger.addFilter(run)
-    replace_stages(state, lambda set_stage: partial(run.begin, set_stage))
-    atexit.register(run.flush)
+    log_filter = QuietRun(state, command)
+    logger.addFilter(log_filter)
+    replace_stages(state, lambda set_stage: partial(log_filter.begin, set_stage))
+    atexit.register(log_filter.flush)
     # pyinfra's spinner would overwrite the kit's spinner.
     os.environ["PYINFRA_PROGRESS"] = "off"
