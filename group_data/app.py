@@ -17,23 +17,23 @@ java_package = "default-jre-headless"
 # installed. "" uses java_package.
 java_command = ""
 
-# The maximum heap in percent of the host's memory, and further JVM options. On a host that also
-# runs Redis, leave room for redis_memory_percent.
+# app_heap_percent is the maximum heap, in percent of the host's memory. On a host that also runs
+# Redis, leave room for redis_memory_percent. app_java_opts holds further JVM options.
 app_heap_percent = 50
 app_java_opts = ""
 
-# The value of SPRING_PROFILES_ACTIVE, as "prod,eu" or a list. "" sets no profile. None means
-# "prod". With None, the first deploy is refused if the JAR activates other profiles itself
-# (spring.profiles.active). Set spring_profiles explicitly in that case.
+# The value of SPRING_PROFILES_ACTIVE, as "prod,eu" or a list. "" sets no profile, and None means
+# "prod". If the JAR activates other profiles itself (spring.profiles.active), the first deploy is
+# refused until you set spring_profiles explicitly.
 spring_profiles: str | list[str] | None = None
 
 # Further Spring properties, nested or dotted: {"logging.level.root": "WARN"}.
 spring_properties: dict[str, object] = {}
 
-# app_environment has environment variables for the app: {"SHOP_CURRENCY": "KRW"}. app_secrets names
-# secret variables, such as ["DB_PASSWORD"], whose values come from this machine's environment. The
-# values are stored only on the app servers, in a file that only root can read. A changed value
-# restarts the app.
+# app_environment holds environment variables for the app: {"SHOP_CURRENCY": "KRW"}. app_secrets is
+# a list of the names of secret variables, such as ["DB_PASSWORD"]. Their values come from this
+# machine's environment, and are stored only on the app servers, in a file that only root can read.
+# If a value has changed, the next deploy restarts the app.
 app_environment: dict[str, str] = {}
 app_secrets: list[str] = []
 
@@ -99,12 +99,12 @@ restarts = "auto"
 # delays requests during the migration. With "auto", the kit chooses by analysing the migrations.
 migrations = "auto"
 
-# How long the old release keeps serving visitors who have an in-memory session, such as "30m".
-# After that time, the old JVM restarts with the new release, unless a session wouldn't survive the
-# restart. A time below the minimum, such as "0s", is raised to the minimum. The minimum starts at
-# 15 s. It grows by drain_timeout if the deploy waits for open requests, and by twice watch_seconds
-# if the deploy monitors errors. With None, sessions move to the new JVM at once. If some sessions
-# can't move, the old release serves them for the length of session_timeout.
+# How long the old release keeps serving visitors who have an in-memory session, such as "30m". The
+# old JVM then restarts with the new release, provided that all its sessions can survive the
+# restart. The kit enforces a minimum time of 15 s, even for "0s". The kit adds drain_timeout to
+# that minimum if the deploy waits for open requests, and twice watch_seconds if the deploy monitors
+# errors. With None, sessions move to the new JVM at once. If some sessions can't move, the old
+# release serves them for the length of session_timeout.
 linger: str | None = None
 
 # Whether sessions may be moved between two running JVMs, or into and out of Redis. With False, the
@@ -147,11 +147,11 @@ readiness_port: int | None = None
 
 # The app's Redis timeouts, in milliseconds. None selects a default that suits the setup.
 # redis_timeout_ms limits the wait for a response. Its default is 2500, which tolerates a two-second
-# stall. An HTTP request needs two Redis responses, so it then waits five seconds at most. With
+# stall. An HTTP request needs two Redis responses, so the request waits five seconds at most. With
 # several Redis hosts, the default is twice redis_down_after_ms, to cover a failover.
 # redis_connect_timeout_ms limits the wait for a connection. Its default is 1300. With several Redis
 # hosts, the default is 600, so that the app quickly tries the next host. With redis_tls, the
-# default is always 2500, because a JVM's first TLS connection is slow.
+# connect timeout always defaults to 2500, because a JVM's first TLS connection is slow.
 redis_timeout_ms: int | None = None
 redis_connect_timeout_ms: int | None = None
 
@@ -159,17 +159,18 @@ redis_connect_timeout_ms: int | None = None
 # The deploy rolls back if the new release is clearly worse than the previous one.
 watch_seconds = 60
 
-# Paths that used to work and now return 4xx on purpose, such as ["/old-shop/*"]. The error
-# monitoring after a cutover and the `status` command ignore 4xx for them. Write the paths as the
-# app receives them; * matches any text.
+# URL paths that used to work and now return 4xx on purpose, such as ["/old-shop/*"]. A 4xx on these
+# paths is ignored by the `status` command and by the error monitoring after a cutover. Write the
+# paths as the app receives them; * matches any text.
 removed_pages: list[str] = []
 
 # Timeouts for updating one server, in seconds. drain_timeout limits the wait for open requests to
 # finish. start_timeout limits the wait for systemd to start the unit. readiness_timeout limits the
 # wait for the readiness path to return 200. smoke_timeout applies to the smoke check, which sends
-# the test requests in the `journey` setting. session_gate_timeout applies to the check that the new
-# release can read a session of the previous release. A new JVM is slow at first, so both checks are
-# retried until their timeout after a 5xx or no response. Each check is retried at least twice.
+# the test requests in the `journey` setting. session_gate_timeout applies to the session check,
+# which tests whether the new release can read a session of the previous release. A new JVM is slow
+# at first, so these two checks may get a 5xx or no response. The check is then retried until its
+# timeout expires, and at least twice.
 drain_timeout = 30
 start_timeout = 30
 readiness_timeout = 120

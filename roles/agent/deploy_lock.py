@@ -1,8 +1,8 @@
 """Checks a host's deploy lock, and takes the host's step lock and nginx lock.
 
-A run (one execution of a kit command) holds the deploy lock throughout, and renews it regularly.
-The step lock serializes steps, the scripts with which a run changes the host. The nginx lock
-serializes the changes that different apps' runs make to nginx.
+A run (one execution of a kit command) holds the deploy lock throughout, and renews it regularly. A
+step is a script that changes the host. The step lock allows only one step at a time. The nginx lock
+prevents the deploys of different apps from changing nginx at the same time.
 """
 
 from collections.abc import Iterator

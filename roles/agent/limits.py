@@ -14,8 +14,8 @@ Instead, each load balancer starts to hold requests when its own clock reaches t
 LEASE_SECONDS = 90
 RENEW_SECONDS = 15
 # The hosts consider a run dead if it hasn't renewed the lock for this long (two missed renewals).
-# They then roll back any restart that the run left unfinished. This time is shorter than
-# LEASE_SECONDS, because visitors' requests are held for as long as the restart is unfinished.
+# The hosts then roll back any restart that the run left unfinished. Visitors' requests are held
+# until that rollback, so the hosts don't wait for the full LEASE_SECONDS.
 SILENCE_SECONDS = 40
 # How long a step (a script that changes a host) waits for another run's step to finish. A step can
 # still be running on the host after its run has died.
@@ -36,17 +36,17 @@ EARLIEST_RESTART, LATEST_RESTART = 1, STOP_SECONDS // 2
 # after its drain deadline. The load balancers would mistake such a stop for the scheduled restart,
 # and would hold requests for a JVM that never starts.
 NO_STOP_SECONDS = 5 * STOP_SECONDS
-# The maximum age of a file of saved sessions that a starting JVM may load. Requests are never held
-# this long, so another JVM may have served the visitors since an older file was written. Loading
-# that file could revive sessions that have ended.
+# The maximum age of a file of saved sessions. A starting JVM doesn't load an older file. Requests
+# are never held this long, so another JVM may have served the same visitors in the meantime.
+# Loading the outdated file could revive sessions that have ended.
 SAVED_SESSIONS_SECONDS = 15 * 60
 # The timeout for each phase of a handover, which moves in-memory sessions to the new JVM.
 HANDOVER_SECONDS = 90
 # How long a run waits for sessions to move into or out of Redis. After this timeout, the JVMs
 # continue the move by themselves.
 MOVE_SECONDS = 600
-# How long the kit waits for a JVM's open requests to end, so that their sessions can leave that
-# JVM. This is long enough for the JVM to close idle event streams, which it does after 3 s.
+# A session can't leave its JVM while it has an open request. This is how long the kit waits for
+# open requests to end. The JVM closes idle event streams after 3 s, which is within this limit.
 LET_GO_SECONDS = 5
 # How long the kit waits for a JVM to test whether its sessions can be serialized. The JVM limits
 # the test to 2 s, but can exceed that limit if the app's serialization code blocks.
@@ -71,8 +71,8 @@ RECENT_ERRORS_SECONDS = 300
 MANY_CRASHES, CRASH_SECONDS = 2, 600
 # How long the `status` command keeps reporting that a hung JVM was restarted.
 HUNG_SECONDS = 24 * 3600
-# If an app server runs two JVMs and has less memory available than this, it stops the JVM that
-# isn't active.
+# The minimum available memory on an app server that runs two JVMs. Below this limit, the server
+# stops the JVM that isn't active.
 MIN_AVAILABLE_MB = 48
 # The maximum number of stored revisions (a release plus its settings). The `keep_releases` setting
 # alone would not limit that number, because each change of settings adds a revision of the same

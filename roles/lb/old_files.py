@@ -1,8 +1,8 @@
 """Decides which nginx files an adoption (the takeover of a hand-made site) removes or edits.
 
-A file of the old site is removed if nginx includes it through a wildcard, such as sites-enabled/*,
-and no other site needs it. All other files of the old site, such as nginx.conf, must continue to
-exist. The adoption only deletes the app's server blocks from them.
+A file of the old site is removed if no other site needs it and nginx includes it through a
+wildcard, such as sites-enabled/*. The old site's other files, such as nginx.conf, are kept. The
+adoption deletes only the app's server blocks from the kept files.
 """
 
 from posixpath import dirname
@@ -38,9 +38,8 @@ def keeps_debians_site(settings: LbSettings, facts: LbFacts) -> bool:
 
 
 def must_exist(path: str, files: NginxFiles) -> bool:
-    # Keep a file that contains the marker `REWRITTEN`. An earlier adoption, possibly of another
-    # app, has edited that file. The app that was adopted then may still use the maps and zones that
-    # the file defines.
+    # The marker `REWRITTEN` shows that an earlier adoption has edited the file, possibly for
+    # another app. Keep the file, because that app may still use the maps and zones defined in it.
     is_shared = REWRITTEN in dict(files).get(path, "")
     return path == LbPaths.nginx_conf or path in http_includes(files) or is_shared
 
@@ -83,9 +82,11 @@ def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
     """Return the `include` patterns that the http block lacks for reading the kit's files.
 
     The patterns match only the kit's files, so that adding them can't enable another site by
-    accident. Each path is written as a glob, such as sites-enabled/sho[p]. nginx rejects a plain
-    path to a missing file, but accepts a glob that matches nothing. So the configuration remains
-    valid after the `retire` command has deleted the files.
+    accident.
+
+    The `retire` command later deletes the kit's files, and nginx rejects an `include` of a missing
+    file. nginx does accept a glob that matches nothing. So each path is written as a glob, such as
+    sites-enabled/sho[p] for sites-enabled/shop.
     """
     paths, patterns = settings.paths, http_includes(_files(facts))
     if not http_block(_files(facts)).children:
@@ -97,9 +98,9 @@ def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
     }
     if not settings.nginx_site:
         del needed[paths.own_site_link]
-    # Return patterns only if nginx wouldn't read one of the app's files (`own`). A missing
-    # `include` for session-cluster-*.conf alone doesn't justify a change to nginx.conf. Those
-    # shared files only add support for long host names, and default servers for unknown host names.
+    # If nginx already includes all the app's files (`own`), return no patterns. The shared files
+    # session-cluster-*.conf alone don't justify a change to nginx.conf. They only add support for
+    # long host names, and default servers for unknown host names.
     unread = [
         path
         for path in needed
@@ -130,10 +131,10 @@ def _edits(
     if is_adopted and path not in removed_files(settings, facts):
         # Delete the app's server blocks from the file, and keep the blocks of other sites.
         #
-        # The file's server blocks are parsed twice, and the two lists are paired by position.
-        # `known` comes from the same parsed configuration as `others`, so comparing the two shows
-        # which blocks to keep. `blocks` is parsed from `text`, which was decoded as Latin-1, so
-        # only `blocks` has the right offsets for editing `text`.
+        # `known` and `blocks` list the same server blocks in the same order, but were parsed
+        # separately. Only the entries of `known` can be compared with the other sites' blocks
+        # (`others`). Only the entries of `blocks` have the right offsets for editing `text`, which
+        # was decoded as Latin-1. So the two lists are paired by position.
         known = [each for each in http_block(_files(facts)).named("server") if each.file == path]
         others, blocks = staying_servers(settings, facts), servers_in(text)
         staying = [block for block, same in zip(blocks, known, strict=False) if same in others]

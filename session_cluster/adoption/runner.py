@@ -85,9 +85,9 @@ class AdoptingRunner(Runner):
 
     def routing(self, step: Step) -> Routing:
         old = self.old_site
-        # `drains` makes the rollout wait after nginx's reload until the open requests have
-        # finished. Otherwise stopping the old app later could abort these requests. The wait is
-        # skipped if any old app must stop before its replacement starts (`old.stopping`).
+        # With `drains`, the rollout waits for open requests to finish after reloading nginx. These
+        # requests could fail if the old app were stopped too soon. There is no wait if any old app
+        # must stop before its replacement starts (`old.stopping`).
         routing = replace(super().routing(step), drains=not old.stopping)
         if all(each.member in old.stopping for each in old.apps):
             return routing

@@ -69,9 +69,9 @@ def count_lost_sessions(
     if lost is None and not had_sessions:
         lost = 0
     if action == "start":
-        # Keep the count aside until the new JVM has passed its health checks (the action "accept").
-        # Before that, the loss isn't final. If the checks fail, the previous release restarts and
-        # loads the saved sessions again.
+        # Record the loss as provisional. If the new JVM fails its health checks, the previous
+        # release restarts and loads the saved sessions again. If the new JVM passes, the action
+        # "accept" makes the loss final.
         record.lost_by_candidate[slot.key] = lost
     elif action in ("revert", "stop"):
         record.lost_by_candidate.pop(slot.key, None)

@@ -81,9 +81,9 @@ def _counted(count: int | None, place: str = "") -> str:
 
 
 def _of_slots(site: Site, slots: Collection[Slot]) -> str:
-    """Return a sentence's subject for the sessions that are now on `slots` (JVM instances).
+    """Describe the sessions on `slots` (JVM instances) in a phrase such as "12 on app1 (blue)".
 
-    The subject names the slots only if other slots have sessions too.
+    The phrase names the slots only if other slots have sessions too.
     """
     running = [slot for slot in site.slots if slot.runs]
     given = [slot for slot in running if slot.key in keys_of(slots)]

@@ -52,7 +52,7 @@ class Queues:
         self._marks: dict[str, tuple[socket.socket, float]] = {}
 
     def with_room(self, addresses: Set[str]) -> set[str]:
-        """Return which of the addresses with waiting requests can take another batch now."""
+        """Given the addresses that requests are waiting for, return those ready for a batch."""
         for address in self._marks.keys() - addresses:
             self._marks.pop(address)[0].close()
         return {each for each in addresses if each == ANY or self._has_room(each)}

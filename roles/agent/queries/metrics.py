@@ -33,7 +33,7 @@ HELP = {
 
 
 class MonitoredSite(NamedTuple):
-    """The site's name and settings that appear in the metrics.
+    """The details of the site that appear in the metrics.
 
     `app_name` and `site` become labels. `roles` lists this host's roles, such as "lb app", and
     `needed_roles` lists all roles that the site needs.

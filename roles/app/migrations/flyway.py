@@ -29,8 +29,8 @@ def flyway_migrations(
 ) -> Iterator[Migration]:
     """Yield the JAR's migrations and callbacks in the order in which Flyway runs them.
 
-    The kit can't read some locations, such as filesystem:/opt/sql. Each such location is
-    represented by one stand-in `Migration` without SQL, and these stand-ins come first.
+    The kit can't read some locations, such as filesystem:/opt/sql. For each unreadable location,
+    this function first yields a placeholder `Migration` without SQL.
 
     `reported` lists the Flyway locations that the running app uses.
     """
@@ -117,17 +117,16 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
         for path in paths
         if path.endswith(".conf") and _has_condition(files, path)
     }
-    # Read the newest migrations first. The kit reads only a limited total amount of SQL, so it may
-    # have to skip some files. In this order it skips the oldest files, which have usually been
-    # applied already and need no analysis.
+    # The kit reads only a limited total amount of SQL, and skips the remaining files. Read the
+    # newest migrations first, so that only the oldest are skipped. Old migrations have usually been
+    # applied already, and need no analysis.
     migrations, may_change = [], boolean(setting("validate-on-migrate")) is False
     for repeats, version, key, folder, path in sorted(set(found), reverse=True):
         has_twin = len(folders[key]) > 1
         variant = "/".join(name for name in folder.split("/") if name in variant_names)
         migration = Migration(
-            # If several folders contain this version, add the folder to keep the key unique. Such
-            # folders must be for different databases, as db/h2 and db/mysql are, because Flyway
-            # rejects duplicate versions for one database.
+            # If several folders contain this version, add the folder to keep the key unique. This
+            # happens if the app has one folder per database, such as db/h2 and db/mysql.
             key=f"{key}@{folder}" if has_twin else key,
             name=basename(path).removesuffix(".class"),
             file=path,
@@ -170,10 +169,9 @@ def _with_text(files: ClassPath, migration: Migration, configuration: Configurat
         return replace(migration, checksum=checksum, is_opaque=True)
     replaces = boolean(configuration.value("spring.flyway.placeholder-replacement")) is not False
     text = _replace_placeholders(script, configuration) if replaces else script
-    # Flyway runs a repeatable migration again whenever its checksum changes, and computes that
-    # checksum after replacing the placeholders. So the kit's checksum must cover the placeholders'
-    # values too. The timestamp placeholder always has a new value, which makes the migration run at
-    # every start of the app.
+    # Flyway reruns a repeatable migration whenever the value of one of its placeholders changes. So
+    # the kit's checksum must cover these values too. The value of ${flyway:timestamp} is always
+    # new, so a repeatable migration that uses it runs at every start of the app.
     has_timestamp = replaces and migration.repeats and "${flyway:timestamp}" in text.lower()
     if migration.repeats and text != script:
         checksum = with_inputs(checksum, text.replace("\n", ""))

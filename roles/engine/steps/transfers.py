@@ -17,8 +17,8 @@ from roles.engine.steps.run import LockedRun
 def upload(run: LockedRun, file: Path, incoming: str, uploads: str) -> Commands:
     """Upload `file` to the host's path `incoming`, without exposing it to other users.
 
-    If the SSH user isn't root, pyinfra first uploads to a temporary file. The default location,
-    /tmp, may be too small, so that file goes into the private folder `<uploads>-<lock ID>`.
+    If the SSH user isn't root, pyinfra first uploads to a temporary file, by default in /tmp.
+    Because /tmp may be too small, this function uses the private folder `<uploads>-<lock ID>`.
     """
     folder = f"{uploads}-{run.lease.id}"
     make = f'install -d -m 0700 -o "${{SUDO_UID:-0}}" {folder}'

@@ -66,7 +66,7 @@ class AdoptedFiles:
         }
 
     def write(self, folder: Path) -> None:
-        """Write the files; only their owner can read the private ones, and Git ignores them."""
+        """Write the files. Private files are readable only by their owner, and ignored by Git."""
         for path in (self.private, *self.files):
             if lexists(folder / path):
                 raise RefusedError(
@@ -91,7 +91,7 @@ class AdoptedFiles:
 
 
 def seems_secret(directive: Directive) -> bool:
-    """Return whether nginx's directive, or one inside it, has a literal password or token."""
+    """Return whether a directive, or any nested directive, has a literal password or token."""
     words = [word.strip("()") for word in directive.words]
     if directive.name == "map":
         words += [each.name for each in directive.children if each.name != "default"]

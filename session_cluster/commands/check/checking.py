@@ -35,7 +35,7 @@ def check_app(settings: Settings, servers: int, previous: Settings | None) -> Re
     """Check an app and return the report; raises RefusedError if the check can't run.
 
     `servers` is the number of the site's app servers, or 0 if unknown. `previous` holds the
-    settings for the previous release, whose JAR the option --previous names.
+    settings for the previous release, if the user has passed that release's JAR with --previous.
     """
     began, artifact = monotonic(), read_artifact(settings.jar)
     secrets = [*journey_secrets(settings.journey).values()]
@@ -78,7 +78,7 @@ def _refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:
 def _findings_before_start(
     artifact: Artifact, settings: Settings, servers: int
 ) -> Iterator[Finding]:
-    """Yield the findings that need no running app; `servers` is 0 if their number is unknown."""
+    """Yield the findings that need no running app. `servers` is as in `check_app`."""
     for problem in unlocked_job_warnings(artifact, configuration_of(settings), servers):
         yield Finding("job", problem, LOCK_ADVICE, severity="warning")
     for warning in ddl_warnings(artifact, settings):
@@ -91,9 +91,9 @@ def _findings_before_start(
         problem = "The app has no Spring Session, so it can't run in clustered."
         yield Finding("redis", problem, f"Add {' and '.join(starters)} to its build.")
     if not keeps_own_sessions(artifact):
-        # If the app defines its own Redis connection factory, report that factory's problems only
-        # as warnings. The factory may belong to an inactive Spring profile, and then does no harm.
-        # A faulty factory that is active makes the test requests fail later in the check.
+        # Problems with a Redis connection factory that the app defines are only warnings, because
+        # the factory may belong to an inactive Spring profile. If a faulty factory is active, the
+        # test requests will fail later in the check.
         for change in factory_changes(artifact, settings):
             yield Finding("redis", change.problem, change.fix, severity="warning")
         for change in cache_changes(artifact, settings):

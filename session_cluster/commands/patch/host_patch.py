@@ -65,8 +65,9 @@ class HostPatch:
                 self._update_and_resume_service()
         except RefusedError:
             if "lb" in self._left and shares_address(run.cluster):
-                # keepalived may have been stopped to move the virtual IP away. Starting it is safe
-                # even after a failed patch, because it claims the IP only if nginx works.
+                # Start keepalived again, in case the patch stopped it to move the virtual IP away.
+                # This is safe after a failed patch, because keepalived claims the IP only if nginx
+                # works.
                 with suppress(RefusedError):
                     command(run, member, "systemctl start keepalived")
             raise
@@ -75,9 +76,9 @@ class HostPatch:
             service = archive_service(run, facts.release, run.decision.java(member))
             required(run, member, "background", service)
             self.host.log("makes a new class archive in the background")
-        # Check which updates are still pending. Reuse apt's package lists from before the patch.
-        # Fresh lists could contain a newly published update, which would look like a failed
-        # installation. Refresh the lists only if the search before the patch was incomplete.
+        # Check which updates are still pending. Refresh apt's package lists only if `find_updates`
+        # did not complete before the patch. Refreshed lists could contain a newly published update,
+        # which would be mistaken for an update that failed to install.
         after = find_updates(run, member, refreshes=not self.updates.complete)
         after = replace(after, source_errors=after.source_errors or self.updates.source_errors)
         # After an interrupted patch, half-installed packages may have kept apt from listing any
@@ -178,8 +179,8 @@ class HostPatch:
                 return False
             # Reconnect to the other hosts too, because the rebooted host may be their SSH bastion.
             Group().map(lambda each: responds(each) or reconnect(run.host(each)), run.members)
-            # This command's deploy lock is renewed in the background, and may have expired during a
-            # long reboot. Keep retrying until the command holds the lock again.
+            # The deploy lock may have expired during a long reboot. The host counts as back only
+            # after the background renewal has regained the lock.
             return run.lease.lost_on is None
 
         limit = stop_after_delay(seconds)

@@ -22,7 +22,7 @@ AFTER_LINGER = -1
 # The kinds of steps. "route" reloads nginx. For the actions on slots, see `TITLES` in
 # rollout/progress.py. Two values never occur in a plan, and only label the failure in a StepError:
 # - "visit": a request to the site failed after the cutover.
-# - "return": a test visitor sent another request between two steps, and had lost its session.
+# - "return": a check between two steps found that a test visitor had lost its session.
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
     "watch", "share", "try_move", "move", "assign", "move_out", "visit", "return",
@@ -70,11 +70,11 @@ class Slot:
     can_import: bool = False
     redis_obstacle: str = ""
     kilobytes: int = 0
-    # Whether the slot switches to the profile `clustered` by restarting in place. The old JVM saves
-    # its sessions to disk, and the new JVM moves them into Redis.
+    # Whether a restart in place changes this slot to the profile `clustered` (sessions in Redis).
+    # The old JVM saves its sessions to disk, and the new JVM moves them into Redis.
     takes_saved: bool = False
-    # Whether the slot switches to the profile `sticky` by restarting in place. The new JVM loads
-    # its share of the sessions from Redis into memory.
+    # Whether a restart in place changes this slot to the profile `sticky` (sessions in memory). The
+    # new JVM loads its share of the sessions from Redis.
     loads_exported: bool = False
     is_shared: bool = False
     staying: int = 0
@@ -119,7 +119,7 @@ class Server:
     slots: tuple[Slot, ...] = ()
     # The reason why the server cannot run a second JVM, or "".
     obstacle: str = ""
-    # A reason to avoid a second JVM although the server could run it, or "". With a drawback, the
+    # The reason why a second JVM is possible but undesirable, or "". If there is a drawback, the
     # planner prefers a restart in place, provided that the restart keeps all sessions.
     drawback: str = ""
 
@@ -186,7 +186,7 @@ class Goal:
     resumes: str = ""
 
     def after_refusal(self, action: Action, slots: set[str]) -> "Goal":
-        """Return a goal whose plan avoids `action` for the `slots` that have refused it."""
+        """Return a new goal after `slots` have refused `action`, so that no plan retries it."""
         if action == "assign":
             return replace(self, unassigned=self.unassigned | slots)
         if action == "move_out":
@@ -206,10 +206,11 @@ class Step:
     is_final: bool = False
     # For a reload: the revision of each active slot.
     revisions: tuple[str, ...] = ()
-    # For a start or a stop: whether to leave a slot running as it is, if restarting or stopping the
-    # slot would lose session data.
+    # For a start or a stop: whether to skip any slot on which the step would lose session data. A
+    # skipped slot keeps running.
     is_optional: bool = False
-    # For a step that moves sessions out of Redis: all slots that nginx routes such sessions to.
+    # For a step that moves sessions out of Redis: all slots to which nginx routes the requests of
+    # those sessions.
     owners: tuple[Slot, ...] = ()
 
 
@@ -221,18 +222,17 @@ class Plan:
     # The number of sessions that end, by location: IN_REDIS, or a key such as "on app1 (blue)".
     # None means that the number is unknown.
     losses: dict[str, int | None] = field(default_factory=dict)
-    # The slots whose requests nginx holds (delays) during a restart.
+    # The slots that restart while nginx holds (delays) their requests.
     held: list[Slot] = field(default_factory=list)
     # The slots that become active, grouped by how they do so.
     methods: dict[Method, list[Slot]] = field(default_factory=dict)
     # The active slots that another revision replaces.
     replaced: list[Slot] = field(default_factory=list)
-    # The draining slots that the goal would restart with the active revision, but that the plan
-    # leaves running. These slots' sessions might not survive the restart.
+    # The draining slots that are due to restart with the active revision, but are left running
+    # because their sessions might not survive the restart.
     unmoved: list[Slot] = field(default_factory=list)
-    # The draining slots that must stop before they have handed all their sessions over to the
-    # active slot. Until the stop, the active slot forwards these sessions' requests to the draining
-    # slot.
+    # The draining slots that must stop although they have not yet handed all their sessions over to
+    # the active slot.
     cut_off: list[Slot] = field(default_factory=list)
     refusal: str = ""
 
@@ -284,9 +284,9 @@ class Plan:
     def begins_linger(self, route: Step) -> bool:
         """Return whether to recalculate the end time of `linger` for the nginx reload `route`.
 
-        The result is True up to and including the cutover. Right after the cutover, the app servers
-        receive the end time. If a later reload recalculated that time, nginx and the app servers
-        would disagree on when draining ends.
+        The end time is recalculated at each reload up to and including the cutover. It is then sent
+        to the app servers, and must not change again. After a later change, nginx and the app
+        servers would disagree on when draining ends.
         """
         return not route.is_final or route is self.cutover
 
@@ -321,7 +321,8 @@ class Problem:
     obstacle: str = ""
     # The reason not to roll the release back despite this failure.
     stays: str | None = None
-    # Whether the host has only declined to move sessions or to stop a slot, and serves as before.
+    # Whether the problem is merely a refusal to move sessions or to stop a slot. After a refusal,
+    # the host serves as before.
     is_refusal: bool = False
     # For a declined stop: the number of sessions that are still on the slot.
     staying: int = 0

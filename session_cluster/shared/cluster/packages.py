@@ -9,8 +9,8 @@ from roles.engine.member import Member
 from roles.redis.paths import RedisPaths
 from session_cluster.shared.cluster.cluster import Cluster
 
-# Installing the package nginx doesn't replace an installed variant such as nginx-full, because the
-# packages are compatible. curl is needed for health checks.
+# It is safe to install "nginx" on a host that has a variant such as nginx-full. The two packages
+# are compatible, so the variant stays installed. curl is needed for health checks.
 LB_PACKAGES = ("nginx", "curl", PYTHON_PACKAGE)
 # openssl creates self-signed certificates for load balancers and Redis.
 CERTIFICATE_PACKAGES = ("openssl",)
@@ -27,8 +27,8 @@ ACL_PACKAGES = ("acl",)
 REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools,)
 BASE_PACKAGES = ("iproute2", "procps", "logrotate")
 FIREWALL_PACKAGES = ("nftables",)
-# Any one of these packages synchronizes the clock. The app servers' clocks must agree, because the
-# servers use their own clocks to decide when a session expires.
+# The packages that can synchronize the clock. A host needs only one of them. The app servers'
+# clocks must agree, because each server uses its own clock to decide when a session expires.
 TIME_PACKAGES = ("systemd-timesyncd", "chrony", "ntpsec", "ntp", "openntpd")
 
 

@@ -82,10 +82,10 @@ class Settings(
 
     @property
     def public_journey(self) -> list[JourneyStep]:
-        """The journey (a test visitor's requests), with the app's paths mapped to public paths.
+        """The journey (a test visitor's requests), with the URL paths that visitors use.
 
-        The operator's own nginx configuration (the nginx_site setting) may publish the app's paths
-        under a different prefix.
+        These paths can differ from the paths that the app receives. The operator's nginx
+        configuration (the nginx_site setting) may publish the app under a different prefix.
         """
         return self.with_public_paths(self.journey)
 

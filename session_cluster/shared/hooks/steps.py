@@ -1,8 +1,8 @@
 """Runs the operator's hooks, before_roll and after_deploy, on the control machine.
 
-Both hooks are settings that hold a shell command. before_roll runs before the first app server
-changes. after_deploy runs at the end of a kit command, such as `deploy`, if that command changed
-something or failed.
+Both hooks are settings that hold a shell command. before_roll runs before any app server is
+restarted. after_deploy runs at the end of a kit command, such as `deploy`, if the kit command
+changed something or failed.
 """
 
 import os
@@ -25,7 +25,7 @@ Hook = Literal["before_roll", "after_deploy"]
 HookOutcome = Literal["pending", "succeeded", "failed"]
 # The prefix of the environment variables that the kit passes to a hook.
 PREFIX = "SESSION_CLUSTER_"
-# The maximum length of a command that a message quotes.
+# The maximum length of a hook's command when it is quoted in a message.
 SHOWN_LENGTH = 120
 
 
@@ -41,7 +41,7 @@ def describe_hook(run: Run, hook: Hook) -> str:
 
 
 def hook_environment(run: Run, outcome: HookOutcome, reason: str = "") -> dict[str, str]:
-    """Return this process's environment, plus variables that describe the current command.
+    """Return this process's environment, plus variables that describe the running kit command.
 
     The added variables contain no secrets, but the hook inherits any secrets in this process's
     environment.

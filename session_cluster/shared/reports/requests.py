@@ -10,8 +10,8 @@ from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import ABANDONED, REDIRECTS
 
 MOST_BARS, MOST_PAGES = 120, 10
-# The report's chart groups requests by release. Requests that no app server responded to get this
-# label instead.
+# The label in the report's chart for requests to which no app server responded. All other requests
+# are labelled with a release.
 NGINX = "nginx alone"
 
 
@@ -47,8 +47,8 @@ def classify_requests(
     """Classify a run's requests as served or failed.
 
     `earlier` has requests from before the run, which show how each page normally responds.
-    `refusing` comes from the error monitoring after the cutover. It lists the pages that have begun
-    to respond with a 4xx status or a redirect. On these pages, such responses count as failed.
+    `refusing` lists the pages that began to return a 4xx status or a redirect after the cutover. On
+    these pages, 4xx responses and redirects count as failed.
     """
     pages, rejecting_pages = PageHistories(removed_pages), set(refusing)
     pages.add(earlier)

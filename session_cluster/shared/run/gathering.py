@@ -17,10 +17,10 @@ from session_cluster.shared.cluster.packages import known_packages
 from session_cluster.shared.cluster.paths import Paths
 
 FACTS_TIMEOUT = 60
-# OPENS_IPV6_SOCKET is a shell command that succeeds if the host can create an IPv6 socket. The
-# kernel may lack IPv6, or a filter may forbid such sockets. The command opens a UDP socket without
-# sending a packet, and fails only if the error comes from socket(), not from connect(). It uses
-# bash, which is on every Debian and Ubuntu, and starts faster than Python.
+# OPENS_IPV6_SOCKET is a shell command that succeeds if the host can create an IPv6 socket. A host
+# can't if its kernel lacks IPv6 or a filter forbids IPv6 sockets. The command opens a UDP socket,
+# and sends no packet. An error from socket() counts as failure, but an error from connect() is
+# ignored. bash is used because every Debian and Ubuntu has it, and it starts faster than Python.
 TRY_IPV6_SOCKET = "LC_ALL=C bash --norc -c ': </dev/udp/::1/9' 2>&1"
 OPENS_IPV6_SOCKET = f"! {TRY_IPV6_SOCKET} | grep -q ': socket: '"
 # Path templates for finding other apps' files. facts.sh replaces ANOTHER with an app's name.
@@ -80,8 +80,8 @@ def fact_variables(
 
 def _system_variables(cluster: Cluster) -> dict[str, str]:
     settings = cluster.settings
-    # The ports for which facts.sh reports the listening process. Every host gets the ports of all
-    # roles, including roles that the host doesn't have.
+    # The ports for which facts.sh reports the listening process. The list is the same for every
+    # host, whatever the host's roles are.
     ports = {settings.http_port, settings.https_port, settings.app_port, settings.actuator.port}
     ports |= {
         settings.second_port,

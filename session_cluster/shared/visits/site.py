@@ -53,7 +53,7 @@ def request_start_page(settings: Settings, address: str) -> int | OSError | HTTP
 def status_of(request: ProbeRequest, seconds: int) -> int | OSError | HTTPException:
     """Send a request from the control machine; return the HTTP status, or the exception.
 
-    The hosts send such requests with curl, but the control machine may not have curl.
+    Unlike the code on the hosts, this function doesn't use curl, which may not be installed.
     """
     entrance = request.entrance
     headers = {

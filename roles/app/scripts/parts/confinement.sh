@@ -4,11 +4,13 @@
 # app's state, log and cache folders. Results leave the sandbox only through standard output. If root read a result file
 # instead, the code could replace that file with a symlink to a secret.
 
-# The options of the sandboxed JVM, which must take little memory and CPU time from the live app. The heap is small, and
-# the optimizing compiler is off because it wouldn't speed up such a short-lived JVM.
-# The small heap limits archive.sh, which uses this JVM to create a class data sharing archive. An app that needs more
-# heap to start gets no archive. An app with a production heap of 32 GB or more can't use its archive, because the
-# archive requires compressed pointers, which such a large heap disables.
+# The options of the sandboxed JVM, which must leave memory and CPU time for the live app. The heap is small, and the
+# optimizing compiler is off because it wouldn't speed up such a short-lived JVM.
+#
+# archive.sh starts the app in this JVM to create a class data sharing archive. The small heap has two drawbacks:
+# - An app that needs more heap to start gets no archive.
+# - The archive requires compressed pointers. A production JVM with a heap of 32 GB or more disables compressed
+#   pointers, and so can't use the archive.
 confined_java="-Xmx256m -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1"
 
 # The time limit of a command, in seconds.

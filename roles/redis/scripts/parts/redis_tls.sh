@@ -7,7 +7,7 @@ print_redis_tls() {
     # shellcheck disable=SC2086
     sum=$(cat $redis_tls_files 2>/dev/null | sha256sum)
     echo "redis_tls ${sum%% *} $(cat "$redis_tls/apps/$app_name" 2>/dev/null)"
-    # The last file in the list is the renewal timer, which exists only if the host creates its own certificate.
+    # The last entry of redis_tls_files is the renewal timer. It exists only if the host creates its own certificate.
     [ ! -e "${redis_tls_files##* }" ] || echo "redis_tls_renews yes"
     echo "redis_tls_listens $(redis_tls_value tls-port)"
     pem='/^-----BEGIN CERT/,/^-----END CERT/p'
@@ -15,7 +15,6 @@ print_redis_tls() {
 }
 
 # Deletes Redis's TLS settings, renewal timer, certificates and private keys.
-
 end_redis_tls() {
     [ -e "$redis_tls" ] || return 0
     systemctl disable --quiet --now "$redis_renewal.timer" 2>/dev/null || true

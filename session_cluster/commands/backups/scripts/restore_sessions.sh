@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Copies an app's sessions from a snapshot into the live Redis. A temporary Redis, which only this script can reach,
-# loads the snapshot and sends the keys in batches. So the live Redis needs no restart, and keeps its replicas and its
-# existing sessions.
+# Copies an app's sessions from a snapshot into the live Redis. The snapshot is loaded into a temporary Redis, which
+# only this script can reach. The temporary Redis then sends the keys to the live Redis in batches. So the live Redis
+# needs no restart, and keeps its replicas and its existing sessions.
 #
 # Caches and locks (the setting redis_key_prefixes) are not restored. The app refills its caches, and old locks would
 # block current work.

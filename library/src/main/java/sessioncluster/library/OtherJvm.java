@@ -98,9 +98,8 @@ final class OtherJvm {
     }
 
     /**
-     * Notifies the other JVM that one of the kit's test visitors has ended its session with `request`. The other JVM
-     * then drops its copy of the session at once. If the app limits the sessions per user, a leftover copy could block
-     * the test user's next login.
+     * Tells the other JVM to drop its copy of a test visitor's session at once. `request` is the request that ended the
+     * session. If the app limits the sessions per user, a leftover copy could block the test user's next login.
      */
     void repeatEnd(Request request) {
         try {

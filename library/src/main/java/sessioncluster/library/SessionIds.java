@@ -60,8 +60,8 @@ final class SessionIds {
     }
 
     /**
-     * If the request's cookies name a session that has moved from Redis into memory, sets that session's ID as the
-     * requested session ID, so that Tomcat finds it. Does nothing if Tomcat's cookie already names a live session.
+     * Lets Tomcat find a session that has moved from Redis into memory. If a cookie refers to a moved session, that
+     * session's ID becomes the requested session ID. Does nothing if Tomcat's cookie already refers to a live session.
      */
     static void resolve(Request request) throws IOException {
         Manager manager = request.getContext() == null ? null : request.getContext().getManager();
