@@ -73,8 +73,8 @@ def remaining_files(settings: LbSettings, facts: LbFacts) -> NginxFiles:
     if not settings.nginx_site:
         return ()
     paths = settings.paths
-    kits = (paths.own_site_link, paths.site_link, paths.upstream_file)
-    gone = {*kits, *removed_files(settings, facts)}
+    kit_files = (paths.own_site_link, paths.site_link, paths.upstream_file)
+    gone = {*kit_files, *removed_files(settings, facts)}
     return tuple((path, text) for path, text in _files(facts) if path not in gone)
 
 
@@ -91,14 +91,14 @@ def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
     paths, patterns = settings.paths, http_includes(_files(facts))
     if not http_block(_files(facts)).children:
         return []
-    own = (paths.upstream_file, paths.site_link, paths.own_site_link)
+    app_files = (paths.upstream_file, paths.site_link, paths.own_site_link)
     needed = {
         paths.nginx_names_file: f"{dirname(paths.nginx_names_file)}/session-cluster-*.conf",
-        **{path: f"{path[:-1]}[{path[-1]}]" for path in own},
+        **{path: f"{path[:-1]}[{path[-1]}]" for path in app_files},
     }
     if not settings.nginx_site:
         del needed[paths.own_site_link]
-    # If nginx already includes all the app's files (`own`), return no patterns. The shared files
+    # If nginx already includes all of `app_files`, return no patterns. The shared files
     # session-cluster-*.conf alone don't justify a change to nginx.conf. They only add support for
     # long host names, and default servers for unknown host names.
     unread = [
@@ -106,7 +106,7 @@ def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
         for path in needed
         if path not in facts.nginx_files and not any(matches(each, path) for each in patterns)
     ]
-    return [needed[path] for path in unread] if set(unread) & set(own) else []
+    return [needed[path] for path in unread] if set(unread) & set(app_files) else []
 
 
 def rewritten_files(settings: LbSettings, facts: LbFacts) -> dict[str, bytes]:

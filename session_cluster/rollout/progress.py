@@ -61,10 +61,10 @@ def count_lost_sessions(
     """Record how many sessions a successful action has ended."""
     lost = next((int(counts.split()[1]) for counts in output["sessions"]), None)
     jvm = (slot.server, before.process)
-    has_run = (before.listens and jvm not in record.stopped) or before.is_suspended
+    was_running = (before.listens and jvm not in record.stopped) or before.is_suspended
     if action == "stop":
         record.stopped.add(jvm)
-    had_sessions = before.profile.saves_sessions and has_run and before.sessions != 0
+    had_sessions = before.profile.saves_sessions and was_running and before.sessions != 0
     had_sessions |= action == "start" and slot.loads_exported
     if lost is None and not had_sessions:
         lost = 0

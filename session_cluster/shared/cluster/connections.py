@@ -21,16 +21,16 @@ class Blocked:
 
 
 def needed_ports(cluster: Cluster, source: Member, target: Member) -> list[int]:
-    settings = []
+    port_settings = []
     if source in cluster.lb:
-        settings += ["app_port", "second_port"]
+        port_settings += ["app_port", "second_port"]
     if source in cluster.app or cluster.redis_group.deploys(source):
-        settings += [
+        port_settings += [
             "redis_tls_port" if cluster.settings.redis_tls else "redis_port",
             "sentinel_port",
         ]
     ports = cluster.ports(target) if source != target else {}
-    return [ports[setting] for setting in settings if setting in ports]
+    return [ports[setting] for setting in port_settings if setting in ports]
 
 
 def blocked_from(

@@ -114,13 +114,13 @@ def timeline(
     for each in sorted([*visited.served, *visited.failed], key=lambda each: each.time):
         # Find the release that the request's upstream was running at the time. The log rounds its
         # timestamps down, so the true time may be up to one second after `each.time`.
-        served = (
+        names = (
             name
             for at, to, name in reversed(releases)
             if to == each.upstream and at < each.time + 1
         )
         bar = min(bars - 1, max(0, int(each.time - began) // step))
-        counts[next(served, NGINX)]["failed" if each in failed else "served"][bar] += each.count
+        counts[next(names, NGINX)]["failed" if each in failed else "served"][bar] += each.count
     return {"step_seconds": step, "releases": dict(counts)}
 
 
