@@ -10,7 +10,8 @@ from roles.app.limits import CONFIGURATION_SIZE, LimitError, SizeBudget
 from roles.engine.durations import seconds_of
 from roles.engine.short_messages import shortened, shown
 
-# Spring Boot 3 and 4 name these classes differently. The lists have the names for both versions,
+# The auto-configuration classes to exclude in order to turn off Spring Session or Redis. Each class
+# is listed under both its Spring Boot 3 name and its Spring Boot 4 name. Listing both is harmless,
 # because Spring Boot ignores the exclusion of an unknown class.
 SESSION_AUTO_CONFIGURATIONS = (
     "org.springframework.boot.autoconfigure.session.SessionAutoConfiguration",
@@ -204,9 +205,9 @@ def boot2_variables(environment: Mapping[str, str], configured: Set[str]) -> dic
     variable, so that a password or address only has to be changed in one place.
     roles/agent/slots/environment.py applies the same naming rule on the hosts.
 
-    `configured` has the canonical names of the operator's properties. An operator who sets
-    spring.redis.host or spring.redis.url connects the app to a separate Redis. The Redis aliases
-    are then omitted, because they would make the app send the kit's credentials to that Redis.
+    `configured` has the canonical names of the operator's properties. If the operator has set
+    spring.redis.host or spring.redis.url, the app uses a separate Redis. The Redis aliases are then
+    omitted, because they would make the app send the kit's credentials to that Redis.
     """
     has_own_redis = not configured.isdisjoint(
         map(canonical, ("spring.redis.host", "spring.redis.url"))

@@ -6,7 +6,7 @@ from roles.engine.paths import AppPath, EnginePaths
 class BaselinePaths(EnginePaths):
     """All apps on a host share these files, except `baseline_mark`.
 
-    `baseline_mark` is an empty file which records that one app uses the baseline.
+    Each app that uses the baseline has its own `baseline_mark`, an empty marker file.
     """
 
     baseline_mark = AppPath("/var/lib/session-cluster/{app}/baseline")

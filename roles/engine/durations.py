@@ -60,8 +60,8 @@ def _parts(value: object, plain_unit: str | None) -> list[tuple[Fraction, str]]:
 def seconds_of(value: object, plain_unit: str | None = None) -> Fraction:
     """Parse a duration, and return it in seconds.
 
-    `plain_unit` is the unit of a bare number. Without it, the only valid bare number is 0. Raises
-    ValueError with a description of the valid formats.
+    `plain_unit` is the unit of a bare number. If `plain_unit` is None, the only valid bare number
+    is 0. An invalid duration raises ValueError with a description of the valid formats.
     """
     return sum((number * UNITS[unit] for number, unit in _parts(value, plain_unit)), Fraction())
 

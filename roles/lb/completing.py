@@ -3,9 +3,9 @@
 A request passes through two server blocks. The operator's block receives the request and proxies it
 to a Unix socket. The kit's block listens on that socket and proxies the request to the app.
 
-The kit's block trusts certain request headers, such as the header with the visitor's address. So
-every location that this module points at the socket also gets directives that set these headers.
-The directives overwrite any forged headers that a visitor sends.
+The kit's block trusts certain request headers, such as the header with the visitor's address. A
+visitor could forge these headers. So this module adds directives that overwrite the headers before
+the request reaches the socket.
 """
 
 import re
@@ -83,9 +83,9 @@ class OperatorErrorPages:
     def __init__(self, own: OwnSite, settings: LbSettings) -> None:
         self.variable = variable_name(settings)
         self.statuses = () if "502" in settings.error_pages else GATEWAY_ERROR_STATUSES
-        # For each server block, assigns a number to each distinct set of `error_page` directives
-        # that applies to the app. Each set needs its own named locations, so their names end with
-        # the number. For example, @shop_502_0 handles status 502 with set 0.
+        # Numbers the distinct sets of `error_page` directives within each server block. The app's
+        # locations may have different sets, and each set needs separate named locations. For
+        # example, the named location @shop_502_0 handles status 502 with set number 0.
         self.numbers: dict[Directive, dict[tuple[Directive, ...], int]] = {}
         for each in own.passes:
             of_server = self.numbers.setdefault(each.server, {})
@@ -246,8 +246,8 @@ def _redirected_prefix(each: AppProxyPass) -> tuple[str, str] | None:
     """Return the public path prefix and the app's path prefix, for a `proxy_redirect` directive.
 
     Return None if the location doesn't change the prefix, or already has a `proxy_redirect`. Also
-    return None if only one prefix ends with a slash. For example, replacing / with /shop would turn
-    a redirect to /login into /shoplogin.
+    return None if only one prefix ends with a slash, because the directive would corrupt URLs. For
+    example, replacing / with /shop would turn /login into /shoplogin.
     """
     prefixes = moved_prefix(each)
     if not prefixes or each.location.inherited("proxy_redirect"):

@@ -11,9 +11,9 @@ from roles.lb.includes import matches
 from roles.lb.paths import nginx_default_file
 from roles.lb.settings import LbSettings
 
-# `_with_checksum` tries fewer than this many line breaks at the end of a file. The file's text
-# comes from `nginx -T`, whose output doesn't reliably show how many line breaks the file ends with.
-# The right number is the one that reproduces the file's checksum.
+# The previous files are recovered from the output of `nginx -T`, which doesn't reliably show how
+# many line breaks end a file. `_with_checksum` therefore appends 0, 1, 2, ... line breaks until the
+# text matches the file's known checksum. It gives up after this many attempts.
 MOST_LINE_BREAKS = 10
 
 

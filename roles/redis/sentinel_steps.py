@@ -40,10 +40,10 @@ def remove_unused_sentinel(redis: RedisRun, member: Member) -> Commands:
 
 
 def shared_secrets(redis: RedisRun, member: Member) -> dict[str, str]:
-    """Read the passwords and ACL users that a replica needs from the primary.
+    """Return the primary's passwords and ACL users, to be installed on the replica `member`.
 
-    For the primary itself the values are empty, so that it keeps or generates its passwords. Raises
-    RefusedError if the secrets can't be read.
+    If `member` is the primary, the values are empty, which makes the host keep or generate its own
+    passwords. Raises RefusedError if the secrets can't be read.
     """
     primary = redis.primary()
     if member == primary or not redis.group.replicates:

@@ -1,6 +1,7 @@
 """Checks through nginx that the site's start pages still work after a deploy's cutover.
 
-After a failure, it can also restore the previous `nginx_site` (the user's own server blocks).
+Start pages are the URLs, such as /, that the kit requests to check the site. After a failure, this
+module can also restore the previous `nginx_site` (the file with the user's nginx server blocks).
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -60,7 +61,7 @@ def _on_each(
 ) -> None:
     """Call `work` for all load balancers concurrently.
 
-    If a load balancer can't send the requests, only warn: that is no fault of the release.
+    If a load balancer can't send the requests, only warn, because the release is not at fault.
     """
 
     def on(site: StartPages) -> None:
@@ -148,7 +149,7 @@ class StartPageCheck:
     ) -> Iterator[str]:
         """Undo a change of `nginx_site` that may have caused `error`, and yield messages.
 
-        Call this after the app servers have been recovered.
+        Call this after the app servers have been recovered from the failed rollout.
         """
         self.observer.read_again()
         facts = self.observer.facts

@@ -125,7 +125,7 @@ class Target:
         return {}
 
     def visitor_addresses(self, member: Member) -> list[str]:
-        """Return the source addresses from which test visitors connect to a load balancer.
+        """Return the source IP addresses for the test visitors' connections to a load balancer.
 
         The addresses belong to this machine. Each is in a different network, so that the load
         balancer treats the visitors as different clients.

@@ -18,13 +18,13 @@ MOST_BYTES = 256 * 1024
 SAMPLE_BYTES, FURTHER = 64 * 1024, 4
 # Report an outage if at least this number and this share of the recent requests have failed.
 FEWEST_ERRORS, LEAST_SHARE = 3, 0.03
-# Decides when an outage is over. The number of successes since the last error, multiplied by the
-# error rate during the outage, must reach this value. For example, an outage in which half of the
-# requests failed is over after 20 consecutive successes.
+# An outage is over once this many errors would have been expected, at the outage's error rate, but
+# none has occurred. For example, an outage in which half of the requests failed is over after 20
+# consecutive successes.
 RECOVERY_THRESHOLD = 10
-# Just after an outage begins, the share of failed requests is still below LEAST_SHARE. So also
-# report BURST errors within the last LAST_REQUESTS requests, or BURST consecutive errors of one
-# page.
+# Just after an outage begins, the share of failed requests is still below LEAST_SHARE. So an outage
+# is also reported if BURST of the last LAST_REQUESTS requests have failed, or if one page has
+# failed BURST times in a row.
 BURST, LAST_REQUESTS = 5, 25
 
 
@@ -112,9 +112,8 @@ def _failing_page(requests: Sequence[LoggedRequest]) -> Iterator[str]:
 def _has_reached_no_server(request: LoggedRequest) -> bool:
     """Return whether a request failed because no upstream responded.
 
-    Such a failure doesn't show that the requested page is broken. Previous kit versions configured
-    nginx to log these requests under the path of the error page (/_errors/...), so that path counts
-    too.
+    Such a failure doesn't show that the requested page is broken. With a previous kit version's
+    configuration, nginx logs these failures under the URL of the error page (/_errors/...).
     """
     is_error_page = request.group.startswith("/_errors/")
     is_unanswered = request.was_retried or request.upstream == NOTHING or is_error_page

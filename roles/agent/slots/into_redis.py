@@ -43,10 +43,10 @@ def try_sample(machine: Machine, giver: HostSlot) -> str:
         machine, giver, move_order.give(machine, "try", giver, receiver)
     )
     if earlier:
-        # Tell `giver` to keep forwarding requests, without moving any sessions. An earlier move
-        # from Redis into memory is unfinished, so some sessions are still in Redis. `giver` must
-        # forward the requests for those sessions to the other JVM. The file that instructed `giver`
-        # to do so has just been overwritten by `give`.
+        # An earlier move from Redis into memory is unfinished, so some sessions are still in Redis.
+        # An instruction file told `giver` to forward the requests for those sessions to the other
+        # JVM. The call of `give` above has overwritten that file. `pause` tells `giver` to keep
+        # forwarding, without moving any sessions.
         move_order.pause(machine.files, giver)
     return tried.reason
 
@@ -70,8 +70,8 @@ def load(machine: Machine, candidate: HostSlot) -> Moved:
     Call `keep_copies` once the deploy has accepted the new JVM, `candidate`.
     """
     moved = _load(machine, candidate)
-    # Ignore a failure if the old JVM has saved only the kit's test sessions, and none of real
-    # visitors.
+    # Ignore a failure if none of the saved sessions belongs to a real visitor. Only the kit's test
+    # sessions are lost in that case.
     return Moved() if has_saved_none(machine.files, candidate) and moved.reason else moved
 
 

@@ -1,6 +1,6 @@
-"""Stores an app server's revisions: releases, each with the settings that passed health checks.
+"""Stores the revisions that have passed the health checks on an app server.
 
-The state folder contains:
+A revision is a release plus its settings. The app's state folder contains:
 
 revisions/NAME/  one revision, as the files environment, properties, unit, release and fingerprint.
                  Optional files hold the journey (scripted test requests), the database migrations,

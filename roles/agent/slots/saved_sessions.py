@@ -6,8 +6,8 @@ SESSIONS.ser   written by the JVM at shutdown, and deleted by the next JVM after
 saved.ser      SESSIONS.ser renamed, and kept for a rollback until the restart has ended
 next.ser       a hard link to saved.ser, which systemd renames to SESSIONS.ser for the next JVM
 
-The app can write to the folder of these files. So this code, which runs as root, only renames,
-links and deletes them, and never follows a symbolic link.
+This code runs as root, in a folder that the app can write to. For safety, the code only renames,
+links and deletes these three files, and never follows a symbolic link.
 """
 
 import re
@@ -53,7 +53,8 @@ def stop_and_save(machine: Machine, slot: HostSlot) -> None:
 def offer_saved(machine: Machine, slot: HostSlot, are_own: bool) -> None:
     """Let the next JVM load the saved sessions, unless they are too old.
 
-    `are_own` tells whether the sessions were saved for that JVM. If not, the JVM gets no sessions.
+    `are_own` is true if the saved sessions belong to the visitors that the next JVM will serve from
+    memory. If `are_own` is false, the JVM loads no sessions.
     """
     _delete(machine.files, slot, "next.ser")
     saved = f"{slot.sessions_folder}/saved.ser"

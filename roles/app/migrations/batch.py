@@ -26,10 +26,11 @@ class NewColumn:
     changed_by: int
     # Whether the column may have existed already, for example if it was added with IF NOT EXISTS.
     may_be_old: bool = False
-    # Whether existing rows may hold values other than the default, for example after an UPDATE.
-    # This makes a new constraint on the column risky. The database validates the constraint only
-    # against existing rows, so the migration can succeed even if the default violates the
-    # constraint. The running release's INSERTs then get the default, and fail.
+    # Whether existing rows may hold values other than the column's default, as after an UPDATE.
+    #
+    # If so, a new constraint on the column is risky. The database validates only the existing rows,
+    # so the migration can succeed even though the default violates the constraint. The running
+    # release then inserts rows with the default value, and those INSERTs fail.
     is_filled: bool = False
 
     @property
@@ -50,8 +51,8 @@ class Batch:
         # The table and columns of each dropped unique constraint. The running release still
         # satisfies these constraints, so adding one back is harmless.
         self.dropped_uniques: list[tuple[str, set[str]]] = []
-        # The text of the previous statement if that was a query, otherwise "". A query that repeats
-        # this text isn't parsed again.
+        # The previous statement, kept so that a repeated statement isn't parsed again. It is ""
+        # unless the previous statement was a query (SELECT, UPDATE or WITH).
         self.last_query = ""
         self.new: set[str] = set()
         # The targets of DROP ... IF EXISTS that probably never existed, because no applied
@@ -93,10 +94,9 @@ class Batch:
     def conditionally(self) -> Iterator[None]:
         """Wrap the analysis of statements that the migration tool may skip.
 
-        The analysis assumes the worst in both directions. The statements may be executed, so their
-        risks are recorded. The statements may also be skipped, so their helpful effects are
-        discarded after the block. For example, an object that they create is removed from `new`,
-        and a default that they add to a column is ignored.
+        The statements may be executed, so their risks are recorded. The statements may also be
+        skipped, so any effect that would lower a risk is discarded when the `with` block ends. For
+        example, a created object is removed from `new`, and an added column default is ignored.
         """
         new = set(self.new)
         columns = {key: replace(column) for key, column in self.columns.items()}

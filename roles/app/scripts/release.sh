@@ -8,9 +8,10 @@ wait_for_other_runs "$state" "$busy_timeout"
 unpacked=$(dirname "$release_folder")/.unpacking
 scratch=$unpacked.scratch
 
-# A filter that replaces checksums with paths in the instructions for reassembling the JAR. Each line describes one
-# piece of the JAR. `sent SIZE` stands for the next SIZE bytes of the upload, and is left unchanged. `kept CHECKSUM`
-# stands for a library that the running release already has, and becomes `kept PATH`.
+# Filters the list of pieces from which the JAR is reassembled, replacing checksums with file paths. There are two kinds
+# of line:
+# - `sent SIZE` stands for the next SIZE bytes of the upload. The line is left unchanged.
+# - `kept CHECKSUM` stands for a dependency that the running release already has. The line becomes `kept PATH`.
 with_paths() {
     awk -v sums="$current/SHA256SUMS" '
         BEGIN { while ((getline line <sums) > 0) path[substr(line, 1, 64)] = substr(line, 67) }
@@ -45,9 +46,9 @@ mkdir -m 0700 "$layers"
 mv "$incoming" "$unpacked/$jar"
 chmod 0644 "$unpacked/$jar"
 
-# Succeeds if FOLDER has only regular files and folders, within the size limit. Symlinks are rejected because root could
-# follow them out of the folder. Limiting the size of the tar stream below is not enough, because a small stream can
-# unpack to a huge sparse file.
+# Succeeds if FOLDER has only regular files and folders, and is within the size limit. Symlinks are rejected because
+# root could follow them out of the folder. The size is checked after unpacking because even a small tar archive can
+# contain a huge sparse file.
 holds_files_only() { # holds_files_only FOLDER
     [ -z "$(find "$1" ! -type d ! -type f -print -quit)" ] &&
         [ "$(du -s --apparent-size -B1 "$1" | cut -f1)" -le "$most" ]
@@ -57,7 +58,7 @@ holds_files_only() { # holds_files_only FOLDER
 # sandbox. The files leave the sandbox as a tar stream of limited size. `tar -x` makes root their owner, and drops
 # setuid and setgid bits so that no file grants root's permissions.
 #
-# If the extraction fails, the release keeps the unextracted JAR. That is always the case before Spring Boot 3.3.
+# If the extraction fails, the release keeps the unextracted JAR. Extraction always fails before Spring Boot 3.3.
 if [ "$jar" = app.jar ] &&
     take "$java $confined_java -Djarmode=tools -jar $unpacked/app.jar extract \
     --destination $scratch/layers >/dev/null && tar -c -C $scratch/layers ." |

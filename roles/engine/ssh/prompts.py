@@ -1,8 +1,8 @@
 """Asks the user for SSH passphrases and passwords, one at a time, and only once per command.
 
-A command opens several connections at once, with paramiko and with ssh, and may open further ones
-in the middle of a rollout. The ssh processes send their prompts here through SSH_ASKPASS. The
-answers stay in this process's memory.
+A command opens several connections at once, with paramiko and with ssh, and may open more
+connections during a rollout. The ssh processes send their prompts to this module through
+SSH_ASKPASS. The user's answers are kept only in memory.
 """
 
 import atexit
@@ -20,8 +20,8 @@ from threading import Lock, Thread
 
 from roles.engine.ssh.route import SshRoute
 
-# Matches OpenSSH's prompts for passphrases and passwords, whose answers are cached. Any other
-# prompt may ask for a one-time code, which can't be reused.
+# Matches OpenSSH's prompts for passphrases and passwords. Only the answers to these prompts are
+# cached, because any other prompt may ask for a one-time code.
 REUSABLE = re.compile(r"Enter passphrase for key .*|\S+@\S+ [Pp]assword: ")
 HOST_KEY_QUESTION = "(yes/no"
 

@@ -26,9 +26,11 @@ from roles.engine.steps.run import LockedRun
 # because the host may still be busy with the change at first. This value leaves time for both
 # attempts, plus a margin.
 TRIAL_SECONDS = 45
-# The timeout for a script that makes a change on trial. Most of this time is for waiting. The
-# script first waits up to BUSY_TIMEOUT for any running step of this app. If another app shares the
-# host, the script may wait as long again for that app's step, and then for that app's trial to end.
+# The timeout for a script that makes a change on trial. Before the change, the script may have to
+# wait for three things:
+# - a running step of this app (up to BUSY_TIMEOUT)
+# - a running step of another app on the same host (up to BUSY_TIMEOUT)
+# - the end of the other app's trial (up to TRIAL_SECONDS)
 TRIAL_TIMEOUT = 2 * BUSY_TIMEOUT + 2 * TRIAL_SECONDS
 
 Commands = Generator[PyinfraCommand, None, None]

@@ -1,7 +1,7 @@
 """The base classes of a run, which is one execution of a command.
 
-The engine works with `LockedRun`, and each role with `RoleRun`. session_cluster/shared/run/run.py
-has the implementation.
+The code in roles/engine uses `LockedRun`. Each role, such as the load balancer or Redis, uses
+`RoleRun`. The concrete subclass is in session_cluster/shared/run/run.py.
 """
 
 from abc import ABC, abstractmethod

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Installs keepalived's files (`file_lines`), and removes the configuration of the virtual IPs that no site uses any
-# more (`left`). The host reverts the change unless the deploy confirms it within trial_seconds.
+# Installs keepalived's files from the variable `file_lines`. Also removes the configuration of the unused virtual IPs,
+# which the variable `left` lists. The host reverts the change unless the deploy confirms it within trial_seconds.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . virtual_ip/scripts/parts/keepalived.sh
@@ -19,7 +19,7 @@ for path in "$keepalived_conf" "$keepalived_folder"; do
 done
 
 for address in $left; do rm -f "$keepalived_folder/$address.conf"; done
-# keepalived runs its health check of nginx as the user nobody, which must be able to read the script's folder.
+# Make the folder world-readable. It contains nginx's health check script, which keepalived runs as the user `nobody`.
 install -d -m 0755 "$keepalived_folder"
 printf '%s' "$file_lines" >"$work/file_lines"
 while read -r mode path text; do place_decoded "$path" "$mode" "$text"; done <"$work/file_lines"

@@ -1,7 +1,7 @@
 """Finds the app behind a hand-made nginx site, so that the kit can adopt (take over) the site.
 
-This module also merges the site's server blocks into one file, called nginx_site after the setting
-that names the file. A route is a proxy_pass directive that leads to a running Java app.
+This module also merges the site's server blocks into one file. That file is called nginx_site, like
+the setting that holds its path. A route is a proxy_pass directive that leads to a running Java app.
 """
 
 import re
@@ -268,10 +268,9 @@ class OldNginx:
         )
         # If the file also contains other sites, normally only the app's server blocks move.
         #
-        # The whole file moves if it sets a map_hash_* size, or defines a log_format that the app's
-        # server blocks use. nginx must read these directives before their first use. If they
-        # remained in the old file, nginx might read the kit's files first, and would then reject
-        # the configuration.
+        # The exception is a file that sets a map_hash_* size, or defines a log_format for the app's
+        # server blocks. nginx must read these directives before their first use, but it might read
+        # the kit's files before the old file. So the whole old file moves.
         depends_on_order = any(formats.intersection(each.values) for each in logs) or any(
             each.name in BEFORE_ALL_MAPS for each in shared
         )

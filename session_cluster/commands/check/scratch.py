@@ -1,4 +1,4 @@
-"""Points the checked app at the scratch (disposable) database instead of the site's database."""
+"""Makes the `check` command run the app on a scratch (disposable) database, not the live one."""
 
 import re
 from collections.abc import Mapping
@@ -25,9 +25,9 @@ LOGINS = (
     ("spring.flyway.url", "spring.flyway.user", "spring.flyway.password"),
     ("spring.liquibase.url", "spring.liquibase.user", "spring.liquibase.password"),
 )
-# A host name that never resolves. It replaces the value of variables such as DB_HOST, from which
-# the site's database URL is built. App code that reads such a variable directly then can't reach
-# the site's database.
+# A host name that never resolves. The site's database URL may be built from variables such as
+# DB_HOST. App code could read DB_HOST directly, and so reach the site's database despite the
+# scratch URL. To prevent that, the check sets these variables to this host name.
 NOWHERE = "replaced-by-the-check.invalid"
 # Matches properties that name a schema, such as spring.flyway.schemas. In MySQL and MariaDB, a
 # schema is a database, so such a property could select the site's database despite the scratch URL.
@@ -119,11 +119,11 @@ def _with_scratch(settings: Settings) -> tuple[Settings, set[str]]:
 def _with_referenced_variables(
     values: Mapping[str, str], configuration: Configuration, settings: Settings
 ) -> dict[str, str]:
-    """Return the property overrides in `values`, plus overrides for the variables that they used.
+    """Extend the property overrides in `values` to the variables in the properties' old values.
 
-    For example, if the site's database URL contains ${DB_HOST}, DB_HOST is overridden too. The
-    exception is a variable that an unrelated property also uses. Such a variable keeps its value,
-    so that the unrelated property doesn't change.
+    For example, if the site's database URL contains ${DB_HOST}, DB_HOST is overridden too. But if
+    an unrelated property also uses DB_HOST, the variable keeps its value, so that the unrelated
+    property doesn't change.
     """
     entries, found = configuration.entries, dict(values)
     parts = {name: _references(entry.text) for name, entry in entries.items()}

@@ -14,8 +14,8 @@ from session_cluster.shared.run.run import Run
 def surroundings_error(server: tuple[Run, Member]) -> str | None:
     """Return an error message if a server lacks the app's user, group, directory or Java.
 
-    The kit deliberately creates neither the user nor the directory. If they are missing, the app's
-    data is probably missing too, and the app would silently start in an empty directory.
+    A server that lacks the user or the directory probably lacks the app's data too. So the kit
+    creates neither, because the app would then silently start without its data.
     """
     run, member = server
     settings = run.settings

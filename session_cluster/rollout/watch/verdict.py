@@ -20,9 +20,9 @@ class ReleaseProbes(Protocol):
     def refuses(self, path: str) -> tuple[bool, bool]:
         """Return for each release whether `path` gets a 4xx status or a redirect to a login.
 
-        Both results are False if the test is inconclusive. For example, the previous release may
-        already require a login for `path`. The test request has no session, so its response then
-        doesn't show what logged-in visitors get.
+        Both results are False if the probe is inconclusive, for example if even the previous
+        release requires a login for `path`. The probe has no session, so it can't test how that
+        page responds to logged-in visitors.
         """
 
 

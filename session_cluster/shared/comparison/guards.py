@@ -1,4 +1,4 @@
-"""Refuses changes that would replace another inventory's site, or empty a secret that is in use."""
+"""Refuses to replace a site that another inventory deployed, or to erase a secret in use."""
 
 from functools import cache
 
@@ -24,9 +24,9 @@ def _decided(run: Run, stage: StateStage) -> Once[str]:
     def decide() -> str:
         if _undoes_adoption(run):
             # This rollback restores the hand-made site that the kit took over. The kit hasn't
-            # stored the old app's configuration, so it can't compare that configuration with the
-            # deployed one. Assume that they differ, which makes the check for another inventory's
-            # site stricter.
+            # stored the old app's configuration, so it can't tell whether the configuration would
+            # change. Assuming a change is safer, because the rollback is then more likely to be
+            # refused if another inventory deployed the site.
             return _another_site(run, has_other_configuration=True)
         changes = app_changes(run)
         differs = any(each.has_other_configuration for each in changes)

@@ -1,4 +1,4 @@
-"""Finds a site's login and logout, and tells whether a login was refused."""
+"""Finds a site's login form and logout URL, and detects whether a login was refused."""
 
 import re
 from collections.abc import Generator, Iterator, Sequence
@@ -35,7 +35,7 @@ class LoginSearch:
 
     client: httpx.Client | httpx.AsyncClient
     start: httpx.URL
-    # The last response for each page, after its redirects.
+    # Maps each URL tried so far to the final response, after following redirects.
     seen: dict[httpx.URL, httpx.Response] = field(default_factory=dict)
 
     def page_with_form(self) -> Search:

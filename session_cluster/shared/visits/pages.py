@@ -63,9 +63,9 @@ def is_error_page(response: httpx.Response, missing: httpx.Response) -> bool:
       every unknown path. Without this condition, that start page would count as an error page.
     """
     page, other = _read(response), _read(missing)
-    # A static file, recognized by its Accept-Ranges header, never counts as an error page. A
-    # single-page app returns the same static file for every path. If that file contains a hidden
-    # error message, every page of the app would otherwise match the sample.
+    # A single-page app returns the same static file for every URL. If that file contained a hidden
+    # error message, every page would match the sample. So a static file, recognized by its
+    # Accept-Ranges header, never counts as an error page.
     if page is None or other is None or "accept-ranges" in response.headers:
         return False
     common = _texts(page) & _texts(other)
@@ -77,7 +77,7 @@ def _outline(page: BeautifulSoup) -> list[str]:
 
 
 def _texts(page: BeautifulSoup) -> set[str]:
-    """Return the texts of a page, after removing links and what a browser doesn't show."""
+    """Remove the links and hidden elements from `page`, and return the remaining texts."""
     for tag in page.select('a, noscript, [hidden], [style*="none"]'):
         tag.extract()
     return set(page.stripped_strings)

@@ -33,7 +33,8 @@ print_nginx() {
         echo "lb_installed ${loaded%% *}"
         sed -n 's/^# Backend: .* adopted .*/has_adopted_backends yes/p; s/^# Backend: /backend /p' "$upstream_file"
         [ ! -e "$hold_unit_file" ] || systemctl is-active --quiet "${hold_unit_file##*/}" || echo "lacks_hold yes"
-        # If a previous kit version wrote no "Balancing" line, infer the method from the directives.
+        # Print the upstream servers and the load balancing method. The method comes from the "Balancing" comment. A
+        # file from a previous kit version may lack that comment, and the method is then inferred from the directives.
         awk 'sub(/^# Balancing: /, "") { named = $0 }
             /^map [$]cookie_/ { by_cookie = 1 }
             $1 == "upstream" { blocks++ }

@@ -16,8 +16,8 @@ lock_nginx() { # lock_nginx SECONDS
 
 is_site_enabled() { [ -e "$site_link" ] && { [ -e "$own_site_link" ] || [ ! -e "$own_site_file" ]; }; }
 
-# Prints the site's files that someone has edited since the last deploy. A deploy writes the checksum file `lb` after
-# all of the site's files, so any newer file was changed by someone else.
+# Prints the site's files that someone has edited since the last deploy. A deploy writes the site's files first, and the
+# checksum file `lb` last. So a site file that is newer than `lb` was not written by that deploy.
 edited_by_hand() {
     find "$site_file" "$own_site_file" "$upstream_file" -newer "$state/lb" 2>/dev/null || true
 }
@@ -58,18 +58,19 @@ install_site() {
     size_server_name_buckets "$nginx_names_file" "$nginx_conf" "$(dirname "$site_link")"
 }
 
-# The next functions read and set the worker limits, which nginx only accepts outside the http block. So these functions
-# work on nginx.conf itself.
+# The next three functions read and set worker_connections and worker_rlimit_nofile. The functions work on nginx.conf
+# itself, because nginx doesn't accept these directives in the http block, where the sites are included.
 
-# Matches the text before a directive on the same line. The text must contain no #, so that a directive that is
-# commented out doesn't match.
+# A regular expression for the text between the start of a line and a directive. It excludes the # character, so that
+# commented-out directives don't match.
 before_directive='([^#]*[[:space:];{}])?'
 
 number_of() { # number_of DIRECTIVE FILE: prints its value, or nothing if it is not set
     sed -E -n "s/^$before_directive$1[[:space:]]+([0-9]+)[[:space:]]*;.*/\2/p; T; q" "$2"
 }
 
-set_number() { # set_number DIRECTIVE NUMBER FILE ADDITION: ADDITION is a sed command that adds the directive
+# Sets DIRECTIVE to NUMBER in FILE. If FILE lacks the directive, the sed command SED_INSERT is run to insert it.
+set_number() { # set_number DIRECTIVE NUMBER FILE SED_INSERT
     if [ -n "$(number_of "$1" "$3")" ]; then
         sed -E -i "s/^($before_directive$1[[:space:]]+)[0-9]+/\1$2/" "$3"
     else
@@ -93,9 +94,9 @@ size_workers() { # size_workers FILE CONNECTIONS OPEN_FILES: sets worker_connect
     mv "$sized.new" "$sized"
 }
 
-# Writes FILE to raise server_names_hash_bucket_size if a site has a host name of more than 46 characters. nginx would
-# otherwise reject the configuration, because a default bucket has 64 bytes, of which 18 are overhead. Deletes FILE if
-# no name is that long, or if another file already sets the directive.
+# Raises server_names_hash_bucket_size, by writing FILE, if a site has a host name of more than 46 characters. With the
+# default size (64 bytes, of which 18 are overhead), nginx rejects a name of that length. Deletes FILE if no name is
+# that long, or if another file already sets the directive.
 
 size_server_name_buckets() { # size_server_name_buckets FILE NGINX_CONF SITES
     longest=$(cat "$3"/* 2>/dev/null | sed -n 's/^[[:space:]]*server_name[[:space:]]\([^;]*\).*/\1/p' | tr -s ' \t' '\n' |

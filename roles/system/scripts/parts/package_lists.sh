@@ -25,7 +25,7 @@ holder() {
     done
 }
 
-# Sanitizes apt's output. Removes credentials from URLs, and non-ASCII bytes, which may be in any encoding.
+# Sanitizes apt's output. Removes non-ASCII bytes, whose encoding is unknown, and removes credentials from URLs.
 printable() { LC_ALL=C tr -cd '\n -~' | sed 's|//[^/ ]*@|//|g'; }
 
 fetch() {

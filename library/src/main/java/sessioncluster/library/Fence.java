@@ -14,11 +14,11 @@ final class Fence {
     static final String HEADER = "Session-Cluster-Sequence";
 
     private long latest = Long.MIN_VALUE;
-    // Detects a late SAVE from a JVM of kit version 0.4.0, which sends no fencing token. A DELETE sets this flag. Any
-    // other accepted change clears the flag, and so does a PING request (a check that Redis is up) through beginRound.
+    // True from a DELETE until the next accepted change of another kind, or the next PING (a check that Redis is up).
     //
-    // After a DELETE, version 0.4.0 always sends a PING before its next SAVE. So a SAVE that arrives while the flag is
-    // set was sent before the DELETE, and is rejected.
+    // The flag detects a late SAVE from kit version 0.4.0, which sends no fencing token. After a DELETE, that version
+    // always sends a PING before its next SAVE. So a SAVE that arrives while the flag is true must have been sent
+    // before the DELETE, and is rejected.
     private volatile boolean hasRoundEnded;
 
     /** Returns a new token. On Linux, nanoTime counts from the boot, so tokens keep growing across a JVM restart. */

@@ -23,8 +23,8 @@ final class Part {
     }
 
     /**
-     * Deserializes the attributes into `values`. Returns the fields whose values serialization has skipped, such as
-     * transient fields, so that the caller can check whether the app has restored them.
+     * Deserializes the attributes into `values`. Returns the fields that were not serialized, such as transient fields,
+     * so that the caller can check whether the app has restored their values.
      */
     List<SessionOutput.Skipped> unpack(Slot slot, ClassLoader classes, Map<String, Object> values) throws IOException {
         SessionInput stream = new SessionInput(new ByteArrayInputStream(bytes), slot, classes);

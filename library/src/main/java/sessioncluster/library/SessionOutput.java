@@ -10,10 +10,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Serializes a session's objects, to be read by SessionInput in another JVM. It adds two things to Java serialization.
+ * Serializes a session's objects, to be read by SessionInput in another JVM. This class extends Java serialization in
+ * two ways.
  *
- * <p>A singleton, such as a Spring bean, is written as a name, so that the other JVM uses its own instance and not a
- * copy. The stream also lists fields whose values Java leaves out, so that the other JVM can detect lost data.
+ * <p>First, a singleton, such as a Spring bean, is written as a name, so that the other JVM uses its own instance and
+ * not a copy. Second, the stream lists the fields that Java doesn't serialize, so that the other JVM can detect lost
+ * data.
  */
 class SessionOutput extends ObjectOutputStream {
 
@@ -46,7 +48,8 @@ class SessionOutput extends ObjectOutputStream {
     }
 
     /**
-     * Writes the Skipped fields found since the last call to the stream, and returns them.
+     * Appends the list of Skipped fields to the stream, and returns the list. The list covers the objects that were
+     * serialized since the previous call.
      *
      * <p>If such a field referred to a singleton, SessionInput sets the field again. For any other field, SessionInput
      * checks that the app's own code has restored a value during deserialization.
