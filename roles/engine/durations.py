@@ -66,7 +66,7 @@ def seconds_of(value: object, plain_unit: str | None = None) -> Fraction:
     return sum((number * UNITS[unit] for number, unit in _parts(value, plain_unit)), Fraction())
 
 
-def _whole(seconds: Fraction, unit: str, least: str, most: str) -> int:
+def _whole_units(seconds: Fraction, unit: str, least: str, most: str) -> int:
     if not seconds_of(least) <= seconds <= seconds_of(most):
         raise ValueError(f"a time from {least} to {most}")
     if seconds % UNITS[unit]:
@@ -79,7 +79,7 @@ def duration_in(unit: str, least: str, most: str) -> PlainValidator:
 
     A bare number is also read as `unit`. For example, with the unit "s", both 120 and 2m give 120.
     """
-    return PlainValidator(lambda value: _whole(seconds_of(value, unit), unit, least, most))
+    return PlainValidator(lambda value: _whole_units(seconds_of(value, unit), unit, least, most))
 
 
 def duration_for_spring(least: str, most: str) -> PlainValidator:
@@ -90,7 +90,7 @@ def duration_for_spring(least: str, most: str) -> PlainValidator:
     """
 
     def read(value: object) -> str:
-        seconds = _whole(seconds_of(value), "s", least, most)
+        seconds = _whole_units(seconds_of(value), "s", least, most)
         # Keep the user's unit if possible. Rewriting 60m as 1h would change the app's configuration
         # files, and so restart the app.
         _, written = _parts(value, None)[-1]

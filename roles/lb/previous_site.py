@@ -14,7 +14,7 @@ from roles.lb.settings import LbSettings
 # The previous files are recovered from the output of `nginx -T`, which doesn't reliably show how
 # many line breaks end a file. `_with_checksum` therefore appends 0, 1, 2, ... line breaks until the
 # text matches the file's known checksum. It gives up after this many attempts.
-MOST_LINE_BREAKS = 10
+LINE_BREAK_ATTEMPTS = 10
 
 
 def previous_site(settings: LbSettings, facts: LbFacts) -> dict[str, str | None]:
@@ -39,5 +39,5 @@ def previous_site(settings: LbSettings, facts: LbFacts) -> dict[str, str | None]
 
 
 def _with_checksum(printed: str, expected: str | None) -> str | None:
-    texts = (printed.rstrip("\n") + "\n" * count for count in range(MOST_LINE_BREAKS))
+    texts = (printed.rstrip("\n") + "\n" * count for count in range(LINE_BREAK_ATTEMPTS))
     return next((text for text in texts if checksum(text) == expected), None)

@@ -155,11 +155,11 @@ def remove_old(files: Files, layout: Layout, keep_releases: int) -> None:
 
 def remove_unused_releases(files: Files, layout: Layout, *needed: str) -> None:
     """Delete the releases that nothing refers to, including any that failed their health checks."""
-    users = [f"{layout.revisions}/{name}" for name in visible_names(files, layout.revisions)]
-    users += (
+    referrers = [f"{layout.revisions}/{name}" for name in visible_names(files, layout.revisions)]
+    referrers += (
         f"{layout.slots}/{name}/{each}" for name in SLOTS for each in ("checked", "candidate")
     )
-    used = [files.line(f"{user}/release") for user in users]
+    used = [files.line(f"{folder}/release") for folder in referrers]
     _remove_folders(files, layout.releases, [*used, *needed])
 
 

@@ -94,14 +94,14 @@ class OldNginx:
         self._files = files_in(host.survey.nginx)
         self._configuration = tuple(self._files.items())
         self._instance_at = cache(self._instance)
-        own = {f: text for f, text in self._files.items() if KITS_MARK not in text}
+        hand_made = {f: text for f, text in self._files.items() if KITS_MARK not in text}
         self._upstreams = {
             block.value: (file, block)
             for file, text in self._files.items()
-            if file in own or file.endswith(OWN_SITE_SUFFIX)
+            if file in hand_made or file.endswith(OWN_SITE_SUFFIX)
             for block in http_blocks(parse(text), "upstream")
         }
-        self.texts = {file: self._movable_text(file, text) for file, text in own.items()}
+        self.texts = {file: self._movable_text(file, text) for file, text in hand_made.items()}
         self.trees = {
             file: in_configuration(text, self._configuration, self._if_deletable(file))
             for file, text in self.texts.items()

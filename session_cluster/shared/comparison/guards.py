@@ -16,21 +16,21 @@ from session_cluster.shared.run.run import Run
 
 def destruction_error(run: Run) -> str:
     """Return an error that says what would be destroyed and how to allow it; "" if all is safe."""
-    return _decided(run, run.stage).get()
+    return _cached_error(run, run.stage).get()
 
 
 @cache
-def _decided(run: Run, stage: StateStage) -> Once[str]:
+def _cached_error(run: Run, stage: StateStage) -> Once[str]:
     def decide() -> str:
         if _undoes_adoption(run):
             # This rollback restores the hand-made site that the kit took over. The kit hasn't
             # stored the old app's configuration, so it can't tell whether the configuration would
             # change. Assuming a change is safer, because the rollback is then more likely to be
             # refused if another inventory deployed the site.
-            return _another_site(run, has_other_configuration=True)
+            return _another_site_error(run, has_other_configuration=True)
         changes = app_changes(run)
         differs = any(each.has_other_configuration for each in changes)
-        return _another_site(run, differs) or _emptied_secrets(run, changes)
+        return _another_site_error(run, differs) or _emptied_secrets_error(run, changes)
 
     return Once(decide)
 
@@ -39,7 +39,7 @@ def _undoes_adoption(run: Run) -> bool:
     return run.command.rolls_back and run.settings.release == ORIGINAL
 
 
-def _another_site(run: Run, has_other_configuration: bool) -> str:
+def _another_site_error(run: Run, has_other_configuration: bool) -> str:
     settings, inventory = run.settings, file_of(run.inventory)
     if settings.replace_site or inventory is None:
         return ""
@@ -67,7 +67,7 @@ def _another_site(run: Run, has_other_configuration: bool) -> str:
     return ""
 
 
-def _emptied_secrets(run: Run, changes: list[AppChange]) -> str:
+def _emptied_secrets_error(run: Run, changes: list[AppChange]) -> str:
     settings = run.settings
     if not run.command.installs_jar:
         return ""
