@@ -26,7 +26,7 @@ def run_of(hosts: Inventory, command: Command) -> Run:
 
 
 def begin(command: Command) -> tuple[Run, Member]:
-    """Return the run, and the host for which pyinfra is reading the script."""
+    """Return the shared `Run` and the current host. pyinfra evaluates the script once per host."""
     # Validate pyinfra's options, configuration and connectors at the start of every script. Users
     # can include the script in their own deploy file and start pyinfra directly, so pyinfra may not
     # be set up as the kit requires.

@@ -1,7 +1,7 @@
-"""Reads the local files that the settings `app_files` and `app_env_file` name.
+"""Reads the local files listed in the settings `app_files` and `app_env_file`.
 
-A missing file is treated as empty, because only a deploy needs the files. A deploy checks for them
-with `missing_file_error`.
+A missing file is treated as empty, so that commands other than a deploy work without the files. A
+deploy detects missing files with `missing_file_error`.
 """
 
 from collections.abc import Mapping

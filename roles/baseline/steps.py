@@ -1,7 +1,7 @@
 """Hardens sshd and the kernel if the setting `baseline` is on.
 
-The hardening is first applied on trial. If the kit can then no longer log in to confirm the change,
-the host reverts the change automatically.
+The hardening could lock the kit out, so the kit must log in again to confirm the change. Without
+that confirmation, the host reverts the change automatically.
 """
 
 from pyinfra.api import FunctionCommand

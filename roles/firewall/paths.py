@@ -14,5 +14,6 @@ class FirewallPaths(EnginePaths):
     firewall_unit_file = "/etc/systemd/system/session-cluster-firewall.service"
     # A drop-in that loads the kit's table again after nftables.service has flushed all tables.
     firewall_hook_file = "/etc/systemd/system/nftables.service.d/session-cluster.conf"
-    # Stores the checksum that the kernel's table had right after loading, to detect later changes.
+    # Holds the checksum of the nftables table as it was loaded. A different checksum later means
+    # that the table has been changed in the kernel.
     firewall_note = "/run/session-cluster/firewall.loaded"

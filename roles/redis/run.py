@@ -54,7 +54,7 @@ class RedisRun:
         self._passwords: dict[StateStage, Greenlet[..., list[str]]] = {}
 
     def primary(self) -> Member:
-        """Return the Redis primary, or the host that should become it if there is none yet.
+        """Return the Redis primary. If there is none yet, return the host chosen for that role.
 
         The result is based on facts from the start of the current pyinfra stage (planning or
         execution). A failover may have happened since, so the scripts on the hosts check Redis's
@@ -85,8 +85,8 @@ class RedisRun:
         If the kit manages Redis, the password is read from the primary. During a password rotation,
         `to_come` selects the next password instead of the current password.
 
-        For an external Redis, the password comes from the local environment variable that the
-        setting `redis_password_from` names. Returns "" if that setting is empty. Raises
+        For an external Redis, the password comes from a local environment variable. The setting
+        `redis_password_from` holds the variable's name. Returns "" if the setting is empty. Raises
         RefusedError if the variable is missing.
         """
         settings = self.run.settings

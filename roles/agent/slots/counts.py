@@ -14,15 +14,16 @@ from roles.agent.slots.slot import HostSlot
 MOST_BYTES = 2048
 NUMBER = "(0|[1-9][0-9]{0,9})"
 # Matches the one-line report of a JVM started by a previous kit version. The first three fields
-# count the loaded, live and expired sessions. The fourth counts the sessions that can't be
-# serialized, in a sample of at most OLD_SAMPLE. The last field is whether Tomcat saves sessions.
+# count the loaded, live and expired sessions. The JVM tests up to OLD_SAMPLE sessions, and the
+# fourth field counts how many of them can't be serialized. The last field is true if Tomcat saves
+# the sessions at shutdown.
 OLD_REPORT = f"{NUMBER} {NUMBER} {NUMBER} {NUMBER} (true|false)$"
 OLD_SAMPLE = 200
 # The protocol version for moving in-memory sessions to the new JVM. Both JVMs must support it.
 HANDOVER_VERSION = 2
-# The explanation that the user sees for sessions that count as `unchecked` because their JVM has
-# the library of a previous kit version. That library tests whether sessions survive serialization,
-# but its test is unreliable. For example, the test overlooks transient fields and shared objects.
+# The library of a previous kit version can't reliably test whether sessions survive serialization.
+# For example, it overlooks transient fields and shared objects. Sessions that pass the old test are
+# therefore reported as `unchecked`, with this text as the reason.
 OF_EARLIER_KIT = "an earlier version of the kit has started its JVM"
 
 
@@ -30,8 +31,8 @@ class Counts(NamedTuple):
     """A JVM's session counts; None means unknown.
 
     `loaded` counts the sessions that the JVM loaded from disk at its start. `unsaveable` counts the
-    sessions that would not survive serialization, and is also None if the JVM doesn't save sessions
-    at shutdown. `tests` counts the live sessions that the kit's own requests have created.
+    sessions that would not survive serialization. If the JVM doesn't save sessions at shutdown,
+    `unsaveable` is None. `tests` counts the live sessions that the kit's test requests created.
     """
 
     loaded: int | None = None
@@ -86,7 +87,7 @@ def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
 
 
 def _unchecked(counts: Counts) -> Counts:
-    """Count the sessions of a JVM started by a previous kit version as unchecked."""
+    """Mark sessions as unchecked if they have passed only the test of a previous kit version."""
     if counts.unsaveable is None or not counts.real:
         return counts
     unchecked = max(counts.real - counts.unsaveable, 0)
@@ -94,7 +95,7 @@ def _unchecked(counts: Counts) -> Counts:
 
 
 def is_vacant(machine: Machine, slot: HostSlot, counts: Counts) -> bool:
-    """Return whether a draining slot has had sessions, but has no real visitors left."""
+    """Return whether a draining slot is known to have no real visitors left."""
     # Trust `visitors == 0` only if Tomcat has counted at least one live or expired session. If
     # Tomcat has never had a session, the app may be storing its visitors' sessions elsewhere.
     if counts.visitors != 0 or not (counts.live or counts.expired) or not slot.record.until:

@@ -1,6 +1,7 @@
-"""The inspection: makes a JVM test whether its sessions can be serialized (library/README.md).
+"""Requests an inspection, in which a JVM tests whether its sessions can be serialized.
 
-Serialization runs the app's code, so the kit inspects only when sessions may be about to move.
+Serialization runs the app's code, so the kit requests an inspection only when sessions may be about
+to move. See library/README.md.
 """
 
 import re
@@ -44,8 +45,8 @@ def inspect_for_redis(machine: Machine, slot: HostSlot) -> tuple[Counts, RedisFi
 def inspect_sessions(machine: Machine, slot: HostSlot) -> Counts:
     """Inspect a JVM's sessions, and return the session counts including the result.
 
-    A JVM that a previous kit version started inspects its sessions without being asked. Its regular
-    session counts already include the result, so they are returned unchanged.
+    If the JVM was started by a previous kit version, no request is needed. That JVM inspects its
+    sessions automatically, and includes the result in its regular counts.
     """
     counts = count_sessions(machine, slot)
     if not counts.needs_inspection:
@@ -70,9 +71,9 @@ def _ask(machine: Machine, slot: HostSlot, topic: str = "") -> str:
 
     def answer() -> str:
         text = read_report(files, slot.runtime("/inspection"))
-        # A response begins with the timestamp of its request. Accept a later timestamp too. An
-        # inspection doesn't need the deploy lock, so a concurrent command may overwrite the request
-        # file. The JVM then responds only to that later request.
+        # A response begins with the timestamp of its request. Another kit command may run at the
+        # same time and overwrite the request file. The JVM then responds only to the later request,
+        # so accept a later timestamp too.
         answered = re.match("[0-9]+", text)
         return text if answered and int(answered[0]) >= asked_at else ""
 

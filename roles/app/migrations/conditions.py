@@ -44,9 +44,9 @@ class Conditions:
     def define(self, node: Node, applies: Applies) -> None:
         """Record a changelog property. As in Liquibase, the first definition wins.
 
-        A changelog can also load properties from a file, which this class doesn't read. The file
-        could hold the first definition of any property. So each property that is defined after such
-        a file is recorded with an unknown value.
+        A changelog can also load a properties file, which this class doesn't read. After that
+        point, any new property might already have been defined by the file. The property's value is
+        therefore recorded as unknown.
         """
         if node["file"]:
             self._has_property_file = True
@@ -105,15 +105,15 @@ class Conditions:
 
     def _by_context(self, context: str) -> Applies:
         if not context or not self._contexts:
-            # An element applies if it has no context, or if the app configures no contexts. The
-            # exception is a context with @, such as @test, which applies only if it is activated
-            # explicitly. The result is then uncertain, because the app's code might activate it.
+            # An element normally applies if it has no context, or if the app configures no
+            # contexts. However, a context with @, such as @test, must be activated explicitly. The
+            # app's code might do that, so return PERHAPS for a context with @.
             return Applies.PERHAPS if "@" in context else Applies.YES
         if re.search(r"[^\w\s.,@!()-]", context):
             return Applies.PERHAPS
         expression = re.sub(r"[,@]|[\w.-]+", lambda m: OPERATORS.get(m[0], m[0]), context)
         if accepts(expression, self._contexts):
             return Applies.YES
-        # `accepts` also returns False for an invalid expression. Evaluate the negation to tell the
-        # cases apart: if that is False too, the expression is invalid.
+        # The expression is either false or invalid, because `accepts` returns False in both cases.
+        # If `accepts` also rejects the negated expression, the expression is invalid.
         return Applies.NO if accepts(f"!({expression})", self._contexts) else Applies.PERHAPS

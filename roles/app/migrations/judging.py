@@ -19,8 +19,9 @@ def judge(
     if not migrations:
         return []
     worst = [Judgement(each, "compatible") for each in migrations]
-    # An app may have one folder of migrations per database, such as h2 and mysql. Rate each such
-    # variant separately, so that a table or default in one variant can't hide a risk in another.
+    # An app may have one folder of migrations per database, such as h2 and mysql. Each folder is a
+    # variant. Rate the variants separately, so that a table or a column default in the h2
+    # migrations can't hide a risk in the mysql migrations.
     variants = sorted({each.variant for each in (*earlier, *migrations) if each.variant})
     for variant in variants or [""]:
         own = {n: each for n, each in enumerate(migrations) if each.variant in ("", variant)}

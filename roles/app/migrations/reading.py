@@ -20,7 +20,8 @@ OTHER_DRIVERS = ("mssql-jdbc", "jtds-", "ojdbc", "jcc-")
 # spring-boot-flyway or spring-boot-liquibase.
 MODULAR_BOOT = re.compile(r"spring-boot-([4-9]|\d\d)\.")
 CONTROL = re.compile(r"[\x00-\x1f\x7f\x85\u2028\u2029\ud800-\udfff]")
-# The migration locations that a running app reports, each with its tool: "flyway classpath:db".
+# The migration locations that a running app reports. Each entry has the form "TOOL LOCATION", such
+# as "flyway classpath:db".
 Locations = tuple[str, ...]
 
 
@@ -127,7 +128,8 @@ def _default_schema(tool: str, configuration: Configuration) -> str:
 def _vendor(artifact: Artifact, url: str) -> str:
     """Return the database vendor, such as "mysql"; "" if it is unknown.
 
-    The vendor comes from the JDBC URL. The fallback is the JAR's JDBC driver, if it has only one.
+    The vendor comes from the JDBC URL. As a fallback, it is inferred from the JDBC driver, provided
+    that the JAR has drivers for only one database.
     """
     if found := re.match(r"jdbc:(?:[\w-]+:)*?(postgresql|mysql|mariadb|h2)[:+_]", url):
         return found[1]

@@ -90,8 +90,8 @@ if [ -n "$settings" ]; then
     fi
     # shellcheck disable=SC2046
     redis_config_set $(printf '%s\n' "$settings" | grep '^tls-')
-    # Write the file only after CONFIG SET has opened the TLS port. As soon as the file exists, redis_options makes
-    # every redis-cli call use that port.
+    # Write the TLS settings file only after CONFIG SET has opened the TLS port. As soon as the file exists, the kit's
+    # redis-cli calls connect to the TLS port (see redis_options).
     place "$redis_tls_settings" 0644 "$settings"
 fi
 if all_speak_tls; then

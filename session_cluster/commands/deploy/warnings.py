@@ -49,8 +49,7 @@ def announced_app_warnings(run: Run) -> list[str]:
     """Return the warnings about the JAR and the settings.
 
     Raises RefusedError for a problem that would make a first deploy or a swap (a change of session
-    profile) fail. The refusals for a first deploy apply only while no server has a working app. A
-    working app shows that the site can run despite the problem.
+    profile) fail. A deploy counts as a first deploy if no server has a working app yet.
     """
     artifact, settings = run.decision.artifact, run.settings
     if artifact is None:
@@ -64,10 +63,10 @@ def announced_app_warnings(run: Run) -> list[str]:
         raise RefusedError("\n".join(bypasses))
     runs_clustered = any(facts.profile.in_redis for facts in all_facts)
     forced = forced_redis_sessions(artifact, settings)
-    # `forced` has a message for each annotation, such as @EnableRedisHttpSession, that keeps the
-    # sessions in Redis although the desired profile keeps them in memory. Such an annotation would
-    # defeat a swap from `clustered` to `sticky`, so refuse the swap. A site that is already
-    # `sticky` gets only a warning, because it may always have run with the annotation.
+    # Refuse a swap from `clustered` (sessions in Redis) to `sticky` (sessions in memory) if the
+    # app's code would keep the sessions in Redis. `forced` has a message for each annotation with
+    # that effect, such as @EnableRedisHttpSession. A site that is already `sticky` gets only a
+    # warning, because the site may always have run with the annotation.
     if forced and runs_clustered:
         raise RefusedError("\n".join(forced))
     is_changing = any(map(run.needs_update, run.cluster.app))
@@ -285,8 +284,8 @@ def _apps_at_same_name(settings: Settings, lb: HostFacts) -> Iterator[str]:
 def announced_old_revision(cluster: Cluster, facts: FactsOf, revision: str) -> Iterator[str]:
     """Warn if a rollback would restore an outdated revision (a release plus its settings).
 
-    A revision is outdated if its Java is no longer installed, or if it contains passwords or URLs
-    that have since been changed.
+    A revision is outdated if its Java runtime is no longer installed, or if it contains passwords
+    or URLs that have since been changed.
     """
     for server in cluster.app:
         if java := facts(server).missing_java.get(revision):

@@ -83,10 +83,10 @@ def visitors_with_sessions(run: Run) -> Iterator[list[Visitor]]:
 def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
     """Run the journey for each visitor, and return the visitors who still have a session.
 
-    If the journey has a login, all visitors log in as the same test user. An app that limits the
-    sessions per user then refuses the later logins or ends the older sessions. The affected
-    visitors are left out of the result. Raises StepFailedError if the journey fails for another
-    reason.
+    If the journey has a login, all visitors log in as the same test user. Some apps limit the
+    sessions per user, by refusing new logins or by ending older sessions. A visitor who is refused
+    or logged out in this way is left out of the result. Any other failure of the journey raises
+    StepFailedError.
     """
     arrived: list[Visitor] = []
     for visitor in visitors:
@@ -105,9 +105,9 @@ def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
     with_session = [last]
     for visitor in earlier:
         with suppress(StepFailedError):
-            # Check whether another visitor's later login has ended this session. Only the server
-            # that handled that login may know about it, so send enough requests to reach every
-            # server.
+            # Check whether a later visitor's login has ended this session. The session may be
+            # marked as ended only on the server that handled the login. So send enough requests to
+            # reach every server.
             for _ in range(ROUNDS * servers if visitor.walk.login_url else 1):
                 visitor.look()
             with_session.append(visitor)

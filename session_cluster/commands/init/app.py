@@ -21,7 +21,7 @@ def suggested_name(artifact: Artifact) -> str:
 
 
 def own_profiles(artifact: Artifact) -> str:
-    """Return the Spring profiles that a JAR activates itself."""
+    """Return the Spring profiles that are activated by the configuration inside the JAR."""
     return ",".join(list_elements(effective(active_properties(artifact.documents, ""), ACTIVE)))
 
 

@@ -39,9 +39,9 @@ def is_worse(response: RehearsalResponse, usual: RehearsalResponse) -> bool:
 
     `response` comes from the new release, and `usual` from the running release.
 
-    A redirect or a 404 can be normal, for example if the visitor isn't logged in. Such a status
-    counts as worse in only two cases. Either the running release responds with 2xx and keeps the
-    session, or the new release ends a session that the running release keeps.
+    A redirect or a 404 from the new release can be normal, for example if the visitor isn't logged
+    in. The response counts as worse if the running release returned 2xx and kept the session. It
+    also counts as worse if only the new release ended the session.
     """
     if usual.is_error or response.is_fine or response.status == 429:
         return False
@@ -54,9 +54,9 @@ class ReadabilityResult:
 
     # The number of sessions with a conclusive result, whether readable or unreadable.
     tested: int = 0
-    # The number of unreadable sessions for each effect on the visitor, such as "status 500".
+    # Counts the unreadable sessions by the symptom that a visitor would see, such as "status 500".
     symptoms: Counter[str] = field(default_factory=Counter)
-    # The number of unreadable sessions for each class that is known to fail deserialization.
+    # Counts the unreadable sessions by the Java class that fails to deserialize, where it is known.
     classes: Mapping[str, int] = field(default_factory=dict)
     # The number of sessions with an inconclusive result.
     untested: int = 0

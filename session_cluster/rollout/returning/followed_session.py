@@ -25,8 +25,8 @@ from session_cluster.shared.visits.walk import StepFailedError
 
 # The steps that reroute or move sessions. The test sessions are checked before and after each.
 CHECKED_ACTIONS = ("route", "move", "move_out", "stop")
-# The maximum number of requests that one check of the session sends to each load balancer. Also the
-# maximum number of further logins that `is_explained_by_logins` makes.
+# Limits both the requests per load balancer in one session check and the test logins in
+# `is_explained_by_logins`.
 MOST_REPEATS = 5
 # The statuses with which nginx itself rejects a request: 401 from auth_basic, 403 from deny, 404 if
 # no location matches, and 429 from limit_req.
@@ -56,8 +56,8 @@ class FollowedSession:
         self.steps: list[Step] = []
         # Why the loss of the session would be acceptable; "" if the session must survive.
         self.excuse = ""
-        # Whether the kit's Java library in the app has agreed to treat this test session like a
-        # real session, which is moved to the next JVM and saved across a restart.
+        # True if the kit's Java library in the app has confirmed that it will preserve this test
+        # session. Like a real session, the test session then survives a restart or a change of JVM.
         self.is_carried = False
         self._needs_same_cookie = False
         self._process = routes.known_process(slot)
@@ -83,14 +83,14 @@ class FollowedSession:
             raise UncheckableError(f"the test session failed before the change, at {error}")
         # Some apps change the session's ID with every request.
         is_stable = cookies == direct.session_cookies(visitor.cookies)
-        # Simulate a lost session by sending the journey's last step without cookies. The result
-        # holds the session cookies that the app then sets.
+        # Simulate a lost session by sending the journey's last step without cookies. `after_loss`
+        # holds the session cookies that the app sets in response. It is None if the step fails, or
+        # if a token in a request header makes the simulation impossible.
         after_loss = returning.cookies_after_loss(visitor, direct, timeout)
         if after_loss is None:
-            # The step failed without cookies, or the journey uses a token in a header. A real loss
-            # could still go unnoticed, because a remember-me cookie could log the visitor in to a
-            # new session. So treat a changed session cookie as a loss too. A step that checks for
-            # content unique to this session detects the loss without that rule.
+            # The last step might still pass after a real loss, because a remember-me cookie can log
+            # the visitor in to a new session. So treat a changed session cookie as a loss too. The
+            # cookie check is unnecessary if the step expects content unique to this session.
             self._needs_same_cookie = is_stable and not returning.shows_own_content(visitor)
         elif after_loss and is_stable:
             self._needs_same_cookie = True
@@ -113,8 +113,7 @@ class FollowedSession:
     def end(self) -> None:
         """Log out, and delete the session from Redis.
 
-        The deletion is a fallback, because the logout may not end the session if the app lacks the
-        kit's Java library.
+        In an app without the kit's Java library, the logout alone may not end the session.
         """
         self.log_out()
         cookies = (self._cookies, self._visitor.cookies)
@@ -139,8 +138,8 @@ class FollowedSession:
     def _use(self) -> None:
         """Repeat the journey's last step through each load balancer; raises StepFailedError."""
         visitor, routes = self._visitor, self._routes
-        # Send as many requests as there are app servers, so that nginx's round robin tests the
-        # session on each server. Concurrent requests of other visitors can make the test miss some.
+        # Send one request per app server, so that nginx's round robin tests the session on each
+        # server. A server can still be missed if other visitors send requests at the same time.
         repeats = min(max(routes.servers_in_round_robin, 1), MOST_REPEATS)
         for visits in routes.for_returning_visitors(self.slot):
             # Open a new connection, because an existing connection may belong to an nginx worker
@@ -218,10 +217,9 @@ class FollowedSession:
         try:
             visits.attempt(Visitor.arrive, self._routes.timeout)
         except StepFailedError as error:
-            # Count a rejection only if a lost session can't have caused it. That is true of rate
-            # limiting (429), and of the journey's first step, which needs no session. A rejection
-            # at a later step may mean that the site now loses every session. Returning True would
-            # hide that fault.
+            # A rejection in the middle of the journey may mean that the site now loses every
+            # session. Returning True would hide that fault. So count only the rejections that can't
+            # result from a lost session: rate limiting (429), and a rejection of the first step.
             needs_no_session = error.number == 1 or error.status == httpx.codes.TOO_MANY_REQUESTS
             is_turned_away = needs_no_session and error.status in NGINX_REJECTION_STATUSES
             return error.is_retryable or (is_turned_away and REFUSED_USER not in error.found)

@@ -20,8 +20,8 @@ LOGIN_NAME = re.compile(r"(?i)auth(?!or$)|session|signature|jwt|captcha|(\b|_)(p
 PLAIN_HEADER = re.compile(
     r"(?i)accept(-\w+)?|content-type|origin|user-agent|x-requested-with|hx-request|faces-request"
 )
-# Matches an authorization scheme or an empty string. `_is_secret` removes the placeholders from a
-# value such as "Bearer {token}". If the remainder matches this pattern, the value has no secret.
+# Matches what remains of a harmless value after its placeholders are removed. For example, "Bearer
+# {token}" leaves only the authorization scheme, and "{token}" leaves an empty string.
 SCHEME = re.compile(r"(?i)(bearer |basic |token )?")
 
 # A step in the notation of the settings, such as {"get": "/"}.
@@ -89,10 +89,10 @@ def restored(text: str, today: Sequence[JourneyStep]) -> list[JourneyStep]:
 def _value_from_configured_journey(field: Field, turn: int, known: Sequence[Field]) -> Any:
     """Return the value that the configured journey has for a withheld field.
 
-    `known` lists the fields of the configured journey. A journey may log in as several users, so
-    several fields may have the same name. This function prefers the field of a request with the
-    same method and path. If that request is repeated, `turn` selects the occurrence: 0 for the
-    first POST /login, 1 for the second, and so on.
+    `known` lists the fields of the configured journey. Several of them may have the same name, for
+    example if the journey logs in as several users. The preferred match has the same HTTP method
+    and URL path as `field`. If the journey repeats that request, `turn` selects the occurrence: 0
+    for the first POST /login, 1 for the second, and so on.
     """
     named = [each for each in known if each.name.lower() == field.name.lower()]
     in_same_request = [each for each in named if each.request == field.request]

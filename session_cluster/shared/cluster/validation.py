@@ -129,8 +129,8 @@ def smoke_journey(data: Mapping[str, Any]) -> list[dict[str, object]] | None:
 def with_journey(data: Mapping[str, Any]) -> dict[str, Any]:
     """Return `data` with the legacy smoke_* settings converted to a `journey` setting.
 
-    If `data` already has a journey that differs from the sample app's journey, the smoke_* settings
-    are simply dropped.
+    A custom journey in `data` takes precedence, and the smoke_* settings are then dropped. The
+    sample app's journey doesn't count as custom.
     """
     journey = smoke_journey(data)
     if journey is None:

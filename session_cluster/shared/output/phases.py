@@ -111,9 +111,9 @@ class Phases(RunCallbacks):
         # step, because pyinfra doesn't call that method after a failure.
         if failed and self._running <= self._ended.keys():
             title = self._part or on_hosts(step_name(state, op_hash), failed)
-            # Normally, print the title as failed. If `_has_failed` is set, however, `announce` has
-            # already printed the part that failed. A part that began after the failure is the
-            # recovery, such as a rollback, and is printed as successful.
+            # `_has_failed` is true if `announce` has already printed a failed part of this step.
+            # Any later part is the recovery, such as a rollback, and is printed as successful. If
+            # no failure has been printed yet, print the title as failed.
             if self._part or not self._has_failed:
                 self._print(title, succeeded=self._has_failed)
 

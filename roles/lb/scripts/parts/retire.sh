@@ -20,7 +20,7 @@ unused_defaults() {
 }
 
 # Removes from keepalived the virtual addresses that no site on this host uses any more. If another load balancer is
-# configured for such an address, it takes the address over at once.
+# configured for a removed address, that load balancer takes the address over at once.
 leave_virtual_ips() {
     [ -e "$keepalived_folder" ] || return 0
     for file in "$keepalived_folder"/*.conf; do
@@ -36,9 +36,9 @@ print_lb() {
         say "serves nginx's site $app_name: it has answered requests within the last minute"
     fi
     say "delete nginx's site $app_name"
-    # Print the nginx configuration, including the file with the operator's own server blocks (the setting nginx_site).
-    # That file will be deleted, so the kit first checks whether it also defines other sites. The file is appended
-    # separately, because `nginx -T` prints nothing if the configuration is broken.
+    # Print the nginx configuration for the kit to analyse. Removing the app deletes the operator's nginx file (the
+    # setting nginx_site), so the kit must first check whether that file also defines other sites. Print the operator's
+    # file separately too, because `nginx -T` prints nothing if the configuration is broken.
     [ ! -e "$own_site_link" ] || say "nginx_files $({
         nginx -T 2>/dev/null || true
         echo "# configuration file $own_site_link:"

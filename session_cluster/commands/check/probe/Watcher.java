@@ -75,8 +75,8 @@ class Watcher implements Filter, Ordered {
     }
 
     /**
-     * Returns the recorded uses of the session, after waiting for running requests to end. The test may receive a
-     * response and call this method before `doFilter` has recorded the uses of that request.
+     * Returns the recorded uses of the session. The test may receive a response before `doFilter` has recorded how that
+     * request used the session. This method therefore first waits for the open requests to end.
      */
     List<String> uses() throws InterruptedException {
         if (requests.writeLock().tryLock(HOLD_SECONDS, TimeUnit.SECONDS)) {

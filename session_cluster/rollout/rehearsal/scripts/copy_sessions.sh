@@ -5,9 +5,9 @@
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 
-# Prints how many bytes the copies may use. This is half of the gap between Redis's current memory use and 80 % of
-# maxmemory, and at most `most_bytes`. The copies must keep Redis below 80 %, because the kit starts to delete cache
-# entries at that level. At 100 %, Redis would evict real sessions.
+# Prints how many bytes the copies may use. At 80 % of maxmemory, the kit starts to delete cache entries. At 100 %,
+# Redis evicts real sessions. The copies therefore get only half of the memory that is still free below the 80 % mark,
+# and at most `most_bytes`.
 room() {
     redis info memory | awk '$1 == "used_memory" { used = $2 } $1 == "maxmemory" { limit = $2 }
         END { free = (0.8 * limit - used) / 2; printf "%.0f", (limit && free < most ? free : most) }' \

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# For each copied session in `copies`, prints the first of the Java `classes` that the session contains.
+# Searches copies of sessions in Redis for Java classes. `copies` lists the sessions, and `classes` lists the class
+# names. For each session, prints the first listed class that the session contains.
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 

@@ -15,8 +15,8 @@ import org.apache.catalina.session.StandardManager;
 
 /**
  * Runs this JVM's side of a handover, which moves in-memory sessions between the server's two JVMs (slots). The kit
- * controls the handover through an order: a one-line command in a file, which names the phase to run. This class polls
- * that file, runs the phase, and writes the result to another file. library/README.md describes the phases.
+ * starts each phase of the handover by writing an order (a one-line command) to a file. This class polls that file,
+ * runs the phase, and writes the result to another file. library/README.md describes the phases.
  */
 final class Handover {
 

@@ -12,8 +12,8 @@ import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Registers sessions from another JVM in Spring Security's in-memory session registries, so that maximumSessions counts
- * them. It uses reflection, because the app may not include Spring Security.
+ * Adds sessions that came from another JVM to Spring Security's in-memory session registries. The sessions then count
+ * towards the maximumSessions limit. This class uses reflection, because the app may lack Spring Security.
  */
 final class Logins {
 

@@ -27,8 +27,8 @@ final class OpenRequests {
     }
 
     private final Set<Open> open = ConcurrentHashMap.newKeySet();
-    // Maps each session that the library is working on to a deadline, as a System.nanoTime() value. New requests for
-    // such a reserved session wait until the entry is removed or the deadline passes.
+    // The sessions that the library is working on, each with a deadline (a System.nanoTime() value). A new request for
+    // one of these sessions waits until the work ends or the deadline passes.
     private final Map<Object, Long> reserved = new ConcurrentHashMap<>();
     private volatile Manager manager;
 
@@ -64,8 +64,9 @@ final class OpenRequests {
     }
 
     /**
-     * A variant of `runIfIdle` for work that is done during the request `own`. Skips the work if another request is
-     * known to use the session. Unlike `runIfIdle`, it ignores requests that merely might have created the session.
+     * A variant of `runIfIdle` for work that is done during the request `own`. Skips the work only if another request
+     * is known to use the session. `runIfIdle` is more cautious: it also skips the work if an open request might have
+     * created the session.
      */
     <E extends Exception> boolean runIfAlone(Open own, StandardSession session, long deadline, Work<E> work) throws E {
         return runUnless(each -> each != own && each.session == session, session, deadline, work);
@@ -150,7 +151,7 @@ final class OpenRequests {
             async = null;
         }
 
-        /** Ends the request when the app has returned from it, unless the request continues asynchronously. */
+        /** Called when the app's request handler returns. Ends the request unless it continues asynchronously. */
         void leave() {
             if (request.isAsync()) {
                 currentSession();
@@ -179,8 +180,8 @@ final class OpenRequests {
         }
 
         /**
-         * Returns whether the response is a stream of server-sent events. `runUnless` ignores such a request. The
-         * stream may stay open indefinitely, so its session could otherwise never be serialized.
+         * Returns whether the response is a stream of server-sent events. A stream may stay open indefinitely, and
+         * would keep its session from ever being serialized. `runUnless` therefore ignores event streams.
          */
         private boolean isEventStream() {
             return async != null && String.valueOf(request.getResponse().getContentType()).startsWith(EventStreams.EVENTS);

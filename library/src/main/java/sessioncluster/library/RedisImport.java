@@ -21,19 +21,19 @@ import sessioncluster.library.MoveReceiver.Question;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * Moves sessions from Redis into this JVM's memory. The app server runs two JVMs, called slots. The other slot uses
- * Spring Session, and reads and deletes the sessions in Redis on behalf of this JVM.
+ * Moves sessions from Redis into this JVM's memory. This JVM is one of the app server's two JVMs, called slots. The
+ * other slot uses Spring Session. It reads and deletes the sessions in Redis on behalf of this JVM.
  *
- * <p>During the move, nginx already sends the sessions' requests to this JVM. If a session is still in Redis, this JVM
- * forwards the request to the other slot (see Swap). This JVM therefore sees every request, and can move each session
- * between two of its requests.
+ * <p>During the move, nginx already routes the visitors to this JVM. If a visitor's session is still in Redis, this JVM
+ * forwards the request to the other slot (see Swap). This JVM therefore sees every request, and can move a session
+ * while no request is using it.
  *
  * <p>A session is added to Tomcat only after Redis has confirmed its deletion. If the session existed in both places, a
  * logout would end only Tomcat's copy. The copy in Redis would then log the visitor back in.
  */
 final class RedisImport {
-    // How long a session's new requests are blocked so that its open requests can finish. Without this pause, a
-    // constantly busy session would never move.
+    // How long a move waits for a session's open requests to finish. New requests for the session are blocked
+    // meanwhile, so that even a constantly busy session can become idle.
     private static final Duration OPEN_REQUESTS_TIMEOUT = Duration.ofMillis(100);
     private static final Duration PAUSE = Duration.ofMillis(1);
     // The delay before the next attempt if a session can't be imported, or if Redis or the other slot has failed.
@@ -44,13 +44,13 @@ final class RedisImport {
     private final Slot slot;
     private final OtherSlot exporter;
     private final Set<Visit> visits = ConcurrentHashMap.newKeySet();
-    // The IDs of the imported sessions. If Redis crashes and loses its last deletions, their keys reappear. This set
-    // keeps such stale copies from being served or imported again.
+    // The IDs of the imported sessions. If Redis crashes and loses its latest deletions, stale copies of these sessions
+    // reappear in Redis. This set keeps the stale copies from being served or imported.
     private final Set<String> taken = ConcurrentHashMap.newKeySet();
-    // The ID of the session whose requests are waiting for its move.
+    // The ID of the session that is being moved, or "". New requests for that session must wait.
     private volatile String reserved = "";
-    // A session that has been read from Redis, but whose deletion Redis has not confirmed; otherwise null. Redis may
-    // have deleted the session anyway, so this object may be the only remaining copy.
+    // The session whose deletion Redis has not confirmed, or null if there is none. Redis may have carried out the
+    // deletion, so this object may be the only remaining copy of the session.
     private volatile MovingSession inDoubt;
     // The IDs that have yet to move, each mapped to true if it is a test session.
     private Map<String, Boolean> pending = new HashMap<>();
@@ -71,8 +71,8 @@ final class RedisImport {
     }
 
     /**
-     * Waits while the request's session is moving. The session then can't move until the caller ends the returned
-     * Visit.
+     * Registers an open request. If the request's session is being moved, this method first waits for that move. No
+     * move of the session can then start until the caller calls `Visit.end`.
      */
     Visit begin(Request request) {
         Visit visit = new Visit(request);
@@ -98,17 +98,17 @@ final class RedisImport {
     }
 
     /**
-     * Call this when an imported session has moved back into Redis. Otherwise its new key in Redis would be mistaken
-     * for a stale copy.
+     * Stops treating a session's key in Redis as a stale copy. Call this when an imported session has moved back into
+     * Redis.
      */
     void forget(String id) {
         taken.remove(id);
     }
 
     /**
-     * Forgets the imported IDs, and discards any session whose deletion is unconfirmed. Called once the kit has ended
-     * the move by removing the MoveOrder file. Requests to the other slot need the port and the secret from that file,
-     * so the deletion can no longer be retried.
+     * Resets the import after the kit has ended the move by removing the MoveOrder file. A session whose deletion from
+     * Redis is still unconfirmed is discarded. The deletion can't be retried, because the removed file held the port
+     * and the secret for contacting the other slot.
      */
     void endMove() {
         inDoubt = null;
@@ -128,8 +128,8 @@ final class RedisImport {
         }
         if (isNewAttempt) {
             pending = MoveOrder.readSessionIds(slot);
-            // Remember the requests that are open now, and report the move as unfinished until they have ended. Such a
-            // request may still create a session in Redis, which would be missing from the kit's list.
+            // The kit's list of sessions may be incomplete, because a request that is open now may still create a
+            // session in Redis. Remember the open requests, and report the move as unfinished until they have ended.
             visitsBeforeList = new HashSet<>(visits);
             moved = 0;
             retryAt = System.nanoTime();

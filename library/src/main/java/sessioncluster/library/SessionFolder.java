@@ -53,24 +53,24 @@ final class SessionFolder {
     }
 
     /**
-     * Removes session file names from a log message. The names encode session IDs, so anybody who reads the log could
-     * otherwise hijack the sessions.
+     * Removes the names of session files from a log message. Each name encodes a session ID, with which a reader of the
+     * log could hijack the session.
      */
     static String withoutIds(String message) {
         return message.replaceAll("/[\\w-]{40,}", "/...");
     }
 
     /**
-     * Returns whether the folder exists. While the folder exists, a missing session file means that the session has
-     * ended. The clean-up after a handover can't be the cause, because the folder is renamed before it is emptied.
+     * Returns whether the folder exists. As long as it does, a missing session file means that the session has ended.
+     * The clean-up after a handover deletes session files too, but only after the folder has been renamed.
      */
     boolean exists() {
         return Files.isDirectory(folder);
     }
 
     /**
-     * Renames the folder at the end of the handover. The files are not updated after that point, so a JVM that could
-     * still find them would load stale sessions.
+     * Renames the folder at the end of the handover. The session files are no longer updated from then on, and the
+     * rename keeps both JVMs from loading stale sessions.
      */
     void retire() throws IOException {
         Files.move(folder, folder.resolveSibling(folder.getFileName() + ENDED));

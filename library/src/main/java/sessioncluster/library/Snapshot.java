@@ -15,7 +15,8 @@ final class Snapshot {
     // and `read` rejects such files.
     private static final int FORMAT = 0x5343_0002;
 
-    // Identifies this state of the session's content.
+    // A random number that changes whenever the session's file is rewritten. MovingSession, which uses no file, sets it
+    // to 0.
     final long version;
     final long created;
     final int timeout;

@@ -61,9 +61,10 @@ final class UnusedRedisBeans {
     }
 
     /**
-     * Returns whether the class `configuration` declares a field of the given type. The result is always false for
-     * Spring Session's own configuration classes, so that makeLazy skips them. An app that enables Spring Session but
-     * has no Redis must fail at start-up, and making those classes lazy could hide the failure.
+     * Returns whether the class `configuration` declares a field of the given type.
+     *
+     * <p>Always returns false for the configuration classes of Spring Session, so that they are never made lazy. An app
+     * that enables Spring Session without Redis must fail at start-up, and lazy beans could hide that failure.
      */
     private static boolean hasField(Class<?> configuration, Class<?> type) {
         return !configuration.getName().startsWith("org.springframework.session.")
