@@ -185,7 +185,7 @@ class FollowedSession:
         return shared_user_of(self._run).logins - self._seen_logins
 
     @property
-    def _is_with_first_jvm(self) -> bool:
+    def _is_only_on_original_jvm(self) -> bool:
         """Whether the session is still served only by the JVM that created it."""
         has_left = acts_on(self.steps, ("share", "move", "move_out", "stop"), [self.slot])
         is_balanced = self.slot.profile.in_redis and self._routes.servers_in_round_robin > 0
@@ -193,7 +193,7 @@ class FollowedSession:
 
     def is_explained_by_crash(self) -> bool:
         """Return whether the JVM with the session's only copy has exited unexpectedly."""
-        if self.slot.profile.in_redis or not self._is_with_first_jvm:
+        if self.slot.profile.in_redis or not self._is_only_on_original_jvm:
             return False
         return self._routes.current_process(self.slot) not in (None, self._process)
 
@@ -205,7 +205,7 @@ class FollowedSession:
     def has_outdated_journey(self) -> bool:
         """Return whether the session has moved to a release that may lack the journey's pages."""
         visits = self._routes.direct(self._routes.active_slot_near(self.slot))
-        has_moved = self.slot.is_shared or not self._is_with_first_jvm
+        has_moved = self.slot.is_shared or not self._is_only_on_original_jvm
         return has_moved and visits.journeys[0] != self._visitor.journey
 
     def new_visitor_fails_too(self) -> bool:

@@ -14,7 +14,9 @@ from roles.app.passwords import SECRET_NAME
 from session_cluster.shared.cluster.journey import TOKEN, JourneyStep, StartPageStep, read_journey
 
 WITHHELD = "<withheld>"
-LOGIN_NAME = re.compile(r"(?i)auth(?!or$)|session|signature|jwt|captcha|(\b|_)(pw|pin|t?otp|code)$")
+CREDENTIAL_NAME = re.compile(
+    r"(?i)auth(?!or$)|session|signature|jwt|captcha|(\b|_)(pw|pin|t?otp|code)$"
+)
 # The headers that are safe to store. Any other header may hold a secret, such as a token that
 # bypasses a captcha.
 PLAIN_HEADER = re.compile(
@@ -65,10 +67,10 @@ def restored(text: str, today: Sequence[JourneyStep]) -> list[JourneyStep]:
     seen: list[tuple[str, str]] = []
 
     def fill(field: Field) -> Any:
-        turn = seen.count((field.request, field.name))
+        occurrence = seen.count((field.request, field.name))
         seen.append((field.request, field.name))
         return (
-            _value_from_configured_journey(field, turn, known)
+            _value_from_configured_journey(field, occurrence, known)
             if field.value == WITHHELD
             else field.value
         )
@@ -86,18 +88,18 @@ def restored(text: str, today: Sequence[JourneyStep]) -> list[JourneyStep]:
     raise UnusableJourneyError("it is not a valid journey")
 
 
-def _value_from_configured_journey(field: Field, turn: int, known: Sequence[Field]) -> Any:
+def _value_from_configured_journey(field: Field, occurrence: int, known: Sequence[Field]) -> Any:
     """Return the value that the configured journey has for a withheld field.
 
     `known` lists the fields of the configured journey. Several of them may have the same name, for
     example if the journey logs in as several users. The preferred match has the same HTTP method
-    and URL path as `field`. If the journey repeats that request, `turn` selects the occurrence: 0
+    and URL path as `field`. If the journey repeats that request, `occurrence` selects which one: 0
     for the first POST /login, 1 for the second, and so on.
     """
     named = [each for each in known if each.name.lower() == field.name.lower()]
     in_same_request = [each for each in named if each.request == field.request]
-    if turn < len(in_same_request):
-        return in_same_request[turn].value
+    if occurrence < len(in_same_request):
+        return in_same_request[occurrence].value
     if named and all(each.value == named[0].value for each in named):
         return named[0].value
     raise UnusableJourneyError(
@@ -112,7 +114,9 @@ def _is_secret(field: Field) -> bool:
     if field.is_header:
         return not PLAIN_HEADER.fullmatch(field.name)
     is_flag = field.value is None or isinstance(field.value, bool)
-    return not is_flag and bool(SECRET_NAME.search(field.name) or LOGIN_NAME.search(field.name))
+    return not is_flag and bool(
+        SECRET_NAME.search(field.name) or CREDENTIAL_NAME.search(field.name)
+    )
 
 
 def _in_settings_notation(step: JourneyStep) -> StepNotation:
