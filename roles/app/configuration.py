@@ -20,7 +20,7 @@ MOST_REPLACEMENTS = 50
 
 @dataclass(frozen=True)
 class PropertyEntry:
-    """A property with unresolved placeholders; `source` is the file or setting that defines it."""
+    """A property before placeholder expansion. `source` is the file or setting that defines it."""
 
     name: str
     text: str
@@ -66,7 +66,7 @@ class Configuration:
     def resolved(self, text: str) -> str:
         """Return a text with its ${name} placeholders replaced.
 
-        Placeholders remain if the text needs more than MOST_REPLACEMENTS, or would grow too long.
+        Expansion stops after MOST_REPLACEMENTS placeholders, or if the text would grow too long.
         """
         longest = len(text) + MAX_PLACEHOLDER_CHARACTERS
         for _ in range(MOST_REPLACEMENTS):

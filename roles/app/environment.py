@@ -1,6 +1,7 @@
 """Builds the environment variables with which the kit configures the app.
 
-The variables that depend on the session profile come from templates/app/PROFILE.env.j2.
+Some variables depend on the session profile, such as `sticky` (sessions in memory) or `clustered`
+(sessions in Redis). These variables come from templates/app/PROFILE.env.j2.
 """
 
 import re
@@ -99,10 +100,9 @@ def app_environment(
     secrets = secrets or {}
     defaults = _defaults(settings, peers.uses_tls)
     profile_variables = parse_lines(_render_profile(settings, peers.redis, artifact, secrets))
-    # Set the template's value for EXCLUDE aside, so that the return statement can give it the
-    # highest precedence. That value lists both the kit's and the operator's exclusions. Otherwise,
-    # the same variable in `settings.app_environment` or `secrets` would overwrite the value, and
-    # the kit's exclusions would be lost.
+    # The template has merged the kit's and the operator's excluded auto-configurations into one
+    # list. The operator's variables must not overwrite the merged list, so keep the list separate
+    # and apply it after them.
     excluded = {EXCLUDE: profile_variables.pop(EXCLUDE)} if EXCLUDE in profile_variables else {}
     # Tomcat must also trust the app server's own address, because the health checks connect from
     # that address and send the same X-Forwarded headers as a load balancer.
@@ -131,9 +131,9 @@ def app_environment(
     ):
         defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = settings.session_timeout
     names = configured_names(settings.given_properties)
-    # Drop FORWARDING if the operator sets the same property. The variable is only a default, but
-    # don't move it into `defaults`. Moving it would reorder the lines of the environment file. The
-    # next deploy of every existing site would then see a changed file, and restart the app.
+    # The kit's value for FORWARDING is only a default, so drop it if the operator sets a value.
+    # FORWARDING is kept out of `defaults` to preserve the line order of the environment file. A new
+    # order would restart the app of every existing site at the next deploy.
     if canonical(FORWARDING) in names:
         del environment[FORWARDING]
     if artifact and boot_is_before(artifact, 3):
@@ -160,7 +160,8 @@ def _render_profile(
 ) -> str:
     if settings.session_profile.in_redis:
         return render_redis_lines(settings, redis) if redis else ""
-    # An app that keeps its sessions in a database needs Spring Session in `sticky` too.
+    # Without Redis sessions, the kit normally disables Spring Session. Leave Spring Session enabled
+    # if the app uses it with another store, such as JDBC.
     needed = SESSION_AUTO_CONFIGURATIONS if artifact and keeps_own_sessions(artifact) else ()
     own_exclusions = _exclusions(settings, secrets)
     if artifact and not own_exclusions:
@@ -180,7 +181,7 @@ def _render_profile(
 
 
 def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
-    """Return the defaults that spring_properties and app_environment may override."""
+    """Return the environment variables that the operator's settings may override."""
     request_limit = f"{settings.upload_limit_mb + FORM_ALLOWANCE_MB}MB"
     actuator, management = settings.actuator, dict[str, str]()
     if actuator.has_own_port:
@@ -193,8 +194,8 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
         "SPRING_SERVLET_MULTIPART_MAXFILESIZE": f"{settings.upload_limit_mb}MB",
         "SPRING_SERVLET_MULTIPART_MAXREQUESTSIZE": request_limit,
         "SERVER_TOMCAT_MAXSWALLOWSIZE": request_limit,
-        # By default, Tomcat also appends ;jsessionid=… to the URLs on a visitor's first page, which
-        # breaks the forms on that page.
+        # Track sessions only by cookie. By default, Tomcat also appends ;jsessionid=… to the URLs
+        # on a visitor's first page, which breaks the forms on that page.
         "SERVER_SERVLET_SESSION_TRACKINGMODES": "cookie",
         # Accept headers as large as the load balancers accept.
         "SERVER_MAXHTTPREQUESTHEADERSIZE": f"{MOST_REQUEST_HEADERS_KB}KB",

@@ -9,7 +9,8 @@ from roles.site import SitePaths
 class AppPaths(SitePaths):
     """The app's unit, configuration, releases and data folders."""
 
-    # A glob for the units of both slots, the server's two JVM instances (blue and green).
+    # A glob for the systemd units of both slots. A slot is one of the server's two JVM instances,
+    # blue or green.
     slot_units = AppPath("{app}@*.service")
     supervisor_unit = AppPath("session-cluster-{app}-slots.service")
     # The service that creates a release's class data sharing archive.

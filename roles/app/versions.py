@@ -28,8 +28,8 @@ def _sources(archive: ZipFile, manifest: bytes) -> Iterator[tuple[bytes, bytes]]
     yield b"Implementation-Version:", manifest
     for pattern, name in ((BUILD_INFO, rb"build\.version="), (POM_PROPERTIES, b"version=")):
         found = [each for each in archive.infolist() if pattern.fullmatch(each.filename)]
-        # Use the file only if there is exactly one. A shaded JAR also has such a file for each
-        # library, and the kit can't tell which file describes the app.
+        # Skip this source if several files match. A shaded JAR also contains the metadata files of
+        # its libraries, and the kit can't tell which file describes the app.
         if len(found) == 1 and found[0].file_size <= CLASS_SIZE:
             yield name, read_entry(archive, found[0].filename, CLASS_SIZE)
 

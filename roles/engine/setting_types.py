@@ -101,9 +101,9 @@ def setting(*, example: object, accepts: str | None = None, default: object = ..
     `example` is a sample value for docs/settings.md. `accepts` describes the valid values in words,
     for that page and for error messages.
 
-    A setting's default normally comes from the file of an inventory group in group_data/. That file
-    has no effect if the group has no hosts. So pass `default` only for a setting whose group may be
-    empty.
+    Defaults normally come from group_data/, which has one file per inventory group. pyinfra ignores
+    the file of a group without hosts. So `default` is needed only if the setting belongs to a group
+    that may be empty.
     """
     return Field(default, examples=[example], description=accepts)
 

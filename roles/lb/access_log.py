@@ -1,4 +1,7 @@
-"""Reads visitors' requests and their outcomes from a load balancer's access log."""
+"""Reads visitors' requests and their outcomes from a load balancer's access log.
+
+The data comes from queries, which are small programs that the kit runs on the load balancer.
+"""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -15,11 +18,11 @@ from roles.engine.steps.run import Hosts
 from roles.lb.paths import LbPaths
 
 READ_LOG_TIMEOUT = 15
-# How much of the log is read to learn how pages responded before a deploy: about 5,000 requests.
+# How many bytes of the log form the baseline, which shows how pages responded before a deploy. This
+# size covers about 5,000 requests.
 BASELINE_BYTES = 2 * 2**20
-# A log entry with this page is a failed request whose real page is unknown. Such entries come from
-# the nginx configuration of previous kit versions. If no app server responded, that configuration
-# logged the path of the error page instead of the requested path.
+# Marks a failed request whose URL is unknown. With the configuration of previous kit versions,
+# nginx logged this error page instead of the requested URL whenever no app server responded.
 UNKNOWN_PAGE = "GET /_errors/502.html"
 
 

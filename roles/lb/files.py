@@ -64,10 +64,9 @@ def lb_files(
     own = render_own_site(settings, peers, nginx, site)
     texts = [
         upstream,
-        # `announced_file` must not exist after a deploy. It is a temporary copy of the next
-        # upstream file, written before nginx is reloaded. An interrupted deploy may leave the copy
-        # behind. The next deploy then sees an unexpected checksum, deletes the copy and reloads
-        # nginx.
+        # This None stands for `announced_file`, a temporary copy of the next upstream file. The
+        # copy should exist only during a deploy. If an interrupted deploy leaves the copy behind,
+        # the next deploy deletes it and reloads nginx.
         None,
         render_site(settings, peers, nginx, site),
         *pages,

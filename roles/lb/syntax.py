@@ -56,9 +56,9 @@ class Directive:
 
     @cached_property
     def _places(self) -> dict[str, list[int]]:
-        """The indexes of the children, by name.
+        """Maps each directive name to the positions in `children` at which the name occurs.
 
-        This index keeps `named` fast. A server block can have a thousand locations, and `inherited`
+        The map keeps `named` fast. A server block can have a thousand locations, and `inherited`
         searches the server block several times for each location.
         """
         places: dict[str, list[int]] = {}

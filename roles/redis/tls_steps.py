@@ -25,7 +25,7 @@ TIMEOUT = 60
 
 
 def _shared_ca(redis: RedisRun, member: Member) -> str:
-    """Read the primary's CA for a replica, so that the Redis hosts can verify each other.
+    """Return the primary's CA, which a replica needs so that Redis hosts can verify each other.
 
     Returns "" for the primary, which keeps or creates the CA. Also returns "" if TLS is off, or if
     the operator supplies the certificate. Raises RefusedError if the CA can't be read.
@@ -73,7 +73,7 @@ def set_protocols(
 ) -> Commands:
     """Enable the protocols (TLS, plain TCP) that the app servers need.
 
-    `is_last` marks the call after the app servers have been updated, which also disables the
+    `is_last` is true once the app servers have been updated. The step then also disables the
     protocol that they no longer use. `on_primary` restricts the step to the primary (True) or to
     the replicas (False).
     """

@@ -24,8 +24,8 @@ def actuator_difference(artifact: Artifact, public_endpoints: Sequence[str]) -> 
 def may_be_behind_proxy(own: OwnSite) -> bool:
     """Return whether the nginx file suggests that a CDN or another proxy is in front.
 
-    The result is also True for a site without TLS, because a proxy often terminates TLS for such a
-    site. False is not conclusive, since a CDN may leave no trace in nginx's configuration.
+    A site without TLS also gives True, because a proxy in front may be terminating TLS. A result of
+    False doesn't rule out a proxy, since a CDN may leave no trace in nginx's configuration.
     """
     servers = own.app_servers
     has_real_ip = any(each.inherited("set_real_ip_from") for each in servers)

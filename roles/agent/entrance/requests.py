@@ -31,9 +31,9 @@ class Entrance(NamedTuple):
 class ProbeRequest(NamedTuple):
     """A test request without cookies.
 
-    With `as_browser`, the request accepts HTML, so a protected page may redirect to the login page.
-    Otherwise the request is marked as an XMLHttpRequest, so that Spring Security creates no session
-    for it.
+    By default, the request is marked as an XMLHttpRequest, so that Spring Security creates no
+    session. With `as_browser`, the request asks for HTML instead, so a protected page may redirect
+    to the login page.
     """
 
     entrance: Entrance

@@ -47,11 +47,12 @@ class Migration:
     doubt: str = ""
     # What the kit could not interpret, such as "has an unclear value for nullable".
     unclear: str = ""
-    # Whether the migration has a condition that the kit can't evaluate. Its risks are reported, but
-    # the analysis of later migrations doesn't assume that it has run.
+    # Whether the migration has a condition that the kit can't evaluate. The kit reports the
+    # migration's risks. When analysing later migrations, the kit doesn't assume that this migration
+    # has run.
     may_be_skipped: bool = False
-    # If the app has a folder of migrations for each database: the name of this migration's folder,
-    # such as "h2" or "mysql". Otherwise "".
+    # The name of the migration's folder, such as "h2" or "mysql", if the app has one folder per
+    # database. Otherwise "".
     variant: str = ""
     # Whether the tool's default schema, used for unqualified table names, is other than `public`.
     has_own_schema: bool = False
@@ -65,9 +66,9 @@ class Migration:
     def keys(self) -> tuple[str, ...]:
         """The keys under which the kit may have recorded this migration for an earlier release.
 
-        A Flyway migration's key is normally its version, such as "2". If two folders have the same
-        version, the key includes the folder, as in "2@db/mysql". When a later release drops the
-        other folder, the key changes to "2". Looking up both forms keeps the migration from being
+        A Flyway migration's key is normally its version, such as "2". If two folders each contain a
+        version 2, the key includes the folder, as in "2@db/mysql". If a later release keeps only
+        db/mysql, the key changes to "2". The kit looks up both keys, so that the migration isn't
         mistaken for a new one.
         """
         return self.key, f"{self.key}@{dirname(self.file)}"
@@ -114,8 +115,8 @@ def with_inputs(checksum: str, inputs: str) -> str:
     `inputs` holds values whose change makes the migration run again even if its text is unchanged.
     An example is the value of a ${name} placeholder in a repeatable migration.
 
-    Previous kit versions stored only the first checksum. Keeping the two checksums separate lets
-    the kit still compare a migration with such a stored value.
+    The original checksum stays visible before the "+", because previous kit versions recorded only
+    that part. The kit can thus still compare a migration with their records.
     """
     return f"{checksum}+{checksum_of(checksum + inputs)}"
 

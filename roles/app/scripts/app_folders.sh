@@ -14,9 +14,9 @@ create() { # create FOLDER
 # Exits unless the app's user can write to FOLDER. The script doesn't fix that with chown, because an existing folder
 # may belong to another program.
 require() { # require FOLDER
-    # For a folder below /home or /root, ignore the permissions of the parent folders. The app doesn't need access to
-    # the parents, because systemd bind-mounts the folder into the sandbox. So the test enters the folder as root, and
-    # then checks the relative path "." as the app's user.
+    # For a folder below /home or /root, ignore the permissions of the parent folders. systemd bind-mounts the folder
+    # into the app's sandbox, so the app needs no access to the parents. To skip the parents, the script enters the
+    # folder as root, and then tests the relative path "." as the app's user.
     case $1 in /home/* | /root/*) path=. ;; *) path=$1 ;; esac
     ! (cd "$1" 2>/dev/null && setpriv --reuid="$user" --regid="${group:-$(id -g "$user")}" --init-groups \
         sh -c "[ -d $path/. ] && [ -w $path ]") || return 0

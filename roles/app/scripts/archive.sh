@@ -20,19 +20,19 @@ renice -n 19 -p $$ >/dev/null
 scratch=${release_folder%/*}/.archiving
 jar=app.jar
 [ -e "$release_folder/$jar" ] || jar=app.war
-# Skip apps older than Spring Boot 3.2. This script sets spring.context.exit to make the extra JVM exit right after
-# start-up, and older versions ignore that property. The JVM would take memory from the live site until the timeout.
+# Skip apps older than Spring Boot 3.2. They ignore spring.context.exit, the property that stops the extra JVM after
+# start-up. The JVM would keep running until the timeout, and take memory from the live site.
 ! grep -aqE 'INF/lib/spring-boot-([12]|3\.[01])\.' "$release_folder/$jar" || give_up "it needs Spring Boot 3.2"
 # With less than 512 MB available, the extra JVM could leave too little memory for an old JVM that is still draining.
 awk '/^MemAvailable:/ { exit $2 < 512 * 1024 }' /proc/meminfo ||
     give_up "the host has less than 512 MB of memory available"
-# The maximum size of the archive in bytes, which `take` enforces below. The limit is twice the size of the release,
-# plus 150 MB for the JDK's classes.
+# The maximum size of the archive in bytes: twice the size of the release, plus 150 MB for the JDK's classes.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))
 
-# Create the archive in the sandbox, and copy it out through standard output. `take` (parts/confinement.sh) runs a
-# command in the sandbox. The JAR must already be at its final path, because the archive records the path of each JAR.
-# The app could replace the archive with a symlink or a named pipe, so dd neither follows links nor blocks.
+# Create the archive. `take` (parts/confinement.sh) runs the command in the sandbox, and passes on up to `most` bytes of
+# its output. The JAR must already be at its final path, because the archive records the path of each JAR.
+# dd copies the archive out of the sandbox. The flags nofollow and nonblock protect against an app that replaces the
+# archive with a symlink or a named pipe.
 made=$release_folder/.app.jsa
 began=$(cut -d. -f1 /proc/uptime)
 if take "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Confirms a trial, which makes its change permanent. A trial is a change that a timer on the host reverts unless this
-# script runs in time (see begin_trial in parts/reverting.sh). Fails if the timer has already reverted the change.
+# Makes a trial permanent. A trial is a provisional change to the host (see begin_trial in parts/reverting.sh). A timer
+# reverts the change unless this script confirms it in time. The script fails if it runs too late.
 . engine/scripts/parts/common.sh
 wait_for_other_runs "$state" "$busy_timeout"
 # Claim the trial by renaming its folder. The timer attempts the same rename before it reverts the change. Only the

@@ -62,14 +62,13 @@ def write_login(host: InventoryHost, config: Path, sudo_password: str | None = N
 def _render_config(host: InventoryHost, route: SshRoute, folder: Path) -> str:
     """Return an ssh_config that multiplexes one connection, with its control socket in `folder`."""
     lines = [
-        # The kit also connects to this host through pyinfra. Use the same host name for both
-        # connections, so that both match the same Host blocks in the user's ssh configuration.
+        # Use the same host name as pyinfra, which opens a separate connection to this host. Both
+        # connections then match the same Host blocks in the user's ssh configuration.
         f'Host "{route.name}"',
         *_options(host.data, folder),
-        # Enable multiplexing in this Host block only, so that it doesn't apply to a jump host.
-        # Otherwise, the ssh processes of several hosts would share one connection to the jump host.
-        # When the process that opened that connection exited, the other hosts could lose their
-        # tunnels.
+        # Multiplex only the connection to this host. If the connection to a jump host were
+        # multiplexed too, one ssh process would carry the tunnels to several hosts. The exit of
+        # that process could then disconnect all of these hosts.
         "    ControlMaster auto",
         f"    ControlPath {folder}/%C",
         # Override options that the user may have configured for interactive logins.

@@ -44,8 +44,9 @@ class OldSite:
     balancer's routes to the app's main port. `other_ports` has the routes to other ports of the
     same JVMs, usually to Actuator.
 
-    `front` is the first load balancer. The kit copies the app's server blocks from `front`, and
-    later deploys the copy to all load balancers (the setting `nginx_site`).
+    `front` is the first load balancer. The kit copies the app's server blocks from `front` into a
+    local file, and sets `nginx_site` to that file. A deploy installs the file on all load
+    balancers.
     """
 
     routes: dict[OldNginx, list[ProxyRoute]]
@@ -199,9 +200,8 @@ def _refuse_app_in_kits_site(
 ) -> None:
     """Raise RefusedError if the app to adopt is proxied by an nginx file that the kit manages.
 
-    Such a file belongs to another app that the kit already deploys (the setting `nginx_site` of
-    that app). To take over the hand-made app, the kit would have to change the file on the host.
-    The other app's next deploy would then overwrite the change.
+    The file is then the `nginx_site` of another app, which the kit already deploys. Adoption would
+    have to edit the file on the host, and the other app's next deploy would undo the edit.
     """
     for front in fronts:
         for route in front.routes_in_kits_sites():

@@ -37,8 +37,8 @@ from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.cluster.secrets import app_secrets
 
 REPLY_SECONDS = 60
-# JVM options to omit, because they can name files on the real servers, or ports that two local
-# instances can't share.
+# JVM options that are omitted on this machine. They may refer to files that exist only on the
+# servers, or make both local instances listen on the same port.
 SERVER_ONLY_OPTIONS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
 # UNREACHABLE matches network exceptions, whose messages don't always name the address. If the log
 # also matches DRIVER_ERROR, `last_error` assumes that the database is unreachable, and adds the
@@ -100,7 +100,8 @@ class LocalApp:
     def _with_local_paths(self, text: str) -> str:
         """Rewrite paths in `text` so that they point to the local copies of the app's files.
 
-        The setting app_files lists these files, which a deploy installs in a folder on the servers.
+        A deploy installs the files of the setting app_files in a fixed folder on the servers. This
+        method replaces the path of that folder.
         """
         return text.replace(self._settings.paths.app_files_folder, f"{self.folder}/files")
 
@@ -139,7 +140,7 @@ class LocalApp:
         return {name: self._with_local_paths(value) for name, value in variables.items()}
 
     def wait_until_ready(self, seconds: int) -> None:
-        """Wait for the probe, which connects when the app is ready; raises AppError."""
+        """Wait until the app is ready, which the probe signals by connecting; raises AppError."""
 
         def connects() -> bool:
             return bool(select([self._listener], [], [], 0)[0])

@@ -50,7 +50,7 @@ def response_findings(response: httpx.Response) -> Iterator[Finding]:
 
 
 def _bypasses(url: str, site: httpx.URL) -> bool:
-    """Return whether a browser that follows a URL would miss the site's public address.
+    """Return whether a URL is meant for the site, but doesn't use the site's public address.
 
     That is the case for a local address such as localhost, and for the site's host name with the
     wrong scheme or port.

@@ -27,9 +27,8 @@ from session_cluster.shared.cluster.cluster import GROUPS
 from session_cluster.verify.host_keys import compare
 from session_cluster.verify.target import Target, open_target
 
-# The Actuator endpoints that the kit leaves publicly reachable on an adopted site, because
-# monitoring tools and front ends often request them. This doesn't open an endpoint that the app or
-# the site's own nginx file blocks.
+# The Actuator endpoints that the kit doesn't block on an adopted site, because monitoring tools and
+# front ends often request them. The app or the operator's nginx file may still block them.
 PUBLIC_ENDPOINTS = ["health", "info"]
 
 
@@ -117,7 +116,10 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
 
 
 def _artifact(answers: Answers, running: RunningApp, files: AdoptedFiles) -> tuple[Artifact, str]:
-    """Return the JAR from --jar, or else a copy of the running JAR, and the value for app_jar."""
+    """Return the JAR to deploy, and the value for the setting app_jar.
+
+    Without the option --jar, the running JAR is downloaded from the host.
+    """
     if answers.is_given("jar"):
         artifact = ask_artifact(answers)
         return artifact, str(artifact.path)
@@ -150,7 +152,7 @@ def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], o
 
 
 def _with_host_groups(site: NewSite, old: OldSite) -> NewSite:
-    """Put the hosts that run nginx into the group lb, and the hosts that run the app into app.
+    """Assign nginx's hosts to the inventory group `lb`, and the app's hosts to the group `app`.
 
     Drop all other hosts. Also record the address at which nginx reaches each app server, unless
     that is a loopback address.

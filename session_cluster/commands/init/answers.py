@@ -127,8 +127,8 @@ def ask_domains(answers: Answers) -> list[str]:
 def ask_tls(answers: Answers, domains: Sequence[str]) -> str:
     """Return the `tls` setting. The user is prompted only if the site has a host name.
 
-    The prompt suggests "acme" if all host names are public. In every other case, including when
-    there is no terminal, the default is "off".
+    The default is "acme" if the user can be prompted and all host names are public. Otherwise the
+    default is "off".
     """
     if not domains and not answers.is_given("tls"):
         return "off"

@@ -1,4 +1,4 @@
-"""The rehearsal: tests a release that has no visitors yet with copies of live sessions."""
+"""The rehearsal, which tests a new release on copies of live sessions before visitors reach it."""
 
 import re
 from collections.abc import Mapping

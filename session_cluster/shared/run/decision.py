@@ -22,7 +22,8 @@ from roles.redis.tls_plan import trusted_ca
 from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.run.hosts import ClusterHosts
 
-# A placeholder server for computing a revision's name, which must be the same on all servers.
+# A dummy server for computing a revision's name. The name is a hash of the rendered configuration
+# files, and must not depend on a real server's address.
 ANY_SERVER = Member("any", "0.0.0.0")
 
 
@@ -114,8 +115,8 @@ class Decision:
         """Return the app's Redis password; None if there is none yet, or the app uses no Redis.
 
         During an unfinished password rotation, some Redis hosts may not accept the new password
-        yet. The `deploy` command adds the new password to all Redis hosts, so this method returns
-        the new password for a deploy. For other commands, this method returns the old password.
+        yet, so this method returns the old password. The exception is the `deploy` command, which
+        gets the new password because it adds that password to all Redis hosts.
         """
         uses_redis = self.profile.in_redis or self.hosts.settings.uses_redis
         is_deploy = self.artifact is not None
@@ -169,10 +170,10 @@ class Decision:
         if self.artifact is None:
             return slot.revision == self.revision_of(member)
         environment, properties, unit = self.app_files(member).values()
-        # The fingerprint is a checksum of the slot's release and configuration, including the whole
-        # systemd unit. A previous kit version (state format 2) included only the unit's ExecStart
-        # line. Accept that form too, so that a slot doesn't count as outdated merely because that
-        # version started it.
+        # The fingerprint is a checksum of the slot's release, configuration files and systemd unit.
+        # A previous kit version (state format 2) hashed the ExecStart line instead of the whole
+        # unit. Accept both checksums, so that the different hashing alone doesn't make a slot
+        # outdated.
         command = "".join(line for line in unit.splitlines(True) if line.startswith("ExecStart="))
         return slot.fingerprint in (
             app_fingerprint(environment, properties, text, self.release) for text in (unit, command)

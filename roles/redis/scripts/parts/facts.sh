@@ -2,16 +2,17 @@
 # Prints facts about a host's Redis, such as whether the app can log in, the number of sessions, and the replication
 # state. roles/redis/facts.py parses the output.
 
-# Sets found_options to the redis-cli options for connecting to this host's Redis. The port comes from the installed
-# Redis configuration, with the setting redis_port as a fallback. The two can differ: after the operator has changed the
-# setting, Redis may still serve a draining JVM on the old port.
+# Sets found_options to the redis-cli options for connecting to this host's Redis. The port is read from the installed
+# Redis configuration. The kit's setting redis_port is only a fallback, because Redis may still listen on the old port
+# after the operator has changed the setting.
 find_redis_options() {
     [ -z "${found_options:-}" ] || return 0
     installed_port=$(sed -n 's/^port //p' "$redis_settings" 2>/dev/null)
     found_options=$(redis_options "${installed_port:-$redis_port}")
 }
 
-# Prints the session namespace that was last deployed, which is the first key pattern in the ACL of the app's user.
+# Prints the session namespace that was last deployed. The namespace is read from the first key pattern in the ACL of
+# the app's Redis user.
 print_installed_namespace() {
     sed -n "s/^user $app_name [^~]*~\([^ ]*\):\*.*/\1/p" "$redis_users" 2>/dev/null
 }
@@ -35,11 +36,13 @@ visitors_sessions() { # visitors_sessions KEYS
         END { for (id in keys) print keys[id], has_expires[id] + 0 }'
 }
 
-# Prints how many of SESSIONS (the output of visitors_sessions) have been logged out. The indexed repository keeps such
-# a session for five minutes, but deletes its `expires` key and sets its maxInactiveInterval to 0. grep matches that 0
-# as JSON or as a serialized Java Integer.
-# Only sessions without an `expires` key are queried. With Spring Session's default repository, that means every
-# session, so the function stops after 500 queries. Any further sessions count as not logged out.
+# Prints how many of SESSIONS (the output of visitors_sessions) have been logged out. At a logout, the indexed
+# repository deletes the `expires` key and sets maxInactiveInterval to 0, but keeps the session for five more minutes.
+# So this function reads maxInactiveInterval from each session without an `expires` key. grep matches a 0 in JSON or in
+# Java serialization.
+#
+# Spring Session's default repository creates no `expires` keys, so every session would need a query. The function
+# therefore stops after 500 queries, and treats the remaining sessions as not logged out.
 count_logged_out() { # count_logged_out SESSIONS
     printf '%s\n' "$1" | awk '/^[A-Za-z0-9:._-]+ 0$/ && ++asked <= 500 { print "hget", $1, "maxInactiveInterval" }' |
         query_redis_with_password "$redis_admin_password_file" --no-raw | grep -cE '^"0"$|xp(\\x00){4}"$'
@@ -63,8 +66,8 @@ print_sessions() {
     echo "sessions_in_redis $(($(printf '%s' "$listed" | grep -c .) - $(count_logged_out "$listed")))"
 }
 
-# Prints the replication state, a checksum of the passwords that must be equal on all Redis hosts, and whether a
-# password rotation is unfinished.
+# Prints the replication state, a password checksum, and whether a password rotation is unfinished. The checksum covers
+# the passwords that all Redis hosts must share.
 print_replication() {
     find_redis_options
     query_redis_with_password "$redis_admin_password_file" info replication |
@@ -124,9 +127,9 @@ print_found_settings() {
         is_packaged "$redis_server" "$redis_conf" || echo "found_settings $redis_conf"
         [ ! -e "$redis_users" ] || echo "found_settings $redis_users"
     fi
-    # Report a sentinel.conf that someone has customised: a file that lists a replica, another Sentinel, or a primary
-    # other than the package's default (mymaster). A comparison with the packaged file wouldn't work, because Sentinel
-    # itself rewrites the file at its first start.
+    # Report sentinel.conf if someone has customised it. Sentinel rewrites the file at its first start, so even an
+    # unedited file differs from the packaged version. The file therefore counts as customised only if it lists a
+    # replica, another Sentinel, or a primary other than the package's default (mymaster).
     if [ -e "$sentinel_conf" ] && ! is_marked "$sentinel_conf" &&
         grep '^sentinel \(monitor\|known-\)' "$sentinel_conf" | grep -qv ' mymaster 127.0.0.1 6379 2$'; then
         echo "found_settings $sentinel_conf"

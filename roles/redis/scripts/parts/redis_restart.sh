@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2046
 # Finds out if the new configuration needs a restart of Redis, and why.
 
-# The directives whose change requires a restart. Redis reads all of them only at startup, except for `port`. Changing
-# `port` at runtime would break the calling script, redis.sh, which would send its remaining commands to the old port.
+# The directives whose change requires a restart. Only `port` could also be changed at runtime. But the calling script,
+# redis.sh, would then send its remaining commands to the old port, and fail.
 fixed="aclfile appenddirname appendfilename daemonize dir logfile pidfile port supervised"
 live_port=$port
 
@@ -49,8 +49,8 @@ reasons_to_restart() {
 
 persistence_info() { ask_redis info persistence | sed -n "s/^$1:\([a-z0-9]*\).*/\1/p"; }
 
-# Makes a running Redis write an append-only file if it has none, so that the data survives a restart. After the
-# restart, appendonly is enabled, and Redis ignores its RDB dump. Without an append-only file, Redis would start empty.
+# Makes a running Redis write an append-only file if it has none. The new configuration enables appendonly, so the
+# restarted Redis will ignore its RDB dump. Without an append-only file, Redis would start empty.
 write_append_only_file() {
     [ "$(running_value appendonly)" = no ] || return 0
     ask_redis config set appendonly yes | grep -qx OK || {
@@ -69,10 +69,9 @@ write_append_only_file() {
     done
 }
 
-# Fails while systemd is waiting to restart a crashed Redis. The caller polls this function, so as not to start Redis
-# too early. With several Redis hosts, systemd delays the restart on purpose, to let Sentinel promote a replica. A
-# crashed primary that started earlier would still be the primary, and would reject writes until its replicas had
-# resynchronised.
+# Succeeds unless systemd is waiting to restart a crashed Redis. With several Redis hosts, systemd delays the restart so
+# that Sentinel has time to promote a replica. The caller must not start Redis during that delay. A crashed primary
+# would come back as the primary, and reject writes until its replicas had resynchronised.
 has_no_restart_pending() { [ "$(systemctl show -p SubState --value "$redis_server")" != auto-restart ]; }
 
 # Sets `way` to the method that applies the new configuration: start, restart, or change (at runtime). Must be called

@@ -9,9 +9,8 @@ printf '%s\n' "$error" | place_input "$state/backup-error" 0644
 {
     echo "backup_time $(now)"
     echo "backup_untested $untested"
-    # Keep the last 1000 backup names, and append the new name. The kit deletes an old backup only if its name is in
-    # this list. The setting keep_backups can be as high as 1000. With a shorter list, a name could drop out before the
-    # backup is due for deletion, and that backup would never be deleted.
+    # Append the new name to the list of backups. The kit deletes an old backup only if the backup is still listed. The
+    # list therefore keeps 1000 earlier names, which is the maximum of the setting keep_backups.
     grep -s '^backup ' "$state/backups" | tail -n 1000
     echo "backup $name"
 } | place_input "$state/backups" 0644

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Finds the reboot or service restarts that installed updates require, whoever installed them.
+# Finds out whether package updates require a reboot or service restarts. Updates installed without the kit count too.
 
 units_of() { # units_of ROLE
     case "$1" in
@@ -42,8 +42,8 @@ print_needs() {
     has_needrestart || say "lacks_needrestart yes"
     find_outdated
     # Print `outdated ROLE` for each outdated unit of the kit, and `other_service UNIT` for any other outdated unit.
-    # `own` lists the kit's units. The list starts with the app's main unit, so that this unit isn't reported as another
-    # service. The main unit only relays the log, and restarting it would needlessly restart the app's JVMs.
+    # `own` collects the kit's units. The app's main unit is included, so that it is never reported as `other_service`.
+    # That unit only relays the log, and restarting it would needlessly restart the app's JVMs.
     own=$app_name
     for role in $roles; do
         for each in $(units_of "$role"); do

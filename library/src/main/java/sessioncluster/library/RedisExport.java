@@ -16,8 +16,8 @@ import org.apache.catalina.session.StandardSession;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * Exports sessions from Redis to a JVM that keeps its sessions in memory. The receiving JVM may lack a Redis client, so
- * this class runs in the old JVM, which uses Spring Session.
+ * Exports sessions from Redis when the site switches to in-memory sessions. This class runs in the old JVM, which still
+ * uses Spring Session, because the new JVM that receives the sessions may lack a Redis client.
  *
  * <p>If both JVMs run side by side on this server, `pack` supplies one session at a time. If the receiving JVM starts
  * only after this JVM has stopped, `save` writes the sessions to a file during the shutdown.
@@ -105,7 +105,7 @@ final class RedisExport {
         Report.replace(slot.savedForRedis().resolveSibling("SESSIONS.count"), result);
     }
 
-    /** Moves the sessions from Redis into the file of saved sessions. Returns the lines for SESSIONS.count. */
+    /** Moves the sessions from Redis into the file SESSIONS.ser. Returns a report of the result for the kit. */
     private String save() throws IOException {
         Map<String, Boolean> isTestById = MoveOrder.readSessionIds(slot);
         slot.prefixes.recentIds().forEach(id -> isTestById.putIfAbsent(id, false));

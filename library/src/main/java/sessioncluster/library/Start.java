@@ -6,14 +6,15 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.ClassUtils;
 
 /**
- * The library's entry point, which installs the hooks without adding a bean. Spring Boot finds this class in
- * spring.factories, and calls it for each application context.
+ * The entry point of the library (the kit's Java code inside the app). Spring Boot finds this class in
+ * spring.factories, and calls it for each application context. The class registers the library's listener and
+ * post-processors, but adds no bean.
  */
 public final class Start implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 
     private static final String SESSION_FILTER = "springSessionRepositoryFilter";
     private static final String REDIS_REPOSITORY = "org.springframework.session.data.redis.RedisIndexedSessionRepository";
-    // Static, because all of the app's contexts must share one Slot.
+    // The library's JVM-wide state. The field is static, because all application contexts must share this state.
     private static final Slot SLOT = new Slot(System.getenv(), new Heap(Heap::free));
 
     @Override

@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.jar.JarFile;
 
 /**
- * A Java agent that loads the kit's library.jar into the app. The agent finds library.jar beside its own JAR, and adds
- * it to the class loader that loads Spring Boot. The agent is a ClassFileTransformer only in order to find that class
- * loader, and changes no class.
+ * A Java agent that loads the kit's library.jar into the app. The agent adds library.jar to Spring Boot's class loader.
+ * The agent implements ClassFileTransformer only to find that class loader, and changes no class. library.jar must be
+ * in the same folder as the agent's JAR.
  *
  * <p>library.jar can't be the Java agent itself, because it uses Spring's classes. Agents are loaded by the system
  * class loader, which can't see the classes inside a fat JAR.
