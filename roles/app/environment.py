@@ -214,7 +214,7 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
 
 def plain_names(settings: AppSettings, uses_tls: bool, of_redis: Iterable[str]) -> frozenset[str]:
     """Return the canonical names of the kit's variables whose values are safe to print."""
-    own = {
+    kit_names = {
         *OWNED,
         *SENTINEL,
         *SSL_BUNDLE,
@@ -224,7 +224,7 @@ def plain_names(settings: AppSettings, uses_tls: bool, of_redis: Iterable[str]) 
         FORWARDING,
         INTERNAL_PROXIES,
     }
-    return frozenset(map(canonical, own - SECRET))
+    return frozenset(map(canonical, kit_names - SECRET))
 
 
 def packaged_exclusions(artifact: Artifact, settings: AppSettings) -> list[str]:

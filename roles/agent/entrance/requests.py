@@ -71,9 +71,9 @@ def responses(
     """
     end = machine.clock.now() + patience.round_seconds
     addresses = {each.entrance.address for each in requests}
-    own = {address for address in addresses if _is_own(machine.commands, address)}
+    local_addresses = {address for address in addresses if _is_own(machine.commands, address)}
     for number, request in enumerate(requests):
-        if request.entrance.address not in own:
+        if request.entrance.address not in local_addresses:
             continue
         if machine.clock.now() + request.pause >= end:
             return

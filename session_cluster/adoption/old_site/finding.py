@@ -110,7 +110,7 @@ def find_site(hosts: Sequence[OldHost], domains: Sequence[str], old_app: str = "
     app = _chosen(apps, domains, old_app)
     to_site, other_ports = _by_port(app, old_app)
     site = OldSite(
-        {f: own for f in fronts if (own := [r for r in f.routes if r.directive in to_site])},
+        {f: routes for f in fronts if (routes := [r for r in f.routes if r.directive in to_site])},
         other_ports,
     )
     _refuse_unsupported_site(site)
@@ -138,9 +138,9 @@ def _by_app(routes: Sequence[ProxyRoute]) -> list[list[ProxyRoute]]:
         app_keys |= {(route.jar, each.port) for each in route.instances if each.is_local}
         joined = [app for app in apps if app[0] & app_keys]
         apps = [app for app in apps if not app[0] & app_keys]
-        app_keys.update(*(own for own, _ in joined))
-        apps.append((app_keys, [*(each for _, own in joined for each in own), route]))
-    return [own for _, own in apps]
+        app_keys.update(*(keys for keys, _ in joined))
+        apps.append((app_keys, [*(each for _, app_routes in joined for each in app_routes), route]))
+    return [app_routes for _, app_routes in apps]
 
 
 def _chosen(

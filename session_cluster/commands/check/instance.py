@@ -84,10 +84,12 @@ class LocalApp:
 
     def start(self, cluster: Cluster, arguments: Sequence[str], redis_password: str) -> None:
         self._settings = cluster.settings
-        own = list(map(self._with_local_paths, shlex.split(cluster.settings.app_java_opts)))
+        java_options = list(
+            map(self._with_local_paths, shlex.split(cluster.settings.app_java_opts))
+        )
         command = [
             *(program("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"),
-            *(option for option in own if not option.startswith(SERVER_ONLY_OPTIONS)),
+            *(option for option in java_options if not option.startswith(SERVER_ONLY_OPTIONS)),
             f"-Djava.io.tmpdir={self.disk / 'tmp'}",
             f"-Duser.home={self.disk / 'home'}",
             "-Dprobe.socket=../../socket",

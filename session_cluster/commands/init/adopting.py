@@ -137,7 +137,9 @@ def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], o
     """
 
     def is_taken(name: str) -> bool:
-        is_upstream = any(name in front.upstream_names(own) for front, own in old.routes.items())
+        is_upstream = any(
+            name in front.upstream_names(routes) for front, routes in old.routes.items()
+        )
         return is_upstream or any(host.has_name(name) for host in hosts)
 
     def refuse_taken(name: str) -> None:
@@ -147,8 +149,10 @@ def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], o
                 f"{name[:26]}-site."
             )
 
-    own = suggested_name(artifact)
-    return ask_name(answers, f"{own[:26]}-site" if is_taken(own) else own, refuse_taken)
+    suggested = suggested_name(artifact)
+    return ask_name(
+        answers, f"{suggested[:26]}-site" if is_taken(suggested) else suggested, refuse_taken
+    )
 
 
 def _with_host_groups(site: NewSite, old: OldSite) -> NewSite:

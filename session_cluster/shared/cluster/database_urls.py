@@ -112,6 +112,6 @@ def bypassing_urls(configuration: Configuration) -> list[str]:
         each.name
         for each in configuration.entries.values()
         if each.source.startswith(CLASSES) and BYPASSING.fullmatch(each.name)
-        if (own := configuration.value(each.name))
-        if (address(own), database_name(own)) != (address(url), database_name(url))
+        if (jar_url := configuration.value(each.name))
+        if (address(jar_url), database_name(jar_url)) != (address(url), database_name(url))
     ]
