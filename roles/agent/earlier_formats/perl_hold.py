@@ -28,8 +28,8 @@ class PerlHoldProcess:
         # hold.pl is idle if its listening socket is the only socket that it has left.
         # /proc/net/unix has one line for the listening socket, and one line for each connection.
         #
-        # The replacement service binds its socket to a temporary path, and then renames the file.
-        # /proc/net/unix keeps showing the temporary path, so only hold.pl's sockets are counted.
+        # The replacement service listens at the same path, but its sockets don't affect the count.
+        # /proc/net/unix lists them as "<path>.new", the name that the service originally bound.
         sockets = self._machine.files.text("/proc/net/unix").count(f" {self._socket_file}\n")
         if self.is_running and sockets <= 1:
             with suppress(ProcessLookupError):

@@ -18,9 +18,8 @@ MOST_BYTES = 256 * 1024
 SAMPLE_BYTES, FURTHER = 64 * 1024, 4
 # Report an outage if at least this number and this share of the recent requests have failed.
 FEWEST_ERRORS, LEAST_SHARE = 3, 0.03
-# An outage is over once this many errors would have been expected, at the outage's error rate, but
-# none has occurred. For example, an outage in which half of the requests failed is over after 20
-# consecutive successes.
+# An outage is over after (RECOVERY_THRESHOLD / its error rate) successful requests in a row.
+# That is 10 requests if every request was failing, or 100 requests if one in ten was failing.
 RECOVERY_THRESHOLD = 10
 # Just after an outage begins, the share of failed requests is still below LEAST_SHARE. So an outage
 # is also reported if BURST of the last LAST_REQUESTS requests have failed, or if one page has

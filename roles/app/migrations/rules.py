@@ -170,15 +170,12 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
 
 
 def _identity(name: str, kind: str) -> str:
-    """Return the key under which the batch tracks an object.
-
-    The keys of routines and views have a prefix, so that neither is mistaken for a new table. The
-    batch ignores all risks to a new table. Without the prefix, a new routine would hide changes to
-    an existing table of the same name. Writes to a new view would be ignored too, although they
-    change the rows of the underlying table.
-    """
+    """Return the key under which the batch tracks an object. A table's key is its bare name."""
     if kind.upper() in ROUTINES:
+        # A new function "loan" must not make the batch treat an existing table "loan" as new.
         return f"routine {name}"
+    # A write through a new view can change an existing table, so the risk must be reported. Writes
+    # are reported under the bare name, which doesn't match the new view's prefixed key.
     return f"view {name}" if kind.upper() == "VIEW" else name
 
 
@@ -189,10 +186,10 @@ def _drop_or_empty(batch: Batch, found: re.Match[str], verb: str) -> None:
         name = plain(target["name"]) if target else "something"
         if found.groupdict().get("perhaps") and _is_absent(batch, name, kind):
             batch.cleared.add(name)
-        # Always report the DROP of a routine that may be overloaded. A pending migration may have
-        # created one overload, so that the name counts as new. But the DROP may remove an older
-        # overload. With an empty `about`, the batch reports the risk even for a new name.
+        # Routines can share a name. For example, a migration creates fee(bigint) and drops the old
+        # fee(int). The batch now treats "fee" as new, but the running release may call fee(int).
         is_overloaded = kind in ROUTINES and "(" in part and batch.history.mentions(name)
+        # The batch ignores the risk if `about` names a new object. Pass "" to always report it.
         about = "" if is_overloaded or kind in CONTAINERS else _identity(name, kind)
         batch.report("breaking", f"{'drops' if verb == 'DROP' else 'empties'} {name}", about)
         if verb == "DROP" and name in batch.temporary:

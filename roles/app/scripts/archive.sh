@@ -26,13 +26,13 @@ jar=app.jar
 # With less than 512 MB available, the extra JVM could leave too little memory for an old JVM that is still draining.
 awk '/^MemAvailable:/ { exit $2 < 512 * 1024 }' /proc/meminfo ||
     give_up "the host has less than 512 MB of memory available"
-# The maximum size of the archive in bytes: twice the size of the release, plus 150 MB for the JDK's classes.
+# `take` limits the archive to this many bytes: twice the size of the release, plus 150 MB for the JDK's classes.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))
 
-# Create the archive. `take` (parts/confinement.sh) runs the command in the sandbox, and passes on up to `most` bytes of
-# its output. The JAR must already be at its final path, because the archive records the path of each JAR.
-# dd copies the archive out of the sandbox. The flags nofollow and nonblock protect against an app that replaces the
-# archive with a symlink or a named pipe.
+# Create the archive. `take` (parts/confinement.sh) runs two commands in the sandbox:
+# 1. java starts the app, and writes the archive on exit. The archive records JAR paths, so use the JAR's final path.
+# 2. dd prints the archive to standard output, which this script saves outside the sandbox.
+# The app could replace the archive with a symlink or a named pipe. dd's flags nofollow and nonblock guard against that.
 made=$release_folder/.app.jsa
 began=$(cut -d. -f1 /proc/uptime)
 if take "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \

@@ -107,7 +107,10 @@ def _held_locks_of(run: LockedRun) -> HeldLocks:
 
 @cache
 def _abandoned_locks(run: LockedRun) -> dict[str, str]:
-    """Return a dictionary that `take` fills with the ID of each host's abandoned lock, or ""."""
+    """Return a dictionary from host name to the ID of the lock that a dead run has left behind.
+
+    `take` fills the dictionary. The ID is "" for a host without a lock.
+    """
     return {}
 
 

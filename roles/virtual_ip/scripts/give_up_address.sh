@@ -21,10 +21,8 @@ clean_up() {
 
 wait_for_other_runs "$state" "$busy_timeout"
 trap clean_up EXIT
-# Stop this host from claiming an IPv4 virtual address through ARP. Further down, the script puts the address on the
-# loopback interface, so that open connections keep working after keepalived stops. Linux would then still use the
-# address in ARP packets, and so draw traffic away from the new holder. The first rule drops the ARP replies. The second
-# rule replaces the sender of ARP requests with this host's own address.
+# This host keeps the virtual address while its connections drain. Any ARP packet sent from that address would draw
+# traffic back from the new holder. So drop such ARP replies, and send ARP requests from this host's own address.
 [ "$family" = ip6 ] || nft -f - <<END
 table arp session_cluster_move {
     chain output {
@@ -46,6 +44,7 @@ table inet session_cluster_adverts {
     }
 }
 END
+# keepalived removes the address when it stops. Keep the address on loopback, so that open connections still work.
 ip address replace "$virtual_ip" dev lo
 systemctl stop keepalived
 # Wait before draining, because this host gets new connections until another load balancer has announced the address.

@@ -89,8 +89,9 @@ def _add_deployed(taken: Taken, facts: HostFacts, settings: Settings, inventory:
     front = running_front(settings.paths, facts)
     has_other_names = front and not front.shares_a_name(desired_front(settings))
     if has_other_names or facts.site_inventory not in ("", name_of(inventory)):
-        # A different site is already deployed under this app name, so the name is taken. That site
-        # probably runs the same app with the same Actuator port, so treat that port as taken too.
+        # A different site is already deployed under this app name, so the name is taken.
+        # That site's Actuator port may be missing from `facts.listeners`, for example while its app
+        # is stopped. Both sites probably run the same app, so assume the same Actuator port.
         taken.add(settings.app_name, [settings.actuator.port])
 
 
