@@ -109,9 +109,9 @@ class LockAcquirer:
         """
         first = self.run.members[0]
         if self._first is None:
-            # Lock the first host now, whichever host this call is for. Waiting for pyinfra to call
-            # `take` for the first host could deadlock. The waiting calls could fill pyinfra's pool,
-            # so that the call for the first host would never start.
+            # The earliest call of `take` locks the first host, even if `member` is another host.
+            # pyinfra runs only a limited number of calls at once. If all running calls waited for
+            # the first host's call, that call could never start.
             self._first = spawn(self._take, first)
         result = self._first.get()
         if member == first:

@@ -82,10 +82,9 @@ class SpringFiles:
             self.unread.add(source)
             return
         if importer and not source and not raw_path.startswith("/"):
-            # Spring resolves a relative path without a prefix against the importing file's folder.
-            # For a file inside the JAR, that folder doesn't start with / and isn't on the host, so
-            # the next check skips the import.
+            # Spring looks for an import such as "db.yml" next to the importing file.
             folder = dirname(importer.file)
+        # Skip locations inside the JAR. Only folders on the host start with "/".
         if not raw_path or source == "classpath" or not folder.startswith("/"):
             return
         path = normpath(join(folder, raw_path))

@@ -53,8 +53,8 @@ def show_status(run: Run) -> NoReturn:
     """Print the status and exit. The exit code is 1 if a host can't be read."""
     for member in run.cluster.members:
         run.facts_or_error(member)
-    # pyinfra calls this function once per host. `_result` is cached, so every call raises the same
-    # exception. The status is printed only once.
+    # pyinfra calls this function once per host, but prints only the first exception that it gets.
+    # So the status appears only once.
     raise _result(run)
 
 

@@ -244,13 +244,15 @@ class Planner:
         return replace(new, redis_obstacle="", kilobytes=0)
 
     def _keeps_prefixes(self, slot: Slot, next_profile: Profile) -> bool:
-        # A prefix is the first character of a session ID. When sessions move out of Redis, the
-        # prefixes are divided among the slots, and nginx routes each session by its prefix.
-        #
-        # A slot with prefixes creates only session IDs that start with one of them. A slot that
-        # will use Redis needs this restriction as long as some other slot has prefixes and keeps
-        # sessions in memory. If a new ID started with that other slot's prefix, nginx would send
-        # the visitor to a JVM that can't read the session from Redis.
+        """Return whether a slot keeps its prefixes when it restarts with `next_profile`.
+
+        A move out of Redis divides the sessions by the first character of their IDs, the prefix.
+        For example, nginx then sends even prefixes to app1 and odd prefixes to app2. Each slot
+        creates new session IDs only with its own prefixes.
+        """
+        # If app1 returns to Redis while app2 is still `sticky`, app1 must keep its prefixes.
+        # Otherwise app1 could create the session "9...". nginx would send that visitor to app2,
+        # which doesn't read from Redis.
         return (
             self._others_own_prefixes(slot)
             if next_profile.in_redis
@@ -261,14 +263,14 @@ class Planner:
         return any(each.prefixes and each.key != slot.key for each in self._in_memory())
 
     def _families_in_redis(self, slot: Slot, other: Slot) -> tuple[str, ...]:
-        """Return the families that a slot inherits when it starts to use Redis.
+        """Return the families (shortened IDs of earlier slots) for a slot that starts to use Redis.
 
-        A family is the start of a slot ID. The ID of a session that began in memory ends with a
-        slot ID, even after a move into Redis. nginx sends the session to the slot that has the
-        matching family.
+        For example, slot 3fa85f6457 creates the session "9C41.3fa85f6457" in memory. After a move
+        into Redis, the session has the same ID, but the slot has a new ID. The family "3fa85f"
+        tells nginx to keep sending the session to this slot.
 
-        Without the inherited families, nginx would route by the first character of the session ID.
-        That could lead to an in-memory slot, which can't read the session from Redis.
+        Without the family, nginx would send the session to the `sticky` slot that owns the prefix
+        "9". That slot doesn't read from Redis.
         """
         if not self._others_own_prefixes(slot):
             return ()
@@ -368,10 +370,9 @@ class Planner:
             if is_lost or self.goal.draining == "stop" or slot not in self._in_use(slot.server):
                 stopping.append(slot)
             elif moves and (is_forced or self._survives_restart(slot)):
-                # Predict whether the restarted JVM can export sessions from Redis. The JVM will
-                # load the kit's current Java library, which can export them if it supports the
-                # app's Redis sessions. Running JVMs report this support as `can_take`. Accept the
-                # report of any slot, because this slot's JVM may have crashed.
+                # Predict whether the restarted JVM can export sessions from Redis. Exporting works
+                # if the kit supports the app's Spring Session setup. Only running JVMs report that
+                # support (`can_take`). This slot's JVM may have crashed, so check all slots.
                 exports = slot.profile.in_redis and any(s.can_take for s in self.slots.values())
                 restarted = replace(slot, revision=revision, until=0, can_export=exports)
                 restarting.append(_running(restarted))
@@ -528,10 +529,10 @@ class Planner:
             s.answers and s.key not in self.paused for s in pair
         ):
             return False
-        # Move the sessions only if every active JVM will find them in Redis. A JVM started by the
-        # current kit stores a moved session under the original ID. A JVM started by kit 0.4.0
-        # (`can_export` is false) would miss that session, because it looks up a UUID derived from
-        # the ID.
+        # This server's active JVM (`pair[1]`) writes the sessions to Redis, and every active JVM
+        # must find them there. A JVM started by kit 0.4.0 can't find sessions moved by a newer kit,
+        # because the Redis keys differ. `can_export` identifies the newer JVMs, because kit 0.4.0
+        # had no export.
         return all(
             each.profile.in_redis and each.can_take and (each.can_export or not pair[1].can_export)
             for each in self._slots_in_state("active")
@@ -595,10 +596,6 @@ class Planner:
 
         If a request's session is still in Redis, the `sticky` slot forwards the request to the
         draining slot, which uses Redis.
-
-        The routing changes even if the sessions are left to expire in Redis. With the old routing,
-        a visitor whose session had expired would log in again on the draining slot. The new session
-        would keep that slot running.
         """
         exporters = [slot for slot in self._exporters() if not slot.is_vacant]
         importers = list(map(self._other, exporters))
@@ -610,6 +607,8 @@ class Planner:
             for slot in exporters
             if self._can_move_out(slot) and slot.key not in self.goal.staying_in_redis
         ]
+        # Change the routing even if no sessions move, so that all new logins go to the `sticky`
+        # slots. Otherwise, new sessions in Redis could keep the draining slots running.
         has_cut_over = self.plan.cutover is not None
         if not has_cut_over or importers != list(map(self._other, exporters)):
             self._route(drains=any(map(self._can_move_out, exporters)), is_final=has_cut_over)
@@ -639,10 +638,10 @@ class Planner:
         for slot in changed:
             if (other := self._other(slot)).profile.in_redis:
                 self._note(replace(other, prefixes=slot.prefixes))
-        # Count a loss if nginx will send some sessions to a server that can't import them. This
-        # happens when another server has already changed to `sticky`. That server owns some
-        # prefixes, but no longer reads from Redis. If one of `slots` had no prefixes until now, its
-        # session IDs may start with any character, including that server's prefixes.
+        # Count a loss if the prefixes are assigned too late. For example:
+        # 1. app1 is already `sticky`, and owns the prefix "4".
+        # 2. app2 has used Redis without prefixes, and has created the session "4...".
+        # 3. nginx sends that visitor to app1, which no longer imports sessions from Redis.
         servers = {slot.server for slot in slots}
         has_other_owner = any(s.prefixes and s.server not in servers for s in self._in_memory())
         if has_other_owner and not all(slot.prefixes for slot in slots):
@@ -669,9 +668,9 @@ class Planner:
 
     def _as_successor(self, new: Slot) -> Slot:
         old = self.slots[new.key]
-        # Keep the slot's old ID routable, by adding the ID to the slot's families. During the
-        # restart, the kit's hold service delays each request, and then tells nginx where to send
-        # it. nginx workers from before the last reload still pass the old ID to that service.
+        # The slot gets a new ID, but nginx workers from before the reload still use the old ID. Add
+        # the old ID to `families`, which act as aliases for the slot. The requests that those
+        # workers hold during the restart then still reach this slot.
         families = families_of([old.id, *old.families])
         return replace(new, loads_exported=True, prefixes=old.prefixes, families=families)
 
@@ -786,8 +785,9 @@ class Planner:
     def _leave_redis_to_others(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
         """Take slots out of rotation before they stop using Redis, if other slots still use Redis.
 
-        Holding the slots' requests would not be enough, because a hold ends if the run is killed.
-        nginx could then send visitors with a session in Redis to a JVM that no longer uses Redis.
+        The run may be killed just after the restart, before the next nginx reload. A slot that was
+        only held would then get requests again, because holds expire. nginx would send visitors
+        with a session in Redis to a JVM that no longer uses Redis.
         """
         in_use = (slot for server in self.site.servers for slot in self._in_use(server.name))
         if not any(slot.profile.in_redis and slot.answers for slot in in_use if slot not in slots):

@@ -99,22 +99,20 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         """Return whether any app server may send CONFIG commands to Redis when the app starts.
 
         Spring Session can send CONFIG to enable keyspace events, which needs extra ACL rights. The
-        kit turns this feature off by default. The result is still True in three cases:
+        kit disables this feature unless the JAR or the settings enable it.
 
-        1. The JAR or the settings turn the feature on.
-
-        2. This run skips an app server, whose JVM may have the feature on.
-
-        3. A running JVM has the feature on, for example because a previous kit version started the
-        JVM. This case is ignored if `is_last` is set, which means that the rollout has finished.
+        `is_last` is true once the rollout has updated the app servers.
         """
         artifact, servers = self.decision.artifact, self.cluster.app
+        # If this run skips an app server, assume that the skipped server sends CONFIG.
         if (artifact and artifact.sets_up_redis) or servers != self.cluster.every_app:
             return True
         for name in CONFIGURE_ACTIONS:
             actions = configured_values(name, *self.settings.given_properties)
             if any(action != "none" for action in actions):
                 return True
+        # Until the rollout has finished, the old JVMs count too. For example, a previous kit
+        # version may have started them with the feature enabled.
         return not is_last and any(self.facts(server).sets_up_redis for server in servers)
 
     def needs_update(self, server: Member) -> bool:

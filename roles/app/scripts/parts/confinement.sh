@@ -9,16 +9,14 @@
 #
 # archive.sh starts the app in this JVM to create a class data sharing archive. The small heap has two drawbacks:
 # - An app that needs more heap to start gets no archive.
-# - The archive requires compressed pointers. A production JVM with a heap of 32 GB or more disables compressed
-#   pointers, and so can't use the archive.
+# - A production JVM with a heap of 32 GB or more can't use the archive. Such a JVM uses uncompressed pointers, but the
+#   small heap produces an archive for compressed pointers.
 confined_java="-Xmx256m -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1"
 
 # The time limit of a command, in seconds.
 longest=120
 
-# Runs COMMAND in the sandbox, with the same priority as this script. The sandbox is a separate systemd unit, so it
-# could outlive the background service that runs archive.sh. To prevent that, PartOf and After make systemd stop the
-# sandbox whenever it stops that service.
+# Runs COMMAND in the sandbox, a transient systemd unit with the same CPU priority as this script.
 confined() ( # confined COMMAND
     command=$1
     set -f
@@ -29,6 +27,8 @@ confined() ( # confined COMMAND
         set -- "$@" -p "$directive"
     done
     own="$scratch/state:$app_state $scratch/logs:$app_logs $scratch/cache:$app_cache"
+    # One caller, archive.sh, runs in the background as the systemd service `archive_unit`. PartOf and After ensure that
+    # stopping that service also stops the sandbox.
     timeout -k 5 140 systemd-run --quiet --wait --collect --pipe \
         --description="Unpack a release of $app_name" "$@" \
         -p PartOf="$archive_unit.service" -p After="$archive_unit.service" \

@@ -81,18 +81,16 @@ final class OldCookies implements InvocationHandler {
         }
 
         /**
-         * Returns the IDs that Spring Session should look up. `own` has the IDs from Spring Session's cookie.
-         *
-         * <p>If Redis has a session for any ID in `own`, returns `own`, because that session is newer than the moved
-         * session. If Redis has only the moved session, returns the moved session's ID.
-         *
-         * <p>The moved ID replaces `own` instead of being appended. If the session that Spring Session finds isn't
-         * first in the list, Spring Session may set a new cookie, which this class must avoid.
+         * Returns the session IDs that Spring Session should look up. A visitor may send two cookies: Spring Session's
+         * cookie (`own`) and the old Tomcat cookie (`movedIds`).
          */
         synchronized List<String> idsInPlaceOf(List<String> own) {
             if (chosen == null) {
                 Optional<String> moved = movedIds.stream().filter(id -> !own.contains(id) && sessions.has(id)).findFirst();
+                // If both cookies have a session in Redis, prefer Spring Session's cookie, whose session is newer.
                 boolean isMoved = moved.isPresent() && own.stream().noneMatch(sessions::has);
+                // Never append the Tomcat ID to `own`. If an expired ID came first in the list, Spring Session could
+                // set a new cookie. The comment on OldCookies explains why that is unsafe.
                 chosen = isMoved ? List.of(moved.get()) : own;
             }
             return chosen;
