@@ -128,13 +128,12 @@ class Runner:
                 self._check_sessions(returning.after, step)
                 done += 1
             elif step.action in ("share", "move", "assign", "move_out"):
+                # These steps move sessions, which a server may refuse to do. The new plan has the
+                # same completed steps as the old plan, so `done` remains a valid index.
                 self._replan_after_refusal(step, problems)
-                # Continue in the new plan. If the step has succeeded on some servers, the new plan
-                # still lists the step for those servers. Advance `done`, so as not to repeat it.
-                #
-                # "assign" is an exception. That step divides the sessions in Redis among all
-                # servers, so a single refusal removes it from the plan. `done` then already points
-                # to the next step.
+                # Suppose that app1 has moved its sessions, and app2 has refused. The new plan then
+                # lists this step for app1 alone, so count the step as done. "assign" is different,
+                # because it needs all servers. A single refusal removes "assign" from the plan.
                 if len(problems) < len(step.slots) and step.action != "assign":
                     returning.note(self.plan.steps[done])
                     done += 1
@@ -311,8 +310,9 @@ class Runner:
     def _hand_over(self, step: Step) -> list[Problem]:
         """Hand in-memory sessions over to the active slots; return the failures and refusals.
 
-        On each server, the draining slot is the `giver` and the active slot is the receiver. A test
-        visitor's session is copied first, and must work on the receiver.
+        On each server, the `giver` is the old JVM, which still has sessions. The receiver is the
+        active JVM, which gets the new visitors. A test visitor's session is copied first, and must
+        work on the receiver.
 
         Concurrent tests could fail, because test visitors with the same login could log each other
         out. So the servers are tested one at a time. Servers that have the same old and new
@@ -398,8 +398,8 @@ class Runner:
         has_moved = self.plan.emptied and any(self.progress.record.moved_sessions.values())
         if not (self.goal.watches and has_moved):
             return
-        # Set `unwatched_since`, so that the watch uses the traffic before the rollout as its
-        # baseline.
+        # The watch compares the current error rate with that of the requests logged before
+        # `unwatched_since`. Set that time to the start of the rollout, to compare with the old JVM.
         slots = tuple(replace(s, unwatched_since=began) for s in self.final_slots(self.plan))
         self.progress.phase_begins(f"Watch the moved sessions: {listed(slots)}")
         if problems := self.checks.watch(slots, ()):
@@ -459,9 +459,9 @@ class Runner:
     def _replan_after_refusal(self, step: Step, problems: list[Problem]) -> None:
         """Plan again after some hosts have refused to move sessions; raises StepError.
 
-        The hosts are deliberately not read again. The new plan therefore begins with the steps that
-        are already done, so `roll_out` can continue at the same index. The new plan also retains
-        the "watch" step, which monitors errors after the cutover.
+        Don't read the hosts again in this method. A plan based on their current state would omit
+        the completed steps, but `roll_out` continues at the same index. Such a plan could also omit
+        the pending "watch" step, which monitors errors after the cutover.
         """
         if failures := [each for each in problems if not each.is_refusal]:
             raise StepError(step, failures)
@@ -608,11 +608,11 @@ def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> b
         return f"on {slot}" not in plan.losses and goal.draining != "stop"
     if slot.loads_exported:
         # This restart moves sessions from Redis into the JVM's memory. If some sessions can't move,
-        # a deploy fails, whereas a rollback continues and counts the lost sessions. A deploy's goal
-        # has `draining` set to "keep".
-        return goal.draining == "keep"
-    # A restart in place must not end sessions if the server could start a second JVM instead. A
-    # server with a `drawback` can start a second JVM, although the planner prefers not to.
+        # a deploy must fail, whereas a rollback accepts the loss.
+        return goal.draining == "keep"  # True in a deploy, and false in a rollback.
+    # The planner may choose a restart in place although the server could run a second JVM.
+    # `server.drawback` then holds the reason for that choice. Such a restart should fail rather
+    # than end sessions, because the rollout can retry with a second JVM.
     server = next(each for each in site.servers if each.name == slot.server)
     has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)
     return has_choice and slot in plan.methods.get("in place", []) and goal.migrates != "breaking"

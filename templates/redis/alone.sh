@@ -6,8 +6,11 @@
 # prevent that, this script disables the apps' ACL users in the local Sentinel, and disconnects the clients of the local
 # Redis. The apps then query the next Sentinel. When the partition ends, the script enables the users again.
 #
-# The host counts as isolated ("alone") only if its Sentinel reaches neither a quorum of Sentinels nor a majority of the
-# Redis servers. If only the other Sentinels are down, the local Sentinel still knows the primary.
+# The host counts as isolated ("alone") if both of these conditions hold:
+# 1. The local Sentinel can't reach a quorum of Sentinels.
+# 2. At least half of the Redis servers are unreachable too.
+# The first condition isn't enough, because the other Sentinels may simply have stopped. In that case, the local
+# Sentinel still knows the correct primary.
 case $1 in
 +sdown | -sdown) ;;
 *) exit 0 ;;

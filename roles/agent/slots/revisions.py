@@ -10,7 +10,8 @@ history          the revisions' names in the order of their deploys
 rolled-back      the revisions that were rolled back
 previous         the revision that `healthy` pointed to before its last change
 before/          copies of `history`, `rolled-back` and `previous`, for undoing that change
-moved            a marker file, which exists until the command that changed `healthy` has finished
+moved            an empty file that reveals an interrupted deploy or rollback. A command creates the
+                 file when it changes `healthy`, and deletes the file at the end.
 
 A release is completely unpacked if it has the file SHA256SUMS, which release.sh writes last.
 """

@@ -18,12 +18,13 @@ FACTOR, LEAST_SHARE = 2, 0.01
 # Imaginary errors and requests (a prior) that are added to the previous release's counts. If that
 # release had few requests, its error rate is thus assumed to be about 2 %.
 ASSUMED_ERRORS, ASSUMED_REQUESTS = 2, 100
-# The p-value threshold of a second test, which checks a single page without the imaginary counts. A
-# rarely requested page may always have had an error rate far above the assumed 2 %. The main test
-# alone would blame that page's usual errors on the new release.
+# The p-value threshold of a second test, which uses only the real counts. When the main test flags
+# a single page, the second test must agree. Suppose that a page has always failed half the time,
+# but its only two requests to the previous release succeeded. The main test would assume an old
+# error rate of about 2 %, and raise a false alarm.
 PAGE_SIGNIFICANCE = 0.005
-# A page counts as broken in the previous release only if it had at least this many errors. Fewer
-# errors could be a coincidence.
+# A page that was already broken is left out of the previous release's overall error rate. To count
+# as broken, the page needs at least this many errors, since fewer could be a coincidence.
 ERRORS_OF_BROKEN_PAGE = 3
 
 
@@ -120,8 +121,9 @@ def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list
     A client could provoke errors on purpose. So the client with the most errors is left out of the
     new release's error counts.
 
-    The pages in `untried` are exempt from the second test (PAGE_SIGNIFICANCE). The caller can
-    confirm their errors directly, by requesting these pages from both releases.
+    `untried` lists pages that have no requests in `old`. The caller can still request these pages
+    from both releases. That direct comparison replaces the second test (PAGE_SIGNIFICANCE), so the
+    main test alone is enough to flag such a page.
     """
     new, clients = _with_open_requests(new, old), Counter[str]()
     for (_, client), count in new.errors.items():

@@ -17,11 +17,11 @@ from session_cluster.shared.cluster.packages import known_packages
 from session_cluster.shared.cluster.paths import Paths
 
 FACTS_TIMEOUT = 60
-# OPENS_IPV6_SOCKET is a shell command that succeeds if the host can create an IPv6 socket. A host
-# can't if its kernel lacks IPv6 or a filter forbids IPv6 sockets. The command opens a UDP socket,
-# and sends no packet. An error from socket() counts as failure, but an error from connect() is
-# ignored. bash is used because every Debian and Ubuntu has it, and it starts faster than Python.
+# A shell command that opens an IPv6 UDP socket and prints any error. The command sends no packet.
+# It uses bash, which is on every Debian and Ubuntu host and starts faster than Python.
 TRY_IPV6_SOCKET = "LC_ALL=C bash --norc -c ': </dev/udp/::1/9' 2>&1"
+# A shell command that fails if the host can't create IPv6 sockets, as on a kernel without IPv6.
+# Only an error from socket() counts. An error from connect() means that the socket was created.
 OPENS_IPV6_SOCKET = f"! {TRY_IPV6_SOCKET} | grep -q ': socket: '"
 # Path templates for finding other apps' files. facts.sh replaces ANOTHER with an app's name.
 ANOTHER = Paths("ANOTHER")

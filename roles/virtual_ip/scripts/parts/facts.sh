@@ -45,9 +45,9 @@ print_keepalived() {
         number=$(sed -n 's/^ *virtual_router_id //p' "$file")
         echo "virtual_address $address $number$(apps_with "$address")"
     done
-    # The path in virtual_ip_trial exists while a change to keepalived awaits confirmation by a deploy. The host reverts
-    # an unconfirmed change (see virtual_ip.sh). So while the path exists, don't report keepalived as running. The next
-    # deploy then applies the change again.
+    # The folder virtual_ip_trial exists while a change to keepalived is unconfirmed, as after an interrupted deploy.
+    # The files then look up to date, but a timer is about to revert them (see virtual_ip.sh). In that case, omit
+    # "keepalived runs". Without this fact, the next deploy configures keepalived again.
     if [ ! -e "$virtual_ip_trial" ] && systemctl is-enabled --quiet keepalived 2>/dev/null &&
         systemctl is-active --quiet keepalived; then
         echo "keepalived runs"

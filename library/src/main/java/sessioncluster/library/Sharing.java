@@ -39,7 +39,7 @@ final class Sharing {
     private final Slot slot;
     private final SessionFolder folder;
     private final int expiryFrequency;
-    // The IDs of the sessions that this JVM has yet to take over while the other JVM prepares to stop (phase `leave`).
+    // The IDs of the sessions that this JVM still has to load before the other JVM may stop.
     private Set<String> awaited = Set.of();
     private boolean hasWrittenAll;
 
@@ -235,8 +235,9 @@ final class Sharing {
     }
 
     /**
-     * Returns the map's values, omitting those of "kept" test sessions. These sessions belong to the kit's scripted
-     * visitors, but are moved like real sessions. They are omitted so that they can't make the handover fail.
+     * Returns the map's values, except those of "kept" test sessions. The kit creates test sessions to check the app,
+     * and marks some as "kept" to have them moved along with the real sessions. No real visitor depends on a kept
+     * session, so a failure to move it must not abort the handover.
      */
     private <T> Stream<T> withoutKeptTests(Map<String, T> byId) {
         return byId.entrySet().stream().filter(each -> !folder.isKeptTest(each.getKey())).map(Map.Entry::getValue);
