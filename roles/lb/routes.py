@@ -32,15 +32,15 @@ def routes_to_slots(
     affinity = f"{COOKIE_START}{affinity_cookie}="
     yield from _routes_by_slot_id(in_memory, r"\.")
     if owners := [slot for slot in in_memory if slot.prefixes]:
-        # When the site switches back to Redis, the ID of a new session in Redis may start with one
-        # of an in-memory slot's `prefixes`. That slot doesn't have the session. So yield the routes
-        # to Redis first, to give them precedence over the prefixes.
+        # Slots that use Redis may be running too, for example during a switch back to Redis. Their
+        # session IDs can match an in-memory slot's `prefixes` by chance. So the routes to Redis
+        # must come before the routes by prefix.
         for slot in in_redis:
             if slot.families:
                 yield CookieRoute(slot.id, rf"\.{_id_in_families(slot)}")
-            # An affinity cookie that names this slot normally means that the session is in Redis.
-            # But if the slot has `prefixes`, some of its sessions may have moved into memory. Omit
-            # the route in that case, so that the slot's visitors are routed by prefix.
+            # A slot that uses Redis gets `prefixes` when its sessions start to move into memory.
+            # From then on, a visitor with this slot's affinity cookie may have a session in either
+            # place. Such visitors must be routed by prefix instead.
             if slot.state == "active" and not slot.prefixes:
                 yield CookieRoute(IN_REDIS, f"{affinity}{slot.id}(;|$)")
         yield from _routes_by_prefix(owners + [s for s in in_redis if s.prefixes], cookies)
@@ -50,9 +50,9 @@ def routes_to_slots(
 def _routes_by_slot_id(slots: Sequence[Backend], before_id: str) -> Iterator[CookieRoute]:
     """Yield the routes for cookies that contain a slot ID.
 
-    Each slot gets a route for its own ID. If a slot has taken over sessions from earlier slots, the
-    cookies of these sessions still contain the earlier IDs. A second route matches the earlier IDs
-    by their first characters, which are listed in `families`.
+    A session keeps its cookie when a deploy moves it to a new slot. The cookie then names the old
+    slot, such as 3fa85f6457. The new slot lists the start of that ID (3fa85f) in `families`. So
+    each slot gets a route for its own ID, and a second route for its `families`.
     """
     for slot in slots:
         yield CookieRoute(slot.id, f"{before_id}{slot.id}(;|$)")

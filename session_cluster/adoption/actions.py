@@ -27,12 +27,16 @@ from session_cluster.shared.run.run import Run
 
 
 def revised_files(run: Run, lb: Member) -> dict[str, str]:
-    """Return the nginx files that a rollback can't restore unchanged, as {path: text to write}.
+    """Return the texts that a rollback writes instead of the original nginx files, by path.
 
-    A rollback to the hand-made site normally restores each nginx file as it was before the
-    adoption. But the file may also have server blocks of other sites, and these sites may have
-    changed since the adoption. Restoring the original could break them. The returned text therefore
-    combines this site's original server blocks with the current blocks of the other sites.
+    A rollback to the hand-made site normally restores nginx's files from before the adoption. That
+    can break another site in the same file:
+
+    1. One file has the server blocks of a shop and a blog. The kit adopts the shop.
+    2. The operator later edits the blog's block.
+    3. Restoring the original file would undo that edit.
+
+    The returned text for this file has the shop's original block and the blog's current block.
     """
     facts = run.facts(lb)
     if facts.adoption != "done":

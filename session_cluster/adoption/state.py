@@ -10,9 +10,8 @@ from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.cluster.old_apps import OldAppEndpoint, old_apps
 from session_cluster.shared.run.run import Run
 
-# The length of the backend IDs for the hand-made site's JVMs. nginx routes a session by the backend
-# ID at the end of the session ID. JVMs that the kit starts have longer backend IDs, so the two
-# kinds of ID can't collide.
+# The kit gives each nginx backend an ID. The hand-made site's JVMs get 8 characters and the kit's
+# JVMs get 10, so that their IDs can't collide.
 ID_LENGTH = 8
 
 

@@ -124,13 +124,14 @@ class Router:
     def _kept_revisions(self, server: AppFacts) -> list[Revision]:
         """Return the revisions that a server will keep after this deploy, oldest first.
 
-        A revision is a release with its settings. nginx's configuration depends on the session
-        profiles and cookie names of the returned revisions. Revisions that this deploy will delete
-        are already left out, so that repeating the deploy renders the same configuration.
+        A revision is a release with its settings. nginx's configuration covers the session profiles
+        and cookie names of all returned revisions.
         """
         history, new = list(server.history), self.decision.revision
         if self.decision.artifact and server.revision != new:
             history = [*(name for name in history if name != new), new]
+        # Leave out the old revisions that this deploy is about to delete. Otherwise nginx's
+        # configuration could change again in the next deploy, only because they are gone by then.
         kept = newest_revisions(history, self.cluster.settings.keep_releases)
         revisions = {each.name: each for each in server.revisions}
         return [revisions[name] for name in reversed(kept) if name in revisions]
@@ -188,17 +189,18 @@ class LoadBalancers:
     def load(self, routing: Routing) -> list[Problem]:
         """Load a routing on all load balancers.
 
-        The load balancers don't reload at the same instant. A visitor can get a session on a new
-        slot through one load balancer, and then reach another that doesn't know the slot yet. So
-        the routing is announced first: the load balancers get a copy of the new upstream file, in
-        which they can look up the new slot before they reload.
+        The load balancers don't reload at the same instant. Suppose that lb1 reloads first, and a
+        visitor gets a session on a new slot. The visitor's next request may reach lb2, whose nginx
+        doesn't know that slot yet.
+
+        So before any reload, `_announce` gives the load balancers a copy of the new upstream file.
+        nginx on lb2 then queries a local helper service, which finds the new slot in that copy.
         """
         unaware = self._unaware_of(routing)
         problems = self._announce(unaware, routing) or self._load_with_bridge(routing)
         if problems and len(self._unaware_of(routing)) == len(self.cluster.lb):
-            # Withdraw the announcement now, because the recovery from this failure might not update
-            # the load balancers. No load balancer has loaded the routing, so the new slots have no
-            # sessions.
+            # No load balancer has loaded the routing, so the new slots have no visitors. Delete the
+            # announced copies now, because the recovery from this failure may leave them behind.
             self._announce(unaware, None)
         return problems
 

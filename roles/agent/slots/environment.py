@@ -35,17 +35,17 @@ def profile_in(text: str) -> Profile:
 def with_profile_of(text: str, other: str) -> str:
     """Return the environment `text`, changed to the session profile of the environment `other`.
 
-    The session profile determines whether sessions are stored in memory or in Redis.
+    The session profile determines whether sessions are stored in memory or in Redis. A draining JVM
+    must keep its profile when it restarts with the current settings. `text` has the current
+    settings, and `other` is the draining JVM's old environment.
     """
     if profile_in(text) == profile_in(other):
         return text
-    # The result begins with the profile and the Redis variables of `other`. The lines of `text`
-    # follow, except for the profile. A later line overrides an earlier line, so the app gets the
-    # current Redis password and hosts from `text`.
-    #
-    # However, `text` may name a different Redis or namespace, in which the app wouldn't find its
-    # existing sessions. In that case, drop the Redis variables of `text` too.
+    # If `text` names a different Redis or namespace, drop its Redis variables. The draining JVM
+    # wouldn't find its sessions there.
     dropped = f"{STORE}|{ANY_REDIS}" if _changes_session_store(other, text) else STORE
+    # Put the lines of `text` last, so that the current Redis password and hosts override old values
+    # from `other`.
     return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(dropped, text)])
 
 

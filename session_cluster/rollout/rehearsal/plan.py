@@ -37,11 +37,11 @@ class RehearsalResponse:
 def is_worse(response: RehearsalResponse, usual: RehearsalResponse) -> bool:
     """Return whether the new release handles a session worse than the running release does.
 
-    `response` comes from the new release, and `usual` from the running release.
+    Both releases got the same request, each with a copy of the same session. `response` comes from
+    the new release, and `usual` from the running release.
 
-    A redirect or a 404 from the new release can be normal, for example if the visitor isn't logged
-    in. The response counts as worse if the running release returned 2xx and kept the session. It
-    also counts as worse if only the new release ended the session.
+    For example, the new release may redirect to the login page. That is worse if the running
+    release returned 200. If both releases redirect, the visitor probably never logged in.
     """
     if usual.is_error or response.is_fine or response.status == 429:
         return False

@@ -64,8 +64,8 @@ class HostFacts(
     # operator's project. `site_inventory_path` is the full path on the machine that deployed.
     site_inventory: str = fact(_path)
     site_inventory_path: str = fact(_path)
-    # Checksums of the notices that deploys have already printed about Spring properties that the
-    # kit overrides. Later deploys don't repeat these notices.
+    # A deploy prints a notice when the kit overrides one of the app's Spring properties. This field
+    # has a checksum for each printed notice, so that later deploys don't repeat the notice.
     named_overrides: tuple[str, ...] = all_of("named_override")
 
 

@@ -133,8 +133,8 @@ def _read_defaults(groups: Sequence[str]) -> dict[str, dict[str, Any]]:
 def _warn_of_repeated_defaults(defaults: Mapping[str, Mapping[str, Any]]) -> None:
     """Warn if a value in the kit's group_data/all.py is overridden by a file such as app.py.
 
-    The two values differ if a user has edited one of these files in a checkout of the kit. The kit
-    can't tell which file was edited, so it may be ignoring the user's value.
+    For example, a user with a checkout of the kit adds app_port to all.py. That line has no effect,
+    because the kit's default in app.py takes precedence.
     """
     for group in ROLES:
         for name, value in defaults.get(group, {}).items():

@@ -48,9 +48,8 @@ from session_cluster.shared.visits.walk import StepFailedError
 # The names of this module's checks. Two other health checks, "start" and "readiness", run on the
 # app server instead.
 SESSIONS, SMOKE = "sessions", "smoke"
-# A new JVM is slow, so a test visitor warms it up with at most MAX_WARM_UP_REQUESTS requests. The
-# warm-up ends sooner if the last WARM_UP_WINDOW requests show no clear improvement. A clear
-# improvement is a response time below WARM_DURATION_RATIO times the best earlier response time.
+# A new JVM is slow, so a test visitor warms it up by repeating a request. The warm-up ends after 30
+# requests, or once 4 requests in a row fail to beat the best earlier response time by 10 %.
 WARM_UP_WINDOW, MAX_WARM_UP_REQUESTS = 4, 30
 WARM_DURATION_RATIO = 0.9
 OLD_SESSION = "a session of the previous release can't be read"
@@ -95,9 +94,9 @@ def shared_user_of(run: Run) -> SharedUser:
 class Visits:
     """Runs the test visitors of one slot, and collects their messages for the user in `said`.
 
-    `is_plain` makes the visitors use the site's http:// URL even if the site has HTTPS. An app that
-    the kit didn't start may ignore X-Forwarded-Proto, and so redirect to http://. A visitor who
-    began at https:// would mistake the redirect's target for another site.
+    Set `is_plain` to test an app that the kit didn't start. The visitors then use the site's
+    http:// URL, even if the site has HTTPS. Such an app may ignore X-Forwarded-Proto and redirect
+    from https:// to http://. A visitor would mistake that for a redirect to another site.
 
     `revision` names the revision (a release plus its settings) to test, and is used to look up the
     journey that was stored with it. The default is the revision that the server should run after
@@ -201,8 +200,8 @@ class Visits:
         keys = self._session_keys | {key for each, _ in self._visitors for key in self._keys(each)}
         forgotten = forget(self.run, keys)
         self._log_out()
-        # If the app lacks the kit's Java library, the visitors log out through the app's logout
-        # page. That page may create new sessions, so delete the new sessions too.
+        # Logging out may itself create a session, for example on the app's logout page. Delete
+        # these new sessions too.
         forget(self.run, self._session_keys - keys)
         self._session_keys.clear()
         return forgotten

@@ -120,13 +120,12 @@ def _server_error(visitor: Visitor, seconds: int) -> str | None:
 def cookies_after_loss(visitor: Visitor, visits: Visits, seconds: int) -> dict[str, str] | None:
     """Simulate a lost session, and return the session cookies that the app sets in response.
 
-    The simulation sends the journey's last step without cookies. The result tells the caller how to
-    recognise a real loss later.
-
-    Returns None if the step fails without cookies. Also returns None if the journey sends a token
-    in a request header, because removing the cookies may then not lose the session.
+    The simulation sends the journey's last step without cookies. Returns None if the step fails, or
+    if a loss can't be simulated.
     """
     if visitor.walk.has_token:
+        # The journey sends a token in a request header. The app may find the session by that token,
+        # even without cookies.
         return None
     stranger = visits.receive_copy(visitor, seconds)
     stranger.client.cookies.clear()

@@ -35,9 +35,9 @@ final class SessionInput extends ConfigurableObjectInputStream {
     }
 
     /**
-     * Restores fields that Java's serialization skips, such as transient fields. SessionOutput has listed these fields
-     * in the stream. If a field referred to a singleton, this method sets the field to this JVM's instance. Returns the
-     * listed fields that held anything else, because the app must restore them itself.
+     * Reads SessionOutput's list of the fields that Java didn't serialize, such as transient fields. A field that
+     * referred to a singleton is set to this JVM's instance. The values of the remaining fields are lost unless the app
+     * restores them. Returns these remaining fields, for requireRestored to check.
      */
     List<SessionOutput.Skipped> readSkipped() throws IOException, ClassNotFoundException {
         List<SessionOutput.Skipped> others = new ArrayList<>();
