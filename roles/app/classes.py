@@ -26,8 +26,8 @@ OLD_SESSION = "/spring-session-data-redis-2."
 # Match the descriptors of methods that return a Redis connection factory or a cache manager.
 FACTORY = re.compile(rb"\)Lorg/springframework/data/redis/connection/[\w/]*ConnectionFactory;")
 CACHE_MANAGER = re.compile(rb"\)Lorg/springframework/[\w/]*CacheManager;")
-# Detects bytecode that instantiates a Lettuce or Jedis connection factory. A semicolon after the
-# class name marks a mere type declaration, such as a field's type, so the pattern excludes it.
+# Detects bytecode that instantiates a Lettuce or Jedis connection factory. For `new Foo()`, a class
+# file contains "pkg/Foo". A field of that type appears as "Lpkg/Foo;", which must not match.
 CREATES_FACTORY = re.compile(rb"(lettuce/Lettuce|jedis/Jedis)ConnectionFactory(?![;$\w])")
 CACHE_ANNOTATION = re.compile(
     r"org\.springframework\.cache\.annotation\.Cache(able|Put|Evict|Config)"

@@ -86,13 +86,10 @@ class FirewallAction(StrEnum):
 
 
 def _rules(run: FirewallRun, member: Member, services: Sequence[Service]) -> list[str]:
-    """Return the app's rules for a host, or an empty list if the host needs none.
-
-    On a host shared with other apps, this app's rules are installed even if there is no firewall
-    yet. Missing rules would prevent another app with firewall="auto" from enabling the firewall
-    later, because the firewall would block this app.
-    """
+    """Return the app's rules for a host, or an empty list if the host needs none."""
     facts = run.facts(member)
+    # All apps on a host share one firewall. With firewall="auto", the kit enables it only once
+    # every app has installed its rules. So a shared host gets the rules before it has a firewall.
     others_need_them = run.settings.firewall != "off" and facts.firewall.other_apps
     if not (has_firewall(run.settings, services, facts) or others_need_them):
         return []

@@ -43,9 +43,8 @@ def _check(redis: RedisRun, member: Member, earlier_visits: int = 0) -> ScriptRe
     The first call starts the checks of all hosts in parallel. Each result is cached for the current
     pyinfra stage (planning or execution).
 
-    A deploy configures the hosts in turn, and may return to the primary after new replicas have
-    joined. `earlier_visits` is how many turns this host has already had. The number is part of the
-    cache key, so that the primary is checked again on its second turn.
+    `earlier_visits` is normally 0. It is 1 when a deploy configures the primary a second time,
+    after new replicas have joined. The number is part of the cache key, so the check runs again.
     """
     _start_checks(redis)
     result: ScriptResult = _start_check(redis, member, redis.run.stage, earlier_visits).get()

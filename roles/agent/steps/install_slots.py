@@ -46,8 +46,8 @@ def main(machine: Machine, layout: Layout, shared: Shared) -> None:
             move_into_slot(machine, slot, process)
     if not is_checked:
         files.write(instances[-1].slot.runtime(".sum"), "unknown\n", 0o644)
-    # Rewrite each slot's environment variables before deleting the obsolete files. If a variable
-    # from a previous kit version still named a deleted file, the slot would fail to start after a
+    # Previous kit versions pointed a slot's environment variables at /etc/APP/slot.properties,
+    # which is deleted below. Rewrite the variables first, so that the slot can still start after a
     # crash or a reboot.
     for slot in read_slots(files, layout):
         if slot.state != "empty" and not is_suspended(files, slot):

@@ -28,14 +28,12 @@ class ReleaseProbes(Protocol):
 
 @dataclass(frozen=True)
 class WatchVerdict:
-    """A fault that was found after the cutover.
-
-    `stays` is normally None. If a rollback would not help, as in a database outage, `stays` is a
-    message that explains why the new release is kept. `refusing` lists the pages that have begun to
-    reject requests.
-    """
+    """A fault that was found after the cutover."""
 
     fault: str
+    # Extra lines for the error message, such as the pages that have failed.
     pages: Sequence[str] = ()
+    # The reason to keep the new release despite the fault, such as a database outage; else None.
     stays: str | None = None
+    # The pages that worked before the cutover, but now get a 4xx status or a redirect to a login.
     refusing: Sequence[str] = ()

@@ -159,9 +159,8 @@ final class RoundTrip {
                 return true;
             }
         }
-        // Reject a change of class if either class belongs to the JDK. For example, JSON without type information turns
-        // the app's objects into plain maps. Allow a change between two non-JDK classes, because a proxy can be
-        // deserialized as another class.
+        // The copy may have a different class than the original, because a proxy can be deserialized as another class.
+        // But JDK classes must match exactly. This detects, for example, a Cart that JSON has turned into a HashMap.
         return copy != null && (original.getClass() == copy.getClass()
                 || !(AppCode.isJdk(original.getClass()) || AppCode.isJdk(copy.getClass())));
     }

@@ -67,8 +67,8 @@ final class SharedSessions {
     final Map<String, Refusal> refused = new ConcurrentHashMap<>();
     // The IDs of the sessions that lost some or all of their data on the way from the other JVM.
     final Set<String> damaged = ConcurrentHashMap.newKeySet();
-    // The objects that the app holds outside its sessions, for example in beans. Used to detect sessions that refer to
-    // such an object. `Sharing.writeAll` updates this field.
+    // The objects that the app holds outside its sessions, for example in a bean's field. A session that refers to such
+    // an object can't move, because the other JVM would get a separate copy. `Sharing.writeAll` updates this field.
     volatile AppState appState = AppState.UNKNOWN;
     // Whether this JVM also serves the other JVM's sessions. False in the handover's first two phases, `copy` and
     // `rehearse`, which only test whether the sessions can move.
@@ -124,12 +124,11 @@ final class SharedSessions {
     /**
      * Loads as much of a session as possible, skipping the attributes that fail to load. This is the fallback when the
      * other JVM can no longer serve the session.
-     *
-     * <p>A "kept" test session is never loaded partially, and is dropped instead. The kit's scripted test clients
-     * create test sessions. "Kept" means that the session moves between JVMs like a real session (see Visitors).
      */
     void salvage(String id) throws IOException {
         exclusively(id, () -> {
+            // `isKeptTest` identifies a session that the kit has created to test whether sessions survive a deploy.
+            // Such a test session must load completely, or else it is ended below.
             refresh(id, !folder.isKeptTest(id));
             markDamagedIfOutdated(id);
             if (refused.containsKey(id)) {
@@ -213,13 +212,12 @@ final class SharedSessions {
             refresh(id, false);
             markDamagedIfOutdated(id);
         }));
-        // Serve the request in this JVM if the session's file was usable.
-        //
-        // Requests aren't forwarded while `takesOthers` is false, so they wait if the session file is unusable. The
-        // kit's test clients (`isKeptTest`) are exempt from that wait, and are served in this JVM.
+        // Serve the request in this JVM if the session's file was usable. Until `takesOthers` is set, also serve the
+        // kit's test sessions (`isKeptTest`), whatever the state of their files.
         if (!refused.containsKey(id) || (!takesOthers && folder.isKeptTest(id))) {
             return true;
         } else if (!isLastResort && other.isRunning()) {
+            // This JVM can't use the file. Release the turn, so that `admit` can forward the request or retry.
             turns.end(id);
             return false;
         }
