@@ -17,9 +17,9 @@ from session_cluster.shared.cluster.settings import Settings
 
 MOST_REQUESTS = 300
 UNKNOWN_HOST = f"{MADE_UP}.invalid"
-# The kit pauses between requests to stay within nginx's rate limits (limit_req). The pause is the
-# interval that the limit requires, multiplied by MARGIN: rate=10r/s gives 0.11 s. The interval is
-# capped at LONGEST_INTERVAL seconds, so a stricter rate limit may still reject a request.
+# The kit pauses between requests to stay within nginx's rate limits (limit_req). For example,
+# rate=10r/s allows a request every 0.1 s, so the kit pauses for 0.1 s * MARGIN. No pause exceeds
+# LONGEST_INTERVAL * MARGIN seconds, so a limit such as rate=1r/m may still reject a request.
 LONGEST_INTERVAL, MARGIN = 1, 1.1
 
 
@@ -139,8 +139,9 @@ class _Chooser:
         unsafe = [h for block, h in handlers if block.configuration.leaves_the_site(h, self.known)]
         # Skip a request that may run a program or reach a third party. GET / is never skipped.
         #
-        # The app itself looks like a third party if the old configuration uses an unknown host name
-        # for it. So also keep every request that the new configuration proxies to the app.
+        # Any remote backend outside `self.known` counts as a third party. But the old configuration
+        # may reach the app itself through a DNS alias, such as app.internal. So keep every request
+        # that the new configuration proxies to the app.
         reaches_app = any(self._proxies_to_app(block, handler) for block, handler in handlers)
         is_start_page = (request.method, request.path) == ("GET", "/")
         if unsafe and not reaches_app and not is_start_page:

@@ -61,9 +61,9 @@ class RedisConnections:
     def _filters(self) -> Iterator[str]:
         """Yield an `ss` filter for each remote Redis and Sentinel that either JVM uses."""
         files = self._machine.files
-        # With Sentinel, the app's environment lists only the Sentinels' ports. So read Redis's port
-        # from the unit file of the follower, the kit's service that makes the app reconnect after a
-        # failover.
+        # With Sentinel, the app's environment has the Sentinels' ports but lacks Redis's port. The
+        # kit's script follow-redis.sh also runs on this host, and gets Redis's port from its
+        # systemd unit. Read the port from that unit file.
         other_ports = re.findall(r"REDIS_PORT=(\d+)", files.text(self._follower_unit_file))
         for slot in read_slots(files, self._layout):
             environment = files.text(slot.environment)

@@ -97,9 +97,8 @@ class ReturningVisitors:
         self._has_arrived, self._done = True, []
         self._routes.choose_load_balancers()
         routed = [slot for slot in site.slots if slot.answers and self._routes.is_routed(slot)]
-        # Choose one slot per place to create the test session. Several slots may share Redis, and
-        # the last one in `routed` is chosen. Sort the active slots last, so that they are
-        # preferred.
+        # All slots that use Redis share one key in the dict `slots`, so the last of them wins. Sort
+        # the active slots last, so that an active slot creates the test session in Redis.
         routed.sort(key=lambda slot: slot.state == "active")
         slots = {place_of(slot): slot for slot in routed if keeps_sessions_of(slot, site, plan)}
         if reason := self._reason_to_skip() if slots else NOTHING_TO_KEEP:
@@ -108,7 +107,7 @@ class ReturningVisitors:
             self._get_sessions(slots.values())
 
     def follow(self, site: Site, plan: Plan) -> None:
-        """Switch to a new plan. Test sessions that the new plan doesn't keep may now be lost."""
+        """Switch to a new plan, and accept the loss of test sessions that it doesn't keep."""
         if site is not self._site:
             self._routes.read(site)
         self._site, self._plan = site, plan
@@ -133,13 +132,13 @@ class ReturningVisitors:
         if step.action in CHECKED_ACTIONS and not self._run.failure:
             self._check(each for each in self._sessions if not each.is_confirmed)
             self._renew_sessions()
-        # Record "suspend" and "start" in advance, because these steps may stop the old JVM and then
-        # fail. Other steps are normally recorded after they succeed.
+        # Most steps are recorded after they succeed. But "suspend" and "start" may stop the old JVM
+        # and then fail. Record these two in advance, so that later checks know of the restart.
         if step.action in ("suspend", "start"):
             self.note(step)
 
     def note(self, step: Step) -> None:
-        """Record a step, and update which test sessions may be lost because of it."""
+        """Record a step, and decide for each test session whether its loss is now acceptable."""
         self._routes.note(step)
         self._done.append(step)
         for each in self._sessions:
@@ -235,9 +234,9 @@ class ReturningVisitors:
 
     def _renew_sessions(self) -> None:
         slots, self._to_renew = list(filter(self._routes.is_routed, self._to_renew)), []
-        # Don't report these slots as unchecked (`gaps`) if the cutover is still to come. Their old
-        # test sessions were abandoned, but the new ones will show whether sessions survive the
-        # cutover.
+        # Abandoning the old test sessions added "Sessions were not checked" warnings to `gaps`.
+        # Remove these warnings if nginx has yet to switch to the new release (the cutover). The new
+        # test sessions are then in time to check that switch.
         if not self._routes.has_cut_over:
             for slot in slots:
                 del self._results.gaps[place_of(slot)]
@@ -329,9 +328,9 @@ class ReturningVisitors:
         if error is None or session.excuse:
             return error
         if session.is_untouched and not is_last:
-            # No step has affected the session yet, so the old release caused the error. Ignore a
-            # server error or timeout if the session is in Redis. The JVM may have crashed, but
-            # Redis would still have the session.
+            # The rollout has not affected this session yet. A 5xx or a timeout may only mean that
+            # the old JVM has crashed. A session in Redis survives a crash, so leave that session
+            # for the next check.
             return None if error.is_retryable and session.slot.profile.in_redis else error
         is_site_wide = session.new_visitor_fails_too()
         if is_site_wide and not is_last:

@@ -2,8 +2,9 @@
 # Queries apt for a host's available updates, and for the reasons why some updates are skipped.
 unpinned="-o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o APT::Default-Release="
 with_phased="-o APT::Get::Always-Include-Phased-Updates=true"
-# The apt-get arguments that update the named packages. `install` could mark an automatically installed package as
-# manually installed. --mark-auto prevents this. Despite its name, the option doesn't change existing manual marks.
+# The apt-get arguments that update the named packages. Without --mark-auto, `install` could record a dependency as
+# manually installed, which would exempt it from `apt autoremove`. Packages that the operator installed manually are
+# unaffected by --mark-auto.
 updating="install --only-upgrade --mark-auto --no-remove --no-install-recommends"
 
 half_installed() {

@@ -43,8 +43,9 @@ final class IdPrefixes {
     }
 
     /**
-     * Returns the most recently issued IDs that have one of this server's prefixes. These sessions must leave Redis
-     * too, but may have been created after the kit listed the sessions to move.
+     * Returns the most recently issued IDs that have one of this server's prefixes. The kit gives this JVM a list of
+     * the sessions to move out of Redis, but visitors keep creating sessions afterwards. The caller adds the returned
+     * IDs to that list, so that the newer sessions move too.
      */
     synchronized List<String> recentIds() {
         String prefixes = assigned();

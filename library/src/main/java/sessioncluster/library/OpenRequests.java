@@ -64,9 +64,9 @@ final class OpenRequests {
     }
 
     /**
-     * A variant of `runIfIdle` for work that is done during the request `own`. Skips the work only if another request
-     * is known to use the session. `runIfIdle` is more cautious: it also skips the work if an open request might have
-     * created the session.
+     * Runs the work unless a request other than `own` uses the session, and returns whether the work ran. `own` is the
+     * caller's request. A request that has just created the session may go unnoticed, because only `runIfIdle` checks
+     * for that case.
      */
     <E extends Exception> boolean runIfAlone(Open own, StandardSession session, long deadline, Work<E> work) throws E {
         return runUnless(each -> each != own && each.session == session, session, deadline, work);
