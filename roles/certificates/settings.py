@@ -14,9 +14,9 @@ _LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
 Tls = Literal["off", "self_signed", "files", "acme"]
 # Marks a path in tls_certificate or tls_key as a file on the load balancers, not on this machine.
 ON_THE_HOST = "host:"
-# A placeholder for tls_certificate and tls_key: "host:" without a path. It means that nginx has a
-# certificate, but the kit doesn't know where. This happens if the operator's nginx file (the
-# setting nginx_site) gets the certificate from another configuration file or through a variable.
+# The value of tls_certificate and tls_key when the kit can't determine their paths. For example,
+# the operator's nginx configuration may have `ssl_certificate $file;`, or set the certificate in an
+# included file.
 KNOWN_TO_NGINX = ON_THE_HOST
 # The default of `acme_directory`.
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"

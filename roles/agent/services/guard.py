@@ -24,10 +24,12 @@ LOOK_SECONDS = 2
 
 
 class DrainLimits(NamedTuple):
-    """The path of the kit's nginx file, the number of load balancers, and the session timeout."""
+    """The facts that determine how long the guard waits before stopping the old or the new app."""
 
+    # The path of the kit's nginx file for the site. The file exists only on load balancers.
     site_file: str
     lb_count: int
+    # The session timeout. The old app has drained after this long without a request.
     session_seconds: int
 
 

@@ -14,11 +14,7 @@ from roles.agent.slots.outdated import with_current_network, with_installed_java
 
 
 class NewRevision(NamedTuple):
-    """The content of a new revision.
-
-    The field `file_lines` holds the app's additional files, with one line of name and base64
-    content per file.
-    """
+    """The texts that `write_new_revision` writes as files into a new revision's folder."""
 
     release: str
     environment: str = ""
@@ -26,6 +22,7 @@ class NewRevision(NamedTuple):
     unit_text: str = ""
     migrations: str = ""
     locations: str = ""
+    # The files from the setting `app_files`. Each file is one line: "NAME BASE64_CONTENT".
     file_lines: str = ""
     journey: str = ""
 

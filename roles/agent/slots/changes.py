@@ -8,9 +8,11 @@ revert                                     roll an unfinished restart back to th
 activate                                   make the slot active, and let the other slot drain
 empty                                      stop the slot permanently
 
-Two marker files prevent systemd from restarting a candidate that has crashed. While `.unchecked`
-exists, a condition in the unit's drop-in 00-slot.conf blocks every start. `.start` overrides that
-condition, and exists only while the function `start` runs `systemctl start`.
+systemd must not restart a candidate that has crashed. The slot's unit therefore checks two marker
+files (see the drop-in 00-slot.conf):
+
+.unchecked    blocks starts of the unit until the candidate is accepted or rolled back
+.start        lets the kit's own `systemctl start` through, and is deleted right afterwards
 """
 
 from roles.agent.machine.files import Files
@@ -77,10 +79,9 @@ def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 
     files = machine.files
     install_slot(files, slot, must_load)
     checked = read_slot(files, slot.layout, slot.name)
-    # Decide whether the saved sessions are meant for the new JVM. nginx routes a visitor by the
-    # slot ID in a cookie, so the stopped JVM and the new JVM must normally have the same ID.
-    # Sessions exported from Redis are the exception, because the JVM that loads them into memory
-    # always has a new ID.
+    # The new JVM should load the saved sessions only if nginx will send their visitors to it. For
+    # in-memory sessions, nginx routes by a cookie that contains `record.id`, so that ID must be
+    # unchanged. Sessions exported from Redis aren't tied to the stopped JVM's ID.
     are_for_new_jvm = checked.record.id == slot.record.id or checked.record.profile.in_redis
     offer_saved(machine, slot, are_for_new_jvm and not slot.record.profile.in_redis)
     machine.systemd.reload()

@@ -73,8 +73,8 @@ class SlotOrder(NamedTuple):
     port: int
     until: int
     process: int
-    # True if the action must fail rather than lose sessions. The rollout sets this flag when it has
-    # a fallback: the old JVM can drain, that is, keep serving its existing sessions.
+    # True if the rollout can let the old JVM drain (keep serving its sessions) as a fallback. The
+    # action then fails rather than lose sessions.
     can_drain: bool
     # True if the slot restarts to switch from in-memory sessions to Redis. The previous JVM saves
     # its sessions to disk, and the new JVM moves them into Redis.
@@ -169,8 +169,8 @@ class Actions:
         if not (is_checked_jvm and machine.systemd.is_active(slot.unit)):
             self._fail("start: the app has ended since it passed its health checks")
         if has_candidate and order.how == "deploy" and order.desired_state == "active":
-            # Update the stored list of database migrations. The first list was written before the
-            # app had started and reported the locations of its migrations.
+            # Rewrite the revision's list of database migrations. The action `start` had to assume
+            # where the JAR keeps its migrations. The new app has since reported the real locations.
             write_migrations(machine.files, slot.path("candidate"), self._new)
         if has_candidate and order.takes_saved:
             slot = self._accept_with_saved_sessions()
@@ -261,11 +261,11 @@ class Actions:
             raise FailedError(f"failure {moved.reason or HAVE_OPEN_REQUESTS}")
 
     def _require_release_for_redis(self) -> None:
-        """Fail if the active release could not serve this slot's sessions from Redis.
+        """Fail if the active slot's release can't use the existing sessions in Redis.
 
-        This slot is draining (serving only its existing sessions), and is about to restart with the
-        active slot's release. That release may lack Spring Session, for example. The check comes
-        before the restart, so that the JVM isn't stopped in vain.
+        This slot still serves sessions from Redis, and is about to restart with the active slot's
+        release. That release may lack Spring Session, for example. Failing before the restart
+        leaves this slot's JVM running.
         """
         if reason := out_of_redis.reason_to_keep_release(self._machine.files, self._slot):
             self._machine.say("unloadable yes")

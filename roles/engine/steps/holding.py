@@ -105,13 +105,11 @@ class HeldLocks:
             return
         self._released = True
         entry = self._entry(failure) if failure or _changed(state) else ""
-        # A rollout (the update of the app servers) creates the marker file `moved` on each server
-        # that it updates. If the rollout is interrupted, these files tell the next run which
-        # servers were already updated.
-        #
-        # So delete the files only if the rollout has reached its end. In that case, the rollout has
-        # either succeeded or recorded its failure in `run.failure`.
+        # A rollout (the update of the app servers) sets `run.failure` when it handles a failure
+        # itself. Any other failure may have left the rollout unfinished.
         rollout_ended = failure is None or self.run.failure is not None
+        # The marker file `moved` shows that the rollout has updated a server. The next run needs
+        # these files after an unfinished rollout, so delete them only if the rollout has ended.
         ended = self.run.paths.moved if rollout_ended and self.run.command.changes_revision else ""
         self._release_all(entry, ended)
         if self._taken or not failure:

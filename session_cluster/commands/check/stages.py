@@ -32,9 +32,8 @@ from session_cluster.shared.visits.sessions import expects_session
 from session_cluster.shared.visits.walk import StepFailedError
 
 ALONE = STAGES[0]
-# The number of test visitors. The check compares the app's Java fields before and after the last
-# visitor. A changed field indicates state that only one server has. Lazy initialisation changes
-# fields too, so the first two visitors warm up both servers.
+# Two test visitors warm up the two servers, so that lazy initialisation is finished. The check then
+# observes what the third visitor changes in the app's memory.
 VISITORS = 3
 # The advice to print for a failed journey. The key is the first stage in which the journey failed.
 FIXES = {
@@ -126,6 +125,8 @@ class Stages:
             for browser in first:
                 browser.visit_and_reject_error_pages()
                 browser.leave()
+            # Record the app's Java fields before the last visit. If that visit changes a field, the
+            # app keeps state in one JVM that the other server can't see.
             for state in states:
                 state.note_fields()
             last.visit()

@@ -18,9 +18,9 @@ VARIES, HIDDEN = "*", "…"
 URL = re.compile(r"(?:([a-z][a-z0-9+.-]*)://(?:[^/?#]*@)?([^/?#]*))?([^?#]*)(.*)", re.I | re.DOTALL)
 # Tomcat appends the session ID to URLs if the visitor has sent no cookie.
 SESSION_IN_PATH = re.compile(r";jsessionid=[^/;]*", re.IGNORECASE)
-# Matches a URL with a simple path and no query. A query parameter's value is printed only if it
-# matches this pattern, because any other value may be a secret. The user needs to see these URLs,
-# because a misconfigured proxy typically puts a wrong URL into a parameter like redirect_uri.
+# The values of query parameters may be secrets, so they are hidden unless they match this pattern.
+# It matches simple URLs, as in redirect_uri=http://10.0.0.5:8080/login. A wrong URL in such a
+# parameter is a typical sign of a misconfigured proxy.
 PLAIN_URL = re.compile(r"https?://[\w.:-]+(/[A-Za-z][A-Za-z._-]{0,23}\d?)*/?", re.ASCII)
 # The parts of a response, by name: "status", "type", and the pieces of the Location header. For
 # example, "https://a.example/login?next=x" gives {"origin": "https://a.example", "/0": "", "/1":

@@ -61,10 +61,11 @@ def is_another_site(
     running = deployed.front or desired
     loses_all_names = not running.shares_a_name(desired)
     if not deployed.name:
-        # It is unknown which inventory deployed the site, so compare only the host names. If the
-        # site has no host name yet, the operator is probably adding the first name. The site then
-        # belongs to this inventory, provided that the folder has no other inventory.
+        # A site without a host name accepts any name. Giving that site its first name counts as an
+        # ordinary edit, unless the folder has another inventory.
         gets_first_name = ANY_NAME in running.names and not inventories_beside(inventory)
+        # The site has no record of its inventory. Assume another inventory if this deploy would
+        # replace all of the site's host names.
         return loses_all_names and not gets_first_name
     if deployed.name == name_of(inventory):
         # The site was deployed from an inventory of the same name. If `inventory` is that very
@@ -72,9 +73,9 @@ def is_another_site(
         # keeps at least one of the site's host names.
         return loses_all_names and _is_another_file(Path(deployed.path), inventory)
     if _is_another_file(_project_of(inventory) / deployed.name, inventory):
-        # The site was deployed from another inventory that still exists in this repository. Treat
-        # the site as a different site if it would lose any host name, port or HTTPS, or if the
-        # app's configuration would change.
+        # The inventory that deployed the site still exists in this repository. For example,
+        # staging.py may be about to overwrite the site of production.py. So be strict: any of the
+        # following changes means that the site belongs to the other inventory.
         loses_https = running.has_https and not desired.has_https
         loses_address = not (running.names <= desired.names and running.ports <= desired.ports)
         return loses_address or loses_https or has_other_configuration

@@ -19,9 +19,9 @@ SESSION = re.compile(r"[0-9A-Za-z._-]+")
 # and the ID of the slot (the blue or green JVM). The visitor keeps this cookie after the session
 # moves into Redis.
 SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
-# The TTL that the kit gives a finished test session if the app uses Spring Session's indexed
-# repository. The app must read an ended session in order to remove it from the index of sessions by
-# user name. Deleting the session at once would leave a stale index entry.
+# How long a test session remains in Redis after the kit has ended it. This delay applies only to
+# Spring Session's indexed repository, which indexes sessions by user name. When a session ends, the
+# app reads the user name from that session to remove the index entry.
 ENDED_SESSION_TTL_SECONDS = 2
 
 

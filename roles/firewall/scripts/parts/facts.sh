@@ -6,8 +6,8 @@
 #
 # If the argument COUNTS is not empty, this also prints every listening socket, for sockets.py to parse.
 #
-# A UDP socket may belong to a service or to a short-lived client. To tell them apart, the calling script first saves a
-# list of the UDP sockets in the variable `earlier`. A socket is labelled "old" if it is in that list, and "new" if not.
+# The variable `earlier` lists the UDP sockets that were open when the calling script began. Sockets in that list are
+# labelled "old", and the rest "new". A new UDP socket probably belongs to a short-lived client rather than a service.
 print_listeners() { # print_listeners COUNTS
     ss -Hltunwp | awk -v ports=" $ports " -v counts="$1" '
         # Returns the systemd unit of a process: the first part of its cgroup path that ends in .service or .scope, or

@@ -203,9 +203,9 @@ final class Singletons {
     }
 
     /**
-     * Returns whether the value must be saved by name. This is true of mutable values, and of values that aren't
-     * Serializable. Immutable values, such as String constants, are serialized normally. Existing sessions therefore
-     * keep the old value when a new release changes the constant.
+     * Returns whether the value must be saved by name, because it is mutable or isn't Serializable. Other values, such
+     * as String constants, are copied with the session. Saving a constant by name would alter the session's data
+     * whenever a new release changed that constant.
      */
     private boolean needsName(Object value) {
         Shape shape = code.shapeOf(value.getClass());
