@@ -5,11 +5,11 @@
 # http://<app_name>;`. With "", the kit generates the server blocks. See docs/own-nginx.md.
 nginx_site = ""
 
-# A folder on this machine with files that nginx serves itself, such as "frontend/dist". To serve
-# the files, write `root $<app_name>_static;` in your nginx_site file. Replace each hyphen in the
-# app's name with an underscore, so that my-shop becomes `$my_shop_static`. At a cutover or
-# rollback, nginx switches to the files of the release that becomes active. The previous release's
-# hashed assets stay available.
+# A folder on this machine with static files for nginx to serve, such as "frontend/dist". Each
+# release gets its own copy of the folder on the load balancers. An nginx variable, named after the
+# app, holds the path of the active release's copy. For an app named my-shop, write
+# `root $my_shop_static;` in your nginx_site file. The previous version's scripts, styles and media
+# stay available, so that pages already open in a browser keep working.
 static_folder = ""
 
 # The site's host names, such as ["shop.example", "www.shop.example"]. `session-cluster verify` uses

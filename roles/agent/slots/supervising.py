@@ -91,8 +91,9 @@ class Supervisor(NamedTuple):
         elif EARLIEST_RESTART <= seconds_overdue <= LATEST_RESTART and not slot.record.is_past:
             # The drain time has just ended, so restart the slot with the active release.
             #
-            # While a run is in progress, restart only if that same run began the drain. Any other
-            # run relies on the slot's current state, and may soon replace the active release.
+            # Skip the restart while a later run, such as the next deploy, is in progress. That run
+            # has based its plan on the slot's current state. The run that began the drain
+            # (`drained_by`) scheduled this restart itself, and so doesn't block it.
             if not is_run_active or is_alive(
                 machine, slot.layout.lock_file, slot.record.drained_by
             ):
@@ -108,7 +109,10 @@ class Supervisor(NamedTuple):
             self._stop(slot, "has no sessions left, and stops")
 
     def _has_let_go(self, slot: HostSlot, active: HostSlot) -> bool:
-        # While the active slot is down, the draining slot is needed as the fallback.
+        """Tell the draining slot to move its sessions to `active`; return whether all have moved.
+
+        If the active slot is down, only return False. The draining slot must then keep serving.
+        """
         return self._serves(active) and not handover.let_go(self.machine, slot).sessions
 
     def _move_to_active_revision(self, slot: HostSlot) -> None:
@@ -195,9 +199,9 @@ class Supervisor(NamedTuple):
 
 
 def has_no_session(counts: Counts, is_idle: bool) -> bool:
-    # A count of zero live sessions is not enough, because the app may store its sessions outside
-    # Tomcat. So one of these conditions must also be true:
-    # - A Tomcat session has expired, which shows that the app does use Tomcat's sessions.
-    # - The slot has had no traffic for a whole session timeout (`is_idle`). This is also enough if
-    #   the count is unknown.
+    # Tomcat's session count (`counts.live`) is also zero if the app stores its sessions elsewhere.
+    # So the slot counts as empty only in these two cases:
+    # - The count is zero or unknown, and the slot has been idle for a whole session timeout.
+    # - The count is zero, and a Tomcat session has expired earlier. The expiry shows that the app
+    #   does use Tomcat's sessions.
     return not counts.live and (is_idle or (counts.live == 0 and bool(counts.expired)))

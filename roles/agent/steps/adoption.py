@@ -34,10 +34,9 @@ class AdoptionOrder(NamedTuple):
     guard_program: str
     guard_unit_file: str
     guard_unit_text: str
-    # A JSON object that maps paths of nginx files to replacement content. The action
-    # "restore_nginx" normally restores each file as it was before the adoption. For the listed
-    # files, the action writes the replacement instead. Each byte is encoded as one Latin-1
-    # character.
+    # The nginx files that "restore_nginx" must write with new content, instead of restoring their
+    # originals. These files also configure other sites, whose changes since the adoption must be
+    # kept. The format is JSON, {path: content}, with each file's bytes decoded as Latin-1.
     revised_files: str
 
 

@@ -110,13 +110,15 @@ class ClassPath:
         return text.replace("\r\n", "\n").replace("\r", "\n")
 
     def opaque(self, place: str) -> Migration:
-        """Return a placeholder migration for `place`, a file or location that the kit can't read.
+        """Return one placeholder for the database migrations at `place`, which the kit can't parse.
 
-        The placeholder's checksum covers every file that `place` might contain or include. If a
-        release changes such a file, the checksum changes too. The kit then reports the placeholder
-        as a pending migration.
+        For example, `place` may be a malformed Liquibase changelog, or the Flyway location
+        db/{vendor}. The kit assumes that a migration is pending whenever the placeholder's checksum
+        changes between releases.
         """
         folder = place.partition("{")[0]
+        # The kit doesn't know which files hold the migrations. So checksum the files under
+        # `folder`, plus the files of every type that a changelog can include.
         checksums = [
             (path, archive.getinfo(name).CRC)
             for path, (archive, name) in sorted(self._files.items())

@@ -66,9 +66,9 @@ def _render_config(host: InventoryHost, route: SshRoute, folder: Path) -> str:
         # connections then match the same Host blocks in the user's ssh configuration.
         f'Host "{route.name}"',
         *_options(host.data, folder),
-        # Multiplex only the connection to this host. If the connection to a jump host were
-        # multiplexed too, one ssh process would carry the tunnels to several hosts. The exit of
-        # that process could then disconnect all of these hosts.
+        # Keep ControlMaster out of `Host *`, where it would also apply to a jump host. All tunnels
+        # through the jump host would then share one ssh process. The exit of that process would
+        # disconnect every host behind the jump host.
         "    ControlMaster auto",
         f"    ControlPath {folder}/%C",
         # Override options that the user may have configured for interactive logins.

@@ -142,8 +142,9 @@ def print_new_plan(run: Run, member: Member) -> Commands:
     if not has_waited(run) and not preflight_refusal(run):
         return
     try:
-        # Plan with a temporary Run object. Planning decides what to deploy, and a Run caches that
-        # decision. For the real `run`, the decision must wait until the packages are installed.
+        # Plan with a temporary Run object, because each Run caches its plan. The real `run` must
+        # plan later, after packages such as Java and nginx are installed on the hosts. Otherwise
+        # the rollout would use outdated facts about the hosts.
         replanned = Run(run.inventory, run.command)
         if not preflight_refusal(replanned):
             logger.info("    The lock is free now, but the hosts may have changed. The new plan:")

@@ -12,9 +12,9 @@ from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 # A page becomes a suspect once this many clients have had their requests for it refused. To test a
 # suspect, the kit requests the page from both releases and compares the responses.
 LEAST_CLIENTS = 2
-# Limits on the tests, because vulnerability scanners request thousands of pages that don't exist.
-# At most MOST_UNKNOWN_PAGES suspects may be pages that are missing from the previous release's
-# access log. Each call of `verdict` tests at most PROBES_PER_POLL suspects.
+# A page is unknown if the previous release's access log has no request for it. Vulnerability
+# scanners request thousands of such pages, so the kit tests at most MOST_UNKNOWN_PAGES of them.
+# PROBES_PER_POLL is the maximum number of suspects to test in one call of `verdict`.
 MOST_UNKNOWN_PAGES, PROBES_PER_POLL = 20, 3
 
 

@@ -49,17 +49,14 @@ class Journeys:
         )
 
     def may_have_wrong_journey(self, member: Member, revision: str) -> bool:
-        """Return whether the first journey to try may have been written for another revision.
+        """Return whether the configured journey must stand in for the revision's stored journey.
 
-        Normally the revision's stored journey is tried first, and the result is False. The result
-        is True in two cases, in which the configured journey is tried first.
-
-        1. The revision has no usable stored journey.
-
-        2. The configured journey can detect a lost session, but the stored journey can't. This case
-        is common, because users often write a journey only after their first deploy.
+        The configured journey may not fit an older revision. For example, the journey may request a
+        page that was added in a later release.
         """
         own = self._own_journey(member, revision)
+        # Prefer the configured journey if only that journey can detect a lost session. This case is
+        # common, because users often write a journey after their first deploy.
         return own is None or (proves_sessions(self.today) and not proves_sessions(own))
 
     def read(self, member: Member, revision: str) -> None:

@@ -58,11 +58,13 @@ final class Packing {
     private static final Predicate<Object> IS_LISTENER = isA("javax.servlet.http.HttpSessionActivationListener")
             .or(isA("jakarta.servlet.http.HttpSessionActivationListener"));
     private static final Predicate<Object> IS_AUTHORITY = isA("org.springframework.security.core.GrantedAuthority");
-    // Serializing a huge session could cause an OutOfMemoryError, because the output buffer and ObjectOutputStream's
-    // table of objects keep growing. So the serialization continues only while the heap has this many free bytes for
-    // each object, and for each byte, written so far. The factors limit the table and the buffer to about a quarter of
-    // the free heap each.
+    // Serializing a huge session could cause an OutOfMemoryError, so the serialization aborts when the heap runs low.
+    //
+    // ObjectOutputStream keeps a table of all written objects. Require this much free heap per written object, which
+    // limits the table to about a quarter of the free heap.
     private static final int FREE_BYTES_PER_OBJECT = 512;
+    // The output buffer can be twice as large as its content. Require this much free heap per written byte, which
+    // limits the buffer to a quarter of the free heap.
     private static final int FREE_BYTES_PER_BYTE = 8;
     private static final int OBJECTS_BETWEEN_CHECKS = 1024;
     private static final int BYTES_BETWEEN_CHECKS = 64 * 1024;

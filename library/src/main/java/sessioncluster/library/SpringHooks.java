@@ -63,9 +63,9 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             slot.testOrders.springSessionFilter = bean;
             // Read the cookie's name first, because MoveReceiver replaces the filter's resolver of session IDs.
             recordFrameworkCookie(() -> SessionCookies.ofSpringSession(bean));
-            // The MoveReceiver accepts sessions from the server's other JVM, and saves them in the kit's Redis.
-            // `slot.id()` is set only if the kit is configured for in-memory sessions. In that case, the app has set up
-            // Spring Session independently of the kit, so no MoveReceiver is installed.
+            // When a site switches from in-memory sessions to Redis, MoveReceiver saves the old JVM's sessions through
+            // Spring Session. Skip MoveReceiver if the kit has configured this JVM for in-memory sessions (`slot.id()`
+            // is set). Spring Session then comes from the app's own configuration, and may use a different store.
             if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
                 Tasks.attempt("hook into this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
             }
