@@ -23,10 +23,11 @@ BUSY_TIMEOUT = 300
 
 # The minimum drain time, so that all hosts learn the drain deadline before it passes.
 LEAST_LINGER = 15
-# How long the load balancers give an app server to stop a JVM. During this time, they hold the
-# slot's requests even though its port is still open. This applies in two cases:
-# - The drain deadline has passed, and the old JVM is about to be restarted.
-# - A run has died, and may have left a new JVM that has not passed its health checks.
+# How long the load balancers wait for an app server to stop a JVM. An open port normally means that
+# a restart is over, and that held requests can be released. During this wait, the open port may
+# still belong to a JVM that is about to stop:
+# - the old JVM, just after its drain deadline;
+# - a new JVM whose run died before finishing the health checks.
 STOP_SECONDS = 6
 # The earliest and latest time at which an app server may begin to restart a draining slot, in
 # seconds after the drain deadline. The JVM must stop while the load balancers still hold its
@@ -36,9 +37,9 @@ EARLIEST_RESTART, LATEST_RESTART = 1, STOP_SECONDS // 2
 # after its drain deadline. The load balancers would mistake such a stop for the scheduled restart,
 # and would hold requests for a JVM that never starts.
 NO_STOP_SECONDS = 5 * STOP_SECONDS
-# The maximum age of a file of saved sessions. A starting JVM doesn't load an older file. Requests
-# are never held this long, so another JVM may have served the same visitors in the meantime.
-# Loading the outdated file could revive sessions that have ended.
+# A starting JVM ignores a file of saved sessions that is older than this. During such a long
+# downtime, the slot's visitors may have continued on another JVM and logged out. Loading the file
+# would revive their old sessions.
 SAVED_SESSIONS_SECONDS = 15 * 60
 # The timeout for each phase of a handover, which moves in-memory sessions to the new JVM.
 HANDOVER_SECONDS = 90

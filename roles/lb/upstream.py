@@ -95,10 +95,10 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     render_part = partial(
         render,
         app_name=settings.app_name,
-        # `pool` is the name of the main upstream, normally app_name. The operator's server blocks
-        # (nginx_site) contain `proxy_pass http://<app_name>`, which the kit rewrites to point to
-        # the kit's server block. A `proxy_pass` that the kit has missed must not reach the app
-        # directly. With nginx_site, the upstream therefore gets a different name.
+        # `pool` names the main upstream. With nginx_site, the operator's server blocks contain
+        # `proxy_pass http://<app_name>`. The kit rewrites those lines to point to its own server
+        # block. If an upstream were named <app_name>, an overlooked line would silently bypass that
+        # block. The suffix makes such a line fail instead.
         pool=f"{settings.app_name}-servers" if settings.nginx_site else settings.app_name,
         variable=variable_name(settings),
         v=f"${variable_name(settings)}",

@@ -77,15 +77,10 @@ class Checks:
     def _after_rehearsal(
         self, new: Slot, old: Slot | None, failures: dict[Slot, str]
     ) -> dict[Slot, str]:
-        """Run the rehearsal if needed, and return the updated `failures` of the health checks.
-
-        The rehearsal tests whether the new release can read real sessions. The health check
-        "sessions" does so with a test session. If any health check other than "sessions" has
-        failed, the rehearsal is skipped.
-
-        If the rehearsal finds unreadable sessions, the setting `rehearsal_tolerance` may accept
-        their loss. In that case, failures of the check "sessions" are ignored too.
-        """
+        """Run the rehearsal if needed, and return the updated `failures` of the health checks."""
+        # Skip the rehearsal if a health check has failed. The exception is the check "sessions",
+        # which fails if the new release can't read a test session. The rehearsal then shows how
+        # many real sessions are affected.
         if not all(failure.startswith(SESSIONS) for failure in failures.values()):
             return failures
         if self._verdict is None:
@@ -99,6 +94,8 @@ class Checks:
             return {new: f"rehearsal: {self._verdict.error} {self._verdict.advice}".rstrip()}
         if not self._verdict.tolerates:
             return failures
+        # Some real sessions are unreadable, but the setting `rehearsal_tolerance` accepts their
+        # loss. So accept unreadable test sessions too.
         self.returning.tolerate_loss_in_redis()
         return {}
 
@@ -261,16 +258,14 @@ class Visitors:
         return self._visits(slot).failed_attempt()
 
     def try_before_migration(self, slot: Slot, is_breaking: bool) -> None:
-        """Run the configured journey on the previous revision, before the database is migrated.
+        """Record whether the previous revision fails the journey even before the migration.
 
-        The result is a baseline for `harm_by_migration`, which repeats the journey after the
-        migration. The configured journey may have been written for the new release, and may never
-        work on the previous revision. Without a baseline, the migration would get the blame.
-
-        No baseline is needed if a suitable journey was stored when the previous revision was
-        deployed. `harm_by_migration` then uses the stored journey.
+        For example, the journey may request a page that only the new release has.
+        `harm_by_migration` must not blame that failure on the database migration.
         """
         member, revision, journeys = self.cluster.member(slot.server), slot.revision, self.journeys
+        # Each deploy stores its journey with the revision. This test is needed only if the previous
+        # revision will be checked with the currently configured journey instead.
         if journeys.is_settled(revision) or not journeys.may_have_wrong_journey(member, revision):
             return
         journeys.use_configured_journey(revision)
@@ -279,11 +274,11 @@ class Visitors:
         if not error:
             return
         self._failed_before_migration.add(revision)
-        # For later tests of this revision, fall back to its stored journey. If no journey is
-        # stored, only the start page is requested.
+        # A rollback would test this revision again, and would fail on the configured journey. So
+        # switch to the stored journey, or to just the start page if no journey is stored.
         #
-        # A breaking migration gets no fallback. A working start page wouldn't prove that the old
-        # release fits the new schema.
+        # For a breaking migration, keep the configured journey, even though it blocks the rollback.
+        # A working start page wouldn't prove that the old release fits the new schema.
         if not is_breaking:
             journeys.use_stored_journey(member, revision)
         line = (
@@ -311,8 +306,8 @@ class Visitors:
         try:
             yield visitor
         finally:
-            # Log out on each visited slot of the server that created the session. Both slots may
-            # have a copy of the session and a record of the login.
+            # The test may have copied the session from `slot` to the other slot of the same server.
+            # Each of the two JVMs then has its own record of the login, so log out on both.
             for each in self._visited:
                 if each.member == visits.member:
                     each.forget()

@@ -45,11 +45,10 @@ class Observer:
         self.run.inspect_sessions(map(self.cluster.member, servers), self.run.decision.profile)
 
     def learn(self, obstacles: Mapping[str, str]) -> bool:
-        """Record whether each server should use a second JVM when a failed step is retried.
+        """Override the restart method of servers on which the first method has failed.
 
-        `obstacles` maps a server's name to the reason why a second JVM can't run there. The value
-        "" means that the server should use a second JVM. These values replace the predictions of
-        the function `objections`.
+        `obstacles` has an entry for each such server. A reason, such as a lack of memory, makes the
+        retry restart the existing JVM. An empty string makes the retry start a second JVM.
 
         Return whether the values were recorded, which requires the setting restarts = "auto".
         """
@@ -131,9 +130,9 @@ class Observer:
 
 def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:
     """Return a slot as the planner sees it."""
-    # `until` is the deadline at which the host should restart a draining slot with the active
-    # release, and set `is_past`. The host may have missed the deadline, for example because it was
-    # down. In that case, pass 0 to the planner, which then sets a new deadline.
+    # At the deadline `until`, the host restarts a draining slot with the active release. `is_past`
+    # means that the host has handled this deadline. A host can miss the deadline, for example
+    # during a reboot. The planner then gets until=0, and sets a new deadline.
     has_missed_linger = found.until < now and not found.is_past
     # A JVM that isn't listening yet, as in a crash loop, reports no session count. Treat the count
     # as 0 rather than as unknown.

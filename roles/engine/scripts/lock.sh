@@ -4,8 +4,7 @@
 #   action=take     prints `held JSON` and exits 3 if another run holds the lock; prints `abandoned JSON` if it
 #                   takes over the lock of a dead run
 #   action=renew    prints a message and exits 3 if the lock was lost
-#   action=release  if this run holds the lock, releases it and deletes the optional marker file named by `ended`.
-#                   A marker that is left behind tells the next run that this run was interrupted
+#   action=release  releases the lock if this run holds it
 #   action=free     releases the lock whichever run holds it, and prints `freed JSON`
 # JSON is the content of the lock file, which describes the run that took the lock.
 # With release and free, `entry` is appended to the audit log unless it is empty.
@@ -40,6 +39,8 @@ renew)
     touch "$lock_file"
     ;;
 release)
+    # A rollout creates a marker file on each server that it updates, so that the next run can detect an interruption.
+    # Once the rollout is over, the caller passes the path of that file in `ended`. Otherwise, `ended` is empty.
     ! holds "$id" || rm -f "$lock_file" ${ended:+"$ended"}
     write_audit "$entry"
     ;;

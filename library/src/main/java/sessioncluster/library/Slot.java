@@ -101,8 +101,8 @@ final class Slot {
      */
     void requireLoaded(long sessions) {
         long required = variable("SLOT_MUST_LOAD").filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf).orElse(0L);
-        // If the library can't count the sessions, the app may use a session store other than Tomcat's. The sessions
-        // that Tomcat has loaded would then be useless, so treat them as not loaded.
+        // `report.hidden()` is set if the number of sessions is unknown, for example because Shiro stores them. Such an
+        // app may never see the sessions that Tomcat has loaded, so count them as 0.
         if ((report.hidden().isPresent() ? 0 : sessions) < required) {
             throw new IllegalStateException("This release cannot load the saved sessions");
         }
