@@ -8,10 +8,10 @@ from pathlib import Path
 
 # Matches the non-executable archives that Maven and Gradle create next to the app's JAR.
 BY_PRODUCT = re.compile(r"-(plain|sources|javadoc|tests)(?=\.[jw]ar$)|(?<=ar)\.original$")
-# Matches the version in a file name, such as 1.2-SNAPSHOT in shop-1.2-SNAPSHOT.jar. The match
-# usually starts at a number or a commit hash. It extends up to the file extension, because suffixes
-# may change with the next build too. A word that merely contains a digit, such as 2fa in
-# shop-2fa.jar, is not a version.
+# Matches a file name from the start of its version up to the extension:
+#   shop-1.2-SNAPSHOT.jar   matches 1.2-SNAPSHOT
+#   shop-3f9c2ab-dirty.jar  matches 3f9c2ab-dirty (a commit hash counts as a version)
+#   shop-2fa.jar            has no match (2fa is just a word with a digit)
 VERSION = re.compile(
     r"(?<=[-_.])(?:(?:v|r|b|rc|build)?\d+|\d+\.\d\w*|\d{6}\w*|g?(?=[a-f]*\d)[\da-f]{7,40}"
     r"|[a-f]{7,8}|SNAPSHOT)(?:[-_.+~][^/]*)?(?=\.[jw]ar$)|(?<=[a-z])\d+\.\d[^/]*(?=\.[jw]ar$)",

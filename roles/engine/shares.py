@@ -15,8 +15,7 @@ SHARE = re.compile(rf"(-?{NUMBER}) ?(%?)")
 def _read(value: object) -> tuple[Fraction, str] | None:
     """Parse a number or a percentage, or return None if the value is neither.
 
-    The result is the number and the normalized text of the percentage. The text is "" for a plain
-    number. For example, "25 %" gives (25, "25%"), and "25" gives (25, "").
+    The percentage "25 %" gives (25, "25%"). The plain number "25" gives (25, "").
     """
     found = SHARE.fullmatch(normalized_text(value))
     return found and (Fraction(found[1]), found[2] and f"{Decimal(found[1]):f}%")

@@ -23,10 +23,10 @@ class LbPaths(CertificatePaths):
     # roles/agent/adoption/old_apps.py describes the files.
     adopted = AppPath("/var/lib/session-cluster/{app}/adopted")
     upstream_file = AppPath("/etc/nginx/conf.d/{app}-upstream.conf")
-    # A folder with a marker file for each outdated routing (a version of nginx's map from cookies
-    # to JVMs). An nginx worker with an outdated routing may not know the newest JVM. So on each
-    # request, the worker checks for its routing's marker. If the marker exists and the cookie names
-    # an unknown JVM, the kit's hold service (see `hold_unit_file`) routes the request.
+    # A folder of marker files that tell old nginx workers that their configuration is outdated.
+    # After a reload, an old worker may still get a request whose cookie names a newly started JVM.
+    # The worker's configuration lacks that JVM. If the worker finds its marker, it lets the kit's
+    # hold service (see `hold_unit_file`) choose the JVM.
     outdated_routings = AppPath("/usr/share/{app}/session-cluster-outdated")
     # A copy of the next upstream file, which a deploy writes before any load balancer reloads.
     # Another load balancer may reload first, and send visitors to a new JVM that this host's nginx

@@ -67,9 +67,11 @@ def rehearses(settings: Settings, command: Command) -> bool:
 
 
 def reason_to_stay(settings: Settings, changes: Changes) -> str | None:
-    """Return the reason, if any, that rules out a rollback after the cutover.
+    """Return a reason to keep a failed release that already serves visitors, or None.
 
-    Only the settings and the database migrations are considered.
+    After a breaking migration, the previous release may no longer work with the database. A
+    rollback relies on the journey (a test visitor's scripted requests) to detect such a failure.
+    So the kit rolls back only if the journey's last step checks the page's content.
     """
     if changes.method == "breaking" and not proves_sessions(settings.journey):
         return WEAK_JOURNEY

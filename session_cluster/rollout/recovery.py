@@ -84,11 +84,11 @@ class Recovery:
 
     @property
     def _has_migrated_earlier(self) -> bool:
-        """Whether an unfinished deploy may have run a migration that breaks the previous release.
+        """Whether this deploy, or an interrupted one before it, may have run a breaking migration.
 
-        The hosts report whether the two releases have different migrations, but not whether the
-        previous release still works with the new schema. So any difference counts as breaking,
-        unless the operator has set `migrations` to "compatible".
+        Each updated server reports whether the update changed the app's list of migrations. The
+        server can't tell whether the previous release works with the new schema. So any change
+        counts as breaking, unless the operator has set `migrations` to "compatible".
         """
         return self.settings.migrations != "compatible" and self.observer.has_unfinished_migration()
 

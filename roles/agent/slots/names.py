@@ -6,13 +6,12 @@ from typing import Literal
 SLOTS = ("blue", "green")
 # The active slot gets new visitors. A draining slot serves only its existing visitors.
 State = Literal["empty", "active", "draining"]
-# The length of a slot ID's prefix, called the family. The IDs of a server's successive slots share
-# this prefix.
+# The first characters of a slot's ID are called its family. With in-memory sessions, a new slot
+# inherits the family of the slot that it replaces.
 #
-# An in-memory session's ID ends with the ID of the slot that created the session. nginx routes by
-# that slot ID. When a deploy moves the session to a new slot, the session ID doesn't change. So
-# nginx matches only the family. A single pattern then covers the sessions of a slot and of all its
-# predecessors.
+# A session's ID ends with the ID of the slot that created the session. A deploy moves the session
+# to the new slot without changing the session's ID. The family in that ID still matches the new
+# slot, so nginx needs only one pattern for the sessions of all earlier slots.
 FAMILY_LENGTH = 6
 
 
@@ -32,6 +31,7 @@ def families_of(ids: Iterable[str]) -> tuple[str, ...]:
 def merged_prefixes(*prefixes: str) -> str:
     """Return the sorted union of the strings' characters: "3a" and "03" give "03a".
 
-    Each character is a session ID prefix (session_cluster/rollout/plan/id_prefixes.py).
+    After a session moves from Redis into memory, nginx routes it by the first character of its ID.
+    A slot with the prefixes "3a" serves the sessions whose IDs start with 3 or a.
     """
     return "".join(sorted(set("".join(prefixes))))

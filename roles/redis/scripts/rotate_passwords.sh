@@ -1,9 +1,10 @@
 # shellcheck shell=sh
 # Rotates the passwords of Redis and Sentinel on this host. Every client has a valid password at all times.
 # A rotation calls this script three times, in this order:
-#   action=accept  Makes the next passwords valid in addition to the current passwords. With begins=yes, the script
-#                  generates each next password that the caller hasn't supplied. For a replica, the caller supplies
-#                  the primary's next passwords in app_password and sentinel_password.
+#   action=accept  Makes the next passwords valid in addition to the current passwords.
+#                  A replica receives the primary's next passwords in app_password and sentinel_password.
+#                  To start a rotation, the caller sets begins=yes, and the script generates any missing next password.
+#                  To finish an interrupted rotation, a deploy leaves `begins` empty, and the script generates nothing.
 #   action=use     Switches to the next passwords. This host then uses them to connect to the other Redis hosts.
 #                  The old passwords remain valid.
 #   action=forget  Revokes the old passwords, which no client uses any more.

@@ -129,9 +129,9 @@ def carry_over(
     _carry_config_locations(started, configuration)
     _carry_from_files(carried, started, files, configuration, defaults)
     _carry_defaults(carried, configuration, has_both_schemes)
-    # Remove each environment variable and -D option that a command-line argument overrides. In the
-    # new app, the arguments become `spring_properties`, which can't override a variable or an
-    # option. So a leftover variable or option would take effect.
+    # Suppose the old app has both the argument --shop.mode=a and the variable SHOP_MODE=b. Spring
+    # uses "a". The kit moves arguments into a configuration file, which has a lower precedence than
+    # variables and -D options. The new app would then use "b", so drop such variables and options.
     started.remove_overridden()
     _carry_properties(carried, started)
     _carry_options(carried, started, defaults.paths.app_files_folder)

@@ -101,9 +101,9 @@ def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -
     left_without_sql = [replace(each, text="") for each in left.values()]
     judged = judge(due, [*left_without_sql, *earlier], repeated)
     return Changes(
-        # Report every new migration. Report an old migration, which runs again at every start of
-        # the app, only if it is rated as breaking. Lesser risks are left out, because the running
-        # release already works with that migration.
+        # Besides the new migrations, `judged` has old migrations that run at every start, such as
+        # Liquibase's runAlways changesets. The running release already works with these old
+        # migrations, so report them only if they are rated as breaking.
         [each for each in judged if each.migration.key in new or each.risk == "breaking"] or (),
         [each for each in in_jar if each.key in changed],
         list(left.values()),
@@ -113,10 +113,10 @@ def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -
 
 
 def _from_other_folders(desired: Sequence[Migration], running: StoredMigrations) -> list[Migration]:
-    """Return the desired migrations that count as new although their version is already in use.
+    """Return the desired migrations that reuse the version of a migration in another folder.
 
-    The running revision has a migration with the same version, but in another folder and with other
-    content. This happens, for example, if the app switches from db/h2 to db/mysql.
+    For example, the running revision has db/h2/V1__init.sql, and the desired revision has
+    db/mysql/V1__init.sql. If the two files differ in content, the MySQL file counts as new.
     """
     listed = {each.key: each for each in running.migrations}
     return [

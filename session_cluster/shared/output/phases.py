@@ -111,10 +111,10 @@ class Phases(RunCallbacks):
         # step, because pyinfra doesn't call that method after a failure.
         if failed and self._running <= self._ended.keys():
             title = self._part or on_hosts(step_name(state, op_hash), failed)
-            # `_has_failed` is true if `announce` has already printed a failed part of this step.
-            # Any later part is the recovery, such as a rollback, and is printed as successful. If
-            # no failure has been printed yet, print the title as failed.
             if self._part or not self._has_failed:
+                # A failed step can end with a recovery. For example, `announce` prints a health
+                # check as failed and sets `_has_failed`, and then a rollback runs. `title` now
+                # names the rollback, so it gets a ✓ although the step as a whole has failed.
                 self._print(title, succeeded=self._has_failed)
 
     def operation_end(self, state: State, op_hash: str) -> None:
