@@ -98,9 +98,8 @@ def read_documents(archive: ZipFile, shown_as: str = "") -> tuple[Document, ...]
     YAML that the kit can't parse is ignored, because Spring will either accept it or report the
     error itself. Raises LimitError.
 
-    If the archive was built from the files in a setting, `shown_as` is the name of that setting.
-    Messages then refer to, for example, app_files['application.yml'] instead of a path in the
-    archive.
+    `shown_as` changes how messages name each file. With shown_as="app_files", a message shows
+    app_files['application.yml'] instead of BOOT-INF/classes/application.yml.
     """
     reader, found = _DocumentReader(archive), []
     for name in reader.names:

@@ -23,11 +23,10 @@ def redis_memory_mb(memory_mb: int, percent: int, found_mb: int | None) -> int:
     A kernel update changes the host's total memory by a few megabytes, and Redis shouldn't be
     reconfigured for that. So the current limit (`found_mb`) is kept if it is within 1 % of the
     computed limit.
-
-    This tolerance is capped at 0.5 % of the host's memory, so that even a change of `percent` by
-    one point always takes effect.
     """
     wanted = _share_mb(memory_mb, percent)
+    # A change of `percent`, even from 99 to 98, must take effect. So the tolerance is at most half
+    # of such a step: memory_mb / 200.
     if found_mb is not None and abs(found_mb - wanted) < min(wanted / 100, memory_mb / 200):
         return found_mb
     return wanted
@@ -39,8 +38,7 @@ def redis_share_mb(
     """Return Redis's memory limit, according to the setting `redis_memory_percent`.
 
     Without that setting, the limit is DEFAULT_PERCENT of the host's memory, or less if the app runs
-    on the same host. This default never reduces an existing limit (`found_mb`) to less than
-    DEFAULT_PERCENT, because Redis could then evict sessions at once.
+    on the same host.
     """
     configured = group.settings.redis_memory_percent
     if configured is not None:
@@ -50,6 +48,8 @@ def redis_share_mb(
         available_percent = 100 - SPARE_PERCENT - group.settings.app_heap_percent
         percent = max(LEAST_PERCENT, min(percent, available_percent))
     wanted = redis_memory_mb(memory_mb, percent, found_mb)
+    # Keep the current limit (`found_mb`) if it is between `wanted` and `ceiling_mb`. Lowering the
+    # limit to make room for the app could make Redis evict sessions at once.
     ceiling_mb = redis_memory_mb(memory_mb, DEFAULT_PERCENT, found_mb)
     return min(max(wanted, found_mb or 0), ceiling_mb)
 

@@ -173,9 +173,10 @@ def _steps_to_drain(cluster: Cluster, facts: HostFacts, store: SessionStore) -> 
     if has_left_redis:
         steps = [drain, "Repeat this run."]
     elif cluster.settings.redis_key_prefixes and _reconfigures(cluster, store):
-        # With redis_key_prefixes set, the app also uses Redis for other data. Even a deploy that
-        # switches to in-memory sessions would therefore apply the new Redis settings, and cut the
-        # draining slot off from its sessions. So the user must restore the old settings first.
+        # `deploy` is the command that switches the site to in-memory sessions. That command
+        # normally leaves Redis unchanged. But redis_key_prefixes means that the app still needs
+        # Redis for other data, so the command would apply the new Redis settings. The draining slot
+        # would then lose access to its sessions.
         steps = [
             f"Undo the change of Redis's settings, and run {deploy}.",
             drain,

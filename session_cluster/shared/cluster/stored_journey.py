@@ -22,8 +22,9 @@ CREDENTIAL_NAME = re.compile(
 PLAIN_HEADER = re.compile(
     r"(?i)accept(-\w+)?|content-type|origin|user-agent|x-requested-with|hx-request|faces-request"
 )
-# Matches what remains of a harmless value after its placeholders are removed. For example, "Bearer
-# {token}" leaves only the authorization scheme, and "{token}" leaves an empty string.
+# A value such as "{token}" or "Bearer {token}" is safe to store, because {token} is only a
+# placeholder. To recognise such a value, `_is_secret` removes the placeholders and matches the rest
+# against this pattern.
 SCHEME = re.compile(r"(?i)(bearer |basic |token )?")
 
 # A step in the notation of the settings, such as {"get": "/"}.

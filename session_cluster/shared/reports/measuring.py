@@ -117,9 +117,10 @@ def _crashed_slots(run: Run, measured: Measured) -> Iterator[SlotFacts]:
             0,
             *(each.process for each in after.slots),
         )
-        # A missing JVM may have finished draining rather than crashed. Once the run has released
-        # the deploy lock, the host stops any draining JVM that has no sessions left. The host may
-        # do so before the final facts are read.
+        # A JVM can also disappear without a crash:
+        # 1. The run finishes its changes and releases the deploy lock.
+        # 2. The host stops the old JVM, which has no sessions left to drain.
+        # 3. The run reads the final facts, and finds the slot empty.
         has_drained = any(
             each.name == old.name and each.state == "empty" and not each.lost
             for each in after.slots
@@ -161,8 +162,8 @@ def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
         slot, active = facts.slot("draining"), facts.slot("active")
         is_replaced = bool(slot.process) and slot.process == earlier.process
         is_old = is_replaced or slot.revision != active.revision
-        # The count is unknown if the host couldn't be read. The count is also unknown if the host
-        # has `old_apps`, which are the apps of a hand-made site that the kit is taking over.
+        # Empty facts mean that the host couldn't be read. `old_apps` are running apps that were
+        # started without the kit. The facts have no session count for such apps.
         if facts == HostFacts() or facts.old_apps:
             counts.append(None)
         elif is_old and slot.profile.saves_sessions:

@@ -47,7 +47,7 @@ leave_baseline() {
     reload_sshd
 }
 
-# The script of the `retire` command, which removes the app from a host, calls the following functions.
+# retire.sh calls the following three functions when it removes the app from a host.
 
 has_baseline() { [ -e "$baseline_mark" ]; }
 

@@ -24,8 +24,8 @@ final class Shape {
     final boolean isMutable;
     // Whether the class is an object array, or a mutable JDK collection, string builder or counter.
     final boolean isContainer;
-    // Whether instances are treated as immutable values, for which a copy is as good as the original. True for enums.
-    // Also true for JDK classes that are neither containers nor Cloneable. Date, for example, is Cloneable.
+    // Whether instances are assumed to be immutable, such as an enum, a String or a LocalDate. The constructor takes
+    // Cloneable as a sign that a JDK class is mutable. So this field is false for java.util.Date.
     final boolean isValue;
     // Whether serializing an instance may take a lock that the app also uses.
     final boolean mayLock;
