@@ -28,17 +28,9 @@ COMMENT = re.compile(r"\s#.*")
 COMMON_ESCAPES = {"\\": "\\", '"': '"', "$": "$", "`": "`", "\n": ""}
 DOTENV_ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "'": "'"}
 ESCAPE = re.compile(r"\\([\s\S])")
-# These two patterns recognise a .env file in an old format. Up to kit version 0.3.0, `init --adopt`
-# (which takes over a hand-made site) wrote every value in single quotes, and doubled each
-# backslash.
-#
-# ADOPTED_PATH is where `init --adopt` writes the file. In a file at that path, the parser reads a
-# doubled backslash inside single quotes as one backslash.
-#
-# ADOPTED_TEXT matches a file in which every value is single-quoted. Outside ADOPTED_PATH, the
-# parser can't tell whether `init --adopt` or a person wrote the file. So if the file matches, the
-# parser rejects a doubled backslash as ambiguous.
+# Matches a file in which every value is single-quoted.
 ADOPTED_TEXT = re.compile(r"(?:\w+='(?:\\[\\']|[^'\\])*+'\s*)+")
+# Where `init --adopt`, which takes over a hand-made site, writes its .env file.
 ADOPTED_PATH = "private/*/app.env"
 # Matches the Spring property names that the parser rejects. The parser normally converts a name
 # such as server.port to the variable SERVER_PORT. That conversion loses case and punctuation, which
@@ -122,9 +114,13 @@ class _EnvFileParser:
         return COMMON_ESCAPES.get(escape[1], escape[0])
 
     def _single_quoted(self, text: str) -> str:
+        # Up to kit version 0.3.0, `init --adopt` put every value in single quotes and doubled each
+        # backslash. Undo that escaping for a file at ADOPTED_PATH.
         if PurePath(self._path).match(ADOPTED_PATH):
             return re.sub(r"\\([\\'])", r"\1", text)
         if r"\\" in text:
+            # If every value is single-quoted, the file may be a copy of one from `init --adopt`.
+            # But a person may also have written the file, and meant two backslashes.
             if self._looks_adopted:
                 raise self._refusal(
                     r"\\ in single quotes could mean one backslash or two. Use double quotes, "

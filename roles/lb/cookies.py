@@ -103,8 +103,8 @@ class SessionCookies:
     def _redis_value(self, name: str) -> str:
         """Return a pattern for the cookie value of a session in Redis; "" matches any value.
 
-        Normally the cookie's name is enough. nginx first recognises in-memory sessions by the slot
-        ID in the cookie, so any remaining session is in Redis.
+        Normally any value may match. The cookie of an in-memory session ends with the ID of its
+        slot, and nginx routes such cookies before it tries this pattern.
 
         The exception is an adopted app, which was started by hand before the kit took over. Its
         sessions are in memory, but its cookies contain no slot ID. If that app uses the same cookie

@@ -22,9 +22,9 @@ from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 # The Retry-After header of error pages.
 RETRY_AFTER_SECONDS = 60
 ERROR_PAGES = (413, 429, 502, 503)
-# How long nginx's old workers get to finish open requests after a reload, as a multiple of the
-# setting drain_timeout. When the time is up, the old workers abort all their requests. With a
-# factor of 1, draining one app server would therefore abort long uploads to the other app servers.
+# nginx's worker_shutdown_timeout is this factor times the setting drain_timeout. Draining one app
+# server reloads nginx. When worker_shutdown_timeout expires, the old workers abort their requests
+# to all app servers. The factor gives long uploads to the other app servers time to finish.
 WORKER_SHUTDOWN_FACTOR = 10
 # How long a WebSocket may be idle.
 STREAM_SECONDS = 3600

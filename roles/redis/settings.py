@@ -138,8 +138,8 @@ class RedisSettings(SiteSettings):
     def cache_prefixes(self) -> list[str]:
         """The entries of `redis_key_prefixes` that look like cache prefixes, such as "products::".
 
-        The script keep-room.sh, which deletes cache entries before Redis is full, recognises caches
-        in a similar way. But "cache-locks:", for example, counts as a cache only in the script.
+        The kit deletes the keys with these prefixes during a rollback, for example. The previous
+        release may be unable to deserialize what the newer release has cached.
         """
         return [
             prefix

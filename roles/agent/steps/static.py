@@ -22,10 +22,7 @@ ASSET = re.compile(
     r"|a?png|jpe?g|gif|svg|webp|avif|ico|mp[34]|webm|ogg|wav))(\.(gz|br|zst))?",
     re.IGNORECASE,
 )
-# Matches file names with a content hash, such as app-3f9a1c2e.js. `_own_names` needs this pattern
-# for folders from previous kit versions, which lack the list `own`. These folders have the list
-# `hashed` instead, which names the uploaded files that have a hash. Any unlisted file with a hash
-# is a link to an older version's asset.
+# Matches file names with a content hash, such as app-3f9a1c2e.js.
 HASHED = re.compile(
     r"(.*[.-][\w-]{8,}|(.*/)?[0-9a-f]{8,})(\.\w+)+(?<!\.html)|_next/static/.*", re.ASCII
 )
@@ -112,6 +109,9 @@ def _make_bridge(files: Files, bridge: str, served: str, new: str) -> None:
 def _own_names(files: Files, version: str) -> set[str]:
     if files.exists(f"{version}/own"):
         return set(files.text(f"{version}/own").split("\0")[:-1])
+    # A previous kit version made this folder, so the file `own` is missing. That kit version linked
+    # only assets with a content hash in their name, so every file without a hash was uploaded. The
+    # uploaded files with a hash are listed in the file `hashed`.
     hashed = set(files.text(f"{version}/hashed").split("\0"))
     names = _names(files, f"{version}/files")
     return {name for name in names if name in hashed or not HASHED.fullmatch(name)}

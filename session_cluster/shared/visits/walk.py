@@ -49,9 +49,7 @@ SERVER_FAULT = 500
 # The cookie and header that carry the CSRF token for JavaScript clients (Spring's
 # CookieCsrfTokenRepository).
 CSRF_COOKIE, CSRF_HEADER = "XSRF-TOKEN", "X-XSRF-TOKEN"
-# The form field with the CSRF token. If a request has both this field and CSRF_HEADER, Spring reads
-# only the header. Spring would then reject the form, because the token from the cookie lacks the
-# expected encoding. So a request with this field omits the header.
+# The form field with the CSRF token.
 CSRF_FIELD = "_csrf"
 NO_FORM = "no page has a login form"
 NAME_THE_LOGIN = "Give this step the login page's path, or see docs/journey.md for other logins"
@@ -211,8 +209,8 @@ class Walk:
         Callers send an OPTIONS request to this path, to make the app load the session without
         running a controller.
 
-        Downloads (steps whose `gives` field specifies the exact response body) don't count as
-        pages. For a download, the app may not load the session until the controller runs.
+        Downloads (steps with a `gives` field) don't count as pages. A download may load the session
+        only in its controller, which an OPTIONS request never reaches.
         """
         steps = list(filter(self.can_take, self.journey))
         pages = [step for step in steps if step.method == "GET" and step.gives is None]
@@ -324,6 +322,9 @@ class Walk:
 
     def _headers(self, method: str, own: dict[str, str], form: Mapping[str, str]) -> dict[str, str]:
         tokens = [each.value for each in self.client.cookies.jar if each.name == CSRF_COOKIE]
+        # Omit the CSRF header if the form already has a token, because Spring would prefer the
+        # header. The header carries the cookie's raw token, but Spring Security 6 expects the
+        # form's XOR-masked token by default.
         needs_token = method != "GET" and CSRF_FIELD not in form
         headers = {CSRF_HEADER: tokens[-1] or ""} if tokens and needs_token else {}
         for name, value in substitute(own, self._values).items():

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# Searches copies of sessions in Redis for Java classes. `copies` lists the sessions, and `classes` lists the class
-# names. For each session, prints the first listed class that the session contains.
+# The kit tests a new release on copies of live sessions, which are stored in Redis. This script finds out which copies
+# contain certain Java classes. For each session in `copies`, it prints the first name in `classes` that occurs in the
+# session's data.
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 
