@@ -187,13 +187,10 @@ class InstalledSite:
         return assigned
 
     def _base(self, original: str, current: str) -> str:
-        """Return the text to which the restored server blocks are added.
-
-        Normally the result is the original text without its server blocks. But the file may still
-        have server blocks, or another app's adoption may have edited it. To preserve those blocks
-        and edits, the result is then the current text.
-        """
+        """Return the text to which the restored server blocks are added."""
         current = current.replace(f"{rewritten_mark(self.paths.adopted)}\n", "")
+        # Build on the current file if it contains other sites' server blocks, or edits from another
+        # app's adoption. Starting from the original file would lose those blocks and edits.
         if servers_in(current) or (current and _marks(current) != _marks(original)):
             return current
         return edited(original, list(map(replacing, servers_in(original))))[0]

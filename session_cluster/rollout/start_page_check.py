@@ -103,9 +103,8 @@ class StartPageCheck:
     def check(self, find_outage: Callable[[], str | None], will_watch: bool) -> None:
         """Raise StepError if a start page fails.
 
-        `find_outage` tests for an outage, such as of the database or Redis, that could explain the
-        failure. If it finds an outage and `will_watch` is set, nothing is raised yet. The caller
-        repeats the check after the watch (the monitoring of errors after the cutover).
+        `find_outage` describes a suspected outage of the database or Redis, or returns None.
+        `will_watch` is true if the rollout will next monitor the new release for errors.
         """
         if self._is_settled:
             return
@@ -116,6 +115,7 @@ class StartPageCheck:
         is_broken = any(each.is_broken for failed in failures.values() for each in failed)
         outage = find_outage() if problems and is_broken else None
         if outage and will_watch:
+            # The outage may end during the monitoring. The caller repeats this check afterwards.
             return
         self._is_settled = True
         for site in self._sites:

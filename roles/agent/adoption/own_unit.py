@@ -81,8 +81,10 @@ def _is_logger_or_idle(machine: Machine, other: int, process: int) -> bool:
     source = link(f"/proc/{other}/fd/0")
     if source.startswith("pipe:") and source in (link(f"/proc/{process}/fd/{n}") for n in (1, 2)):
         return True
-    # A `sleep` or `tail` normally just keeps the start script alive. But an app that ignores SIGHUP
-    # was probably detached with nohup. The `sleep` could then belong to a CI agent that is waiting
-    # for its next job, and stopping the unit would stop the CI agent too.
+    # A `sleep` or `tail` in the unit can have two origins:
+    # - The app's start script runs it to stay alive. Stopping the unit is safe.
+    # - A CI agent has started the app with nohup, and now sleeps until its next job. Stopping the
+    #   unit would kill the CI agent.
+    # nohup makes the app ignore SIGHUP, so treat an ignored SIGHUP as the second case.
     is_idle = machine.files.line(f"/proc/{other}/comm") in IDLE
     return is_idle and not machine.processes.ignores(process, SIGHUP)

@@ -21,9 +21,6 @@ OLD_REPORT = f"{NUMBER} {NUMBER} {NUMBER} {NUMBER} (true|false)$"
 OLD_SAMPLE = 200
 # The protocol version for moving in-memory sessions to the new JVM. Both JVMs must support it.
 HANDOVER_VERSION = 2
-# The library of a previous kit version can't reliably test whether sessions survive serialization.
-# For example, it overlooks transient fields and shared objects. Sessions that pass the old test are
-# therefore reported as `unchecked`, with this text as the reason.
 OF_EARLIER_KIT = "an earlier version of the kit has started its JVM"
 
 
@@ -87,7 +84,11 @@ def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
 
 
 def _unchecked(counts: Counts) -> Counts:
-    """Mark sessions as unchecked if they have passed only the test of a previous kit version."""
+    """Count sessions as unchecked if only an outdated serialization test has approved them.
+
+    A JVM started by a previous kit version still runs that version's test. The old test is
+    unreliable, because it overlooks transient fields and shared objects.
+    """
     if counts.unsaveable is None or not counts.real:
         return counts
     unchecked = max(counts.real - counts.unsaveable, 0)

@@ -129,8 +129,9 @@ def _add_column(batch: Batch, table: str, column: exp.ColumnDef) -> None:
     )
     name = plain(column.name)
     may_be_old = bool(column.args.get("exists")) and not batch.history.lacks_column(table, name)
-    # If a column is added twice, the kit can't tell which definition takes effect. Assume the worse
-    # case: keep the first definition if it breaks the running release's INSERTs.
+    # Two migrations may add the same column, for example with ADD COLUMN IF NOT EXISTS. If the
+    # first definition breaks the running release's INSERTs, keep it. A harmless second definition
+    # would otherwise hide that risk.
     first = batch.columns.get((table, name))
     if not (first and first.fails_inserts):
         batch.columns[table, name] = NewColumn(is_required, has_default, batch.current, may_be_old)

@@ -1,7 +1,6 @@
 # shellcheck shell=sh
 # Checks that the app can run as the user in the setting app_user, and prints the first missing prerequisite: the user,
-# the group, the working directory or Java. The directory and Java are accessed as that user rather than as root,
-# because the user may be able to redirect their paths, for example with a symlink.
+# the group, the working directory or Java.
 lacks() {
     echo "lacks $1"
     exit 0
@@ -11,5 +10,7 @@ as_user() { setpriv --reuid="$user" --regid="${group:-$(id -g "$user")}" --init-
 
 getent passwd "$user" >/dev/null || lacks user
 [ -z "$group" ] || getent group "$group" >/dev/null || lacks group
+# Test the paths with the user's permissions. Root could succeed where the app would fail. Root could also follow a
+# symlink that the user has pointed at a protected directory.
 as_user env -C "$directory" true || lacks directory
 [ -z "$java_command" ] || as_user test -f "$java_command" -a -x "$java_command" || lacks java

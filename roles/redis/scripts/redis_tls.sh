@@ -4,8 +4,6 @@
 #   protocols=both  both ports, while the app servers switch one by one
 #   protocols=tls   only the TLS port, unless another app needs the plain port
 #   protocols=""    only the plain port, unless another app needs TLS
-# `settings` holds Redis's tls-* directives. It is empty when this app turns TLS off. In that case, the installed
-# directives remain until no client needs TLS.
 # With several Redis hosts (replicates=yes), the script also prepares a new host whose Redis isn't configured yet. On
 # that host, it installs the primary's CA and the TLS files, so that Redis finds them when it starts.
 . engine/scripts/parts/common.sh
@@ -81,6 +79,8 @@ mkdir -p "$apps"
 # Mark this app's change as unfinished until the end of the script. Other apps' deploys close neither port while they
 # see this mark. If the script is interrupted, the mark makes this app's next deploy repeat the change.
 echo changing >"$apps/$app_name"
+# `settings` holds the tls-* directives for Redis, and is empty when this app turns TLS off. Other clients may still use
+# TLS, so an empty value leaves the current directives in place. The end of this script closes an unneeded TLS port.
 if [ -n "$settings" ]; then
     if [ -n "$supplied_certificate" ]; then
         install_supplied_certificate

@@ -173,10 +173,10 @@ class OldNginx:
         )
 
     def routes_in_kits_sites(self) -> Iterator[ProxyRoute]:
-        """Yield the routes that are in the nginx_site files which the kit has already installed.
+        """Yield the routes of the sites that the kit already manages on this host.
 
-        The kit may already deploy another site on this host. The user may have added a proxy_pass
-        to that site's nginx_site, in order to reach an app that the kit doesn't manage.
+        For example, the kit deploys a shop, and the shop's nginx_site also proxies to a blog. The
+        caller refuses to adopt the blog, because the shop's next deploy would undo the nginx edits.
         """
         for file, text in self._files.items():
             tree = parse(text if file.endswith(OWN_SITE_SUFFIX) else "")

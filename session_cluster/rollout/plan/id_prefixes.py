@@ -14,15 +14,7 @@ from session_cluster.rollout.plan.model import Slot
 
 ALL_PREFIXES = "0123456789abcdef"
 TOMCAT_ID = r"[0-9A-F]{16,}\.[0-9a-f]{8,10}"
-# Matches random (version 4) UUIDs. On a site with several servers, the sessions don't move out of
-# Redis if any session has another kind of UUID as its ID.
-#
-# A non-random UUID may come from kit version 0.4.0, which derived a UUID from Tomcat's session ID
-# when it moved a session into Redis. The visitor's cookie may still hold the Tomcat ID. The kit
-# would then choose the session's server by the UUID, while nginx would route by the Tomcat ID. So
-# the visitor could reach a server that doesn't have the session.
-#
-# The check misses one in 64 derived UUIDs, which match this pattern by chance.
+# Matches random (version 4) UUIDs, which are Spring Session's default session IDs.
 RANDOM_UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
 
 
@@ -55,6 +47,11 @@ def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
 
 def reason_against_routing(session_ids: Collection[str], servers: int) -> str:
     """Return why nginx couldn't route some of these sessions after the move, or else ""."""
+    # With several servers, a non-random UUID is unsafe, because it may have this origin:
+    # 1. Kit version 0.4.0 moved the session into Redis, under a UUID derived from its Tomcat ID.
+    # 2. The visitor's cookie kept the Tomcat ID.
+    # The kit would now place the session by the UUID, but nginx would route by the cookie. The
+    # visitor could reach the wrong server. One in 64 derived UUIDs looks random and goes unnoticed.
     uuid = RANDOM_UUID if servers > 1 else PLAIN_UUID
     if all(re.fullmatch(f"{uuid}|{TOMCAT_ID}", each) for each in session_ids):
         return ""
