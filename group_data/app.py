@@ -101,10 +101,10 @@ migrations = "auto"
 
 # How long the old release keeps serving visitors who have an in-memory session, such as "30m". The
 # old JVM then restarts with the new release, provided that all its sessions can survive the
-# restart. The kit enforces a minimum time of 15 s, even for "0s". The kit adds drain_timeout to
-# that minimum if the deploy waits for open requests, and twice watch_seconds if the deploy monitors
-# errors. With None, sessions move to the new JVM at once. If some sessions can't move, the old
-# release serves them for the length of session_timeout.
+# restart. With None, sessions move to the new JVM at once, and session_timeout is the time limit
+# for any that can't move. A very short time, such as "0s", is raised to a minimum of 15 s. If the
+# deploy waits for open requests, that minimum grows by drain_timeout. If the deploy monitors errors
+# after the cutover, the minimum also grows by twice watch_seconds.
 linger: str | None = None
 
 # Whether sessions may be moved between two running JVMs, or into and out of Redis. With False, the

@@ -36,9 +36,9 @@ class RedisRun:
 
     `used_addresses()` returns the Redis addresses to which app servers connect without Sentinel.
 
-    `is_set_up_by_app(after_rollout)` returns whether any JVM may try to configure Redis at startup,
-    as Spring Session does to enable keyspace notifications. If `after_rollout` is true, the result
-    applies to the JVMs that will be running after the app servers have been updated.
+    `is_set_up_by_app` returns whether any JVM may try to configure Redis at startup, as Spring
+    Session does to enable keyspace notifications. Pass False for the JVMs that run during the
+    rollout, or True for the JVMs that remain afterwards.
     """
 
     def __init__(

@@ -11,7 +11,7 @@ Where an old format merely lacks a field or a file, no conversion is needed, bec
 reads the state allows for the gap. More compatibility code is in these files outside this package:
 
 roles/agent/slots/counts.py                        session reports of an older Java library
-roles/app/env_file.py                              the escapes in an adopted `.env`
+roles/app/env_file.py                              doubled backslashes in old generated .env files
 session_cluster/shared/cluster/validation.py       the settings that `journey` has replaced
-session_cluster/shared/startup/operator_files.py   imports in copies of group_data/all.py
+session_cluster/shared/startup/operator_files.py   former module names that old group_data imports
 """

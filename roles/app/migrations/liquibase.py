@@ -126,13 +126,13 @@ class Changelogs:
         self, written: Node, path: str, logical_path: str, applies: Applies
     ) -> Iterator[Migration]:
         unread = self._load_files(written, path)
-        # If the change set refers to a file that the kit can't read, `unread` is a stand-in
-        # migration for that file. Normally the deploy reports the stand-in as pending, so the
-        # change set itself isn't needed. In two cases, the stand-in alone would not reveal a new
-        # change set, so both are yielded:
-        # - The file is outside the JAR, so its stand-in never counts as pending.
-        # - An earlier change set refers to the same file, and therefore has the same stand-in. A
-        #   previous deploy may already have recorded that stand-in as applied.
+        # A change set may refer to a file that the kit can't read, such as a huge data.csv. Then
+        # `unread` is a stand-in migration for that file, and normally replaces the change set. The
+        # deploy notices a new change set because its stand-in is new.
+        #
+        # In two cases the deploy could miss a new change set, so yield the change set as well:
+        # - The file is outside the JAR. Such a stand-in never counts as a pending migration.
+        # - An earlier change set uses the same file. The stand-in may already count as applied.
         if not unread or unread.is_outside or unread.file in self._unread_files:
             yield self._migration(written, path, logical_path, applies)
         if unread:
@@ -208,9 +208,9 @@ class Changelogs:
     def _stand_in_for(self, file: str) -> Migration:
         """Return a stand-in migration for a file that is missing or too large.
 
-        A stand-in counts as a pending migration whenever its checksum changes. For a large file,
-        the checksum covers only that file. For a missing file, the checksum covers every file in
-        the JAR that the missing file might include.
+        A stand-in counts as a pending migration whenever its checksum changes. A large file has
+        its own checksum. For a missing file, the kit can't tell what Liquibase will load. The
+        checksum then covers every file in the JAR that could contain migrations.
         """
         try:
             return opaque(file, self._files.checksum(file))

@@ -72,10 +72,11 @@ def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
 def checked_site(jar: str | None, inventory: str, data: Sequence[str], allows: bool) -> Cluster:
     """Return the site, with its settings adjusted for the `check` command.
 
-    Raises RefusedError if the app could use the deployed site's database. A --data option may
-    override that database's URL, so the site is read a second time without these overrides.
-    `allows` is true if the user passed --allow-database.
+    Raises RefusedError if the app could use the deployed site's database. `allows` is true if the
+    user passed --allow-database.
     """
+    # A --data option may replace the database URL. `safe_settings` needs the original URL too, to
+    # recognise the deployed site's database. So read the site with and without such options.
     checked, site_data = _read_site(jar, inventory, data), _without_app_overrides(data)
     site = checked if site_data == [*data] else _read_site(jar, inventory, site_data)
     safe = safe_settings(site.settings, checked.settings, bool(inventory), allows)

@@ -152,7 +152,7 @@ class Goal:
     revisions: Mapping[str, tuple[str, Profile]] = field(default_factory=dict)
     # What happens to the draining slots:
     # - "keep": the slots keep their revision.
-    # - "move": the slots' sessions move to the active revision now, if they can move intact.
+    # - "move": the slots' visitors switch to the active revision now, if their sessions survive.
     # - "force": the sessions move even if some of them are lost or damaged.
     # - "stop": the slots stop.
     draining: Literal["keep", "move", "force", "stop"] = "keep"
@@ -160,8 +160,8 @@ class Goal:
     hands_over: bool = True
     # Whether the user has set `linger`. If so, a deploy leaves existing sessions on the old slot.
     lingers: bool = False
-    # The keys of the slots whose sessions have failed to move to the active revision during this
-    # command. A new plan doesn't try that move again.
+    # The keys of the slots on which an attempt to move the sessions has failed during this command.
+    # A new plan doesn't repeat the attempt.
     staying: frozenset[str] = frozenset()
     # The keys of the slots on which the step "assign" has failed during this command. That step
     # divides the sessions in Redis among the servers, before the sessions move into memory.
@@ -251,7 +251,10 @@ class Plan:
 
     @property
     def cutover(self) -> Step | None:
-        """The reload that sends visitors to the final slots. Later reloads only clean up."""
+        """The nginx reload that completes the switch to the desired revision.
+
+        This is the first step with `is_final`. The clean-up reloads that follow also have the flag.
+        """
         return next((step for step in self.steps if step.is_final), None)
 
     @property
@@ -282,11 +285,11 @@ class Plan:
         ]
 
     def begins_linger(self, route: Step) -> bool:
-        """Return whether to recalculate the end time of `linger` for the nginx reload `route`.
+        """Return whether the nginx reload `route` restarts the countdown of `linger`.
 
-        The end time is recalculated at each reload up to and including the cutover. It is then sent
-        to the app servers, and must not change again. After a later change, nginx and the app
-        servers would disagree on when draining ends.
+        Every reload up to and including the cutover restarts the countdown. After the cutover, the
+        kit sends the deadline to the app servers. Later reloads keep that deadline, so that nginx
+        and the app servers agree on when draining ends.
         """
         return not route.is_final or route is self.cutover
 

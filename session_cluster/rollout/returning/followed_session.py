@@ -25,8 +25,8 @@ from session_cluster.shared.visits.walk import StepFailedError
 
 # The steps that reroute or move sessions. The test sessions are checked before and after each.
 CHECKED_ACTIONS = ("route", "move", "move_out", "stop")
-# Limits both the requests per load balancer in one session check and the test logins in
-# `is_explained_by_logins`.
+# A session check sends at most this many requests through each load balancer.
+# `is_explained_by_logins` uses the same limit for its repeated logins.
 MOST_REPEATS = 5
 # The statuses with which nginx itself rejects a request: 401 from auth_basic, 403 from deny, 404 if
 # no location matches, and 429 from limit_req.
@@ -84,8 +84,10 @@ class FollowedSession:
         # Some apps change the session's ID with every request.
         is_stable = cookies == direct.session_cookies(visitor.cookies)
         # Simulate a lost session by sending the journey's last step without cookies. `after_loss`
-        # holds the session cookies that the app sets in response. It is None if the step fails, or
-        # if a token in a request header makes the simulation impossible.
+        # holds the session cookies that the app sets in response, or None if the step fails.
+        #
+        # Some journeys send a token in a header, which may identify the session without cookies.
+        # For these journeys, the simulation is skipped and `after_loss` is None too.
         after_loss = returning.cookies_after_loss(visitor, direct, timeout)
         if after_loss is None:
             # The last step might still pass after a real loss, because a remember-me cookie can log
