@@ -13,11 +13,7 @@ ID_LENGTH = 10
 # The state of an app that was started by hand before the kit took over the site. Such a backend
 # gets only the visitors whose sessions it has.
 ADOPTED = "adopted"
-# Precedes `Backend.prefixes` in a serialized Backend. For example, 3fa85f6457+9b1c2d+@0123 combines
-# the fields `id` (3fa85f6457), `families` (9b1c2d) and `prefixes` (0123).
-#
-# The hold service (see Backend) splits this text at "+", and so misreads "@0123" as an entry of
-# `families`. That entry has no effect, because no slot ID starts with "@".
+# Marks the start of the field `prefixes` in a serialized Backend. `Backend.__str__` has an example.
 PREFIXES_SEPARATOR = "+@"
 
 
@@ -72,10 +68,12 @@ class Backend:
         )
 
     def __str__(self) -> str:
-        # Append the families and prefixes to the ID without spaces. Previous kit versions identify
-        # the fields by position, and can then still parse the line.
+        # Join `id`, `families` and `prefixes` into one word, such as 3fa85f6457+9b1c2d+@0123.
+        # Previous kit versions identify the fields by position, so extra words would break them.
         ids = "+".join([self.id, *self.families])
         if self.prefixes:
+            # The hold service splits the word at "+", and so reads "@0123" as a family. That is
+            # harmless, because no slot ID starts with "@".
             ids += PREFIXES_SEPARATOR + self.prefixes
         fields = (
             ids,

@@ -29,9 +29,8 @@ from roles.lb.upstream import INNER, variable_name
 KITS_HEADERS = re.compile(
     r"(?i)host|connection|forwarded|x-real-ip|x-forwarded-(for|host|port|proto|prefix|ssl)"
 )
-# The directives that the kit overrides in each location for the app, mapped to nginx's default
-# values. A nested location that proxies to another backend must not inherit the overrides. The kit
-# resets each directive in such a location to the operator's value, or else to this default.
+# The directives that the kit overrides in each location for the app. The values are nginx's
+# defaults, which `_undo_overrides` needs.
 REPLACED = {
     **dict.fromkeys(TIMEOUTS, "60s"),
     "proxy_next_upstream": "error timeout",
@@ -83,9 +82,9 @@ class OperatorErrorPages:
     def __init__(self, own: OwnSite, settings: LbSettings) -> None:
         self.variable = variable_name(settings)
         self.statuses = () if "502" in settings.error_pages else GATEWAY_ERROR_STATUSES
-        # Numbers the distinct sets of `error_page` directives within each server block. The app's
-        # locations may have different sets, and each set needs separate named locations. For
-        # example, the named location @shop_502_0 handles status 502 with set number 0.
+        # Two locations in a server block, such as / and /api, may have different error pages. Each
+        # distinct set of pages gets a number, which keeps its named locations apart from the rest.
+        # For example, a 502 in / goes to @shop_502_0, and a 502 in /api goes to @shop_502_1.
         self.numbers: dict[Directive, dict[tuple[Directive, ...], int]] = {}
         for each in own.passes:
             of_server = self.numbers.setdefault(each.server, {})
@@ -213,6 +212,7 @@ def _undo_overrides(nested: Directive) -> Iterator[str]:
     """Yield directives that undo the kit's overrides in a nested location for another backend."""
     for name, default in {"proxy_set_header": "Host $proxy_host", **REPLACED}.items():
         if not nested.named(name):
+            # Restore what the location inherited before the kit's edits, or else nginx's default.
             yield from [each.written for each in nested.inherited(name)] or [f"{name} {default};"]
 
 

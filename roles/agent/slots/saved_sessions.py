@@ -53,8 +53,8 @@ def stop_and_save(machine: Machine, slot: HostSlot) -> None:
 def offer_saved(machine: Machine, slot: HostSlot, are_own: bool) -> None:
     """Let the next JVM load the saved sessions, unless they are too old.
 
-    `are_own` is true if the saved sessions belong to the visitors that the next JVM will serve from
-    memory. If `are_own` is false, the JVM loads no sessions.
+    If `are_own` is false, the next JVM loads no sessions. For example, the caller passes false if
+    the next JVM will keep its sessions in Redis.
     """
     _delete(machine.files, slot, "next.ser")
     saved = f"{slot.sessions_folder}/saved.ser"

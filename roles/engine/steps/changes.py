@@ -31,6 +31,7 @@ TRIAL_SECONDS = 45
 # - a running step of this app (up to BUSY_TIMEOUT)
 # - a running step of another app on the same host (up to BUSY_TIMEOUT)
 # - the end of the other app's trial (up to TRIAL_SECONDS)
+# The timeout adds another TRIAL_SECONDS, which leaves time for the change itself.
 TRIAL_TIMEOUT = 2 * BUSY_TIMEOUT + 2 * TRIAL_SECONDS
 
 Commands = Generator[PyinfraCommand, None, None]
@@ -178,9 +179,10 @@ def trial_folder(change_name: str) -> str:
 def confirm(
     run: LockedRun, host: Host, trial: str, find_error: Callable[[], str | None] = lambda: None
 ) -> ScriptResult:
-    """Make a change on trial permanent if a new connection works and `find_error` returns None.
+    """Tell the host to keep a change that is on trial, if the host passes two checks.
 
-    Otherwise the change isn't confirmed, and the host reverts it by itself.
+    A new SSH connection must succeed, and `find_error` must return None. If either check fails, the
+    host reverts the change by itself.
     """
     error = (reconnect(host) and reconnect(host)) or find_error()
     if error:

@@ -43,10 +43,6 @@ class OldSite:
     A route is a proxy_pass directive and the JVMs that it reaches. `routes` has each load
     balancer's routes to the app's main port. `other_ports` has the routes to other ports of the
     same JVMs, usually to Actuator.
-
-    `front` is the first load balancer. The kit copies the app's server blocks from `front` into a
-    local file, and sets `nginx_site` to that file. A deploy installs the file on all load
-    balancers.
     """
 
     routes: dict[OldNginx, list[ProxyRoute]]
@@ -54,6 +50,7 @@ class OldSite:
 
     @property
     def front(self) -> OldNginx:
+        """The first load balancer. All load balancers will get its server blocks for the app."""
         return next(iter(self.routes))
 
     @property

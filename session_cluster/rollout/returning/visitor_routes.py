@@ -93,10 +93,11 @@ class Routes:
         running = [each for each in self._slots.values() if each.runs]
         if slot.profile.in_redis:
             return [each for each in running if each.profile.in_redis or each.prefixes]
-        # An in-memory session is normally still on its original server. However, a change to the
-        # profile `clustered` moves the session into Redis, and a rollback can then move it to any
-        # server. So include the slots with `prefixes`, because those slots import sessions from
-        # Redis.
+        # An in-memory session is normally still on its original server, with one exception:
+        # 1. A deploy of the profile `clustered` moves the session into Redis.
+        # 2. A rollback moves the sessions back into memory, and divides them among the slots by the
+        #    first character of the session ID. A slot's `prefixes` lists its characters.
+        # So any slot with `prefixes` may have the session too.
         return [each for each in running if each.server == slot.server or each.prefixes]
 
     def known_process(self, slot: Slot) -> int:

@@ -12,9 +12,7 @@ from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 # the hang must occur twice to be reported. After the first hang, requests are ignored for
 # GRACE_SECONDS. Monitoring waits for a second hang until DECISION_SECONDS after the first hang.
 GRACE_SECONDS, DECISION_SECONDS = 10, 45
-# These thresholds define a "busy" page for `Hangs.missed`. A page is busy if it would normally get
-# at least MISSED_REQUESTS requests in the monitored time. A page is also busy if it got at least
-# the fraction MISSED_SHARE of the previous release's requests, and at least MISSED_REQUESTS in all.
+# The request count and the share of traffic at which `Hangs.missed` considers a page busy.
 MISSED_REQUESTS, MISSED_SHARE = 5, 0.2
 
 
@@ -84,6 +82,8 @@ class Hangs:
         return sorted(
             page
             for page in self._quick_pages - self._answered - self._ignored_pages
+            # A page is busy if it would normally get several requests within `seconds`.
             if old.usual(page, seconds) >= MISSED_REQUESTS
+            # A page is also busy if it got a large share of the previous release's requests.
             or old.requests[page] >= max(MISSED_REQUESTS, MISSED_SHARE * old.requests.total())
         )

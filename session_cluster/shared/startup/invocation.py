@@ -30,9 +30,9 @@ UNCONFIRMED = (
     "Nothing was changed: the run needs a confirmation, but there is no terminal. Add -y, or --dry "
     "for a dry run."
 )
-# Error messages about options that would break a deploy, such as --serial. If a user's pyinfra
-# script calls the kit's deploy, `refuse_unsafe_inclusion` raises the first error. click's parsed
-# options are no longer available by then, so the list is filled at start-up.
+# Error messages about options that would break a deploy, such as --serial. The options are checked
+# at start-up, but a user's own pyinfra script may never call the kit. So the errors are saved until
+# the script does call the kit. `refuse_unsafe_inclusion` then raises the first error.
 _saved_deploy_errors: list[str] = []
 _inventory = ["INVENTORY"]
 
@@ -161,6 +161,7 @@ def refuse_unsafe_invocation() -> None:
     if any(each.changes_hosts for each in commands):
         _refuse(unconfirmed)
     _inventory[:] = [parameters["inventory"]]
+    # Save the errors now, because click's parsed options are unavailable while a script runs.
     _saved_deploy_errors[:] = [*deploy_errors, *unconfirmed]
 
 

@@ -1,7 +1,9 @@
 # shellcheck shell=sh disable=SC2154
-# Tells running nginx workers that their routing is outdated, without a reload. A routing is the map from cookies to
-# JVMs in an upstream file. To mark a routing as outdated, the kit creates a file named after the routing's ID. On each
-# request, a worker checks whether the marker file for its routing exists.
+# Tells old nginx workers that their routing is outdated. A routing is the upstream file's map from cookies to JVMs.
+#
+# After a reload, old workers still use the old routing, and could send a visitor to the wrong JVM. So the kit creates a
+# marker file named after the old routing's ID. On each request, a worker checks for the marker of its own routing. If
+# the marker exists, the worker lets the hold service (a kit daemon on the load balancer) look up the JVM.
 
 routing_id() { # routing_id UPSTREAM_FILE: prints nothing if a previous kit version wrote the file without an ID
     sed -n 's/^# Routing: //p' "$1" 2>/dev/null || true

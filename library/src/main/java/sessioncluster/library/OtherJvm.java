@@ -17,8 +17,8 @@ import org.apache.catalina.connector.Request;
 import org.apache.catalina.util.SessionConfig;
 
 /**
- * The client for the server's other JVM during a handover, in which both JVMs share their in-memory sessions. A request
- * is forwarded to the other JVM if that JVM is using the request's session.
+ * Forwards requests to the app's other JVM on this host. During a handover, the old JVM and the new JVM share their
+ * in-memory sessions. A request is forwarded if the other JVM is currently using the request's session.
  */
 final class OtherJvm {
 
