@@ -8,11 +8,12 @@ A time may be written with units (30min, 1h30m, PT30M), and a path with ~: see d
 
 from roles.engine.ssh.transport import nodelay_transport
 
-# Where sessions are stored. "clustered": round robin, sessions in Redis. "sticky": nginx ip_hash,
-# sessions in each server's memory. "local": round robin with sessions in memory, so visitors lose
-# their sessions. "local" exists only for comparison, and requires allow_session_loss = True. With
-# any profile, allow_session_loss lets the `drain` command stop JVMs that still have sessions.
-# allow_session_loss also lets a command continue if a test visitor loses its session.
+# session_profile chooses where sessions are stored. "clustered" keeps them in Redis, and balances
+# requests by round robin. "sticky" keeps them in each server's memory, and uses nginx's ip_hash.
+# "local" combines in-memory sessions with round robin, so it loses sessions and exists only for
+# comparison. allow_session_loss = True permits three things: (1) You may choose "local". (2) The
+# `drain` command may stop JVMs that still have sessions. (3) A command continues after a test
+# visitor has lost its session.
 session_profile = "clustered"
 allow_session_loss = False
 
@@ -76,10 +77,10 @@ journey: list[dict[str, object]] = []
 # several cookies that look like session cookies.
 session_cookie = ""
 
-# The parts of a hand-made site that the kit takes over (adopts). `session-cluster init --adopt`
-# writes both settings. adopt_apps lists the old app's upstream addresses, such as
-# ["127.0.0.1:8080"]. adopt_nginx lists the old nginx files. The first deploy replaces those files
-# with the file named in nginx_site, and also replaces the old app. The old files and the old app
+# For taking over (adopting) a site that was set up by hand. adopt_apps lists the addresses at which
+# nginx reaches the old app, such as ["127.0.0.1:8080"]. adopt_nginx lists the old site's nginx
+# files. `session-cluster init --adopt` writes both settings. The first deploy replaces the old app,
+# and installs the file named in nginx_site instead of the old files. The old files and the old app
 # are kept for a rollback (docs/moving-in.md).
 adopt_apps: list[str] = []
 adopt_nginx: list[str] = []
@@ -118,8 +119,10 @@ without = ""
 allow_empty = ""
 replace_site = False
 
-# The IDs of intended changes in the site's responses. A deploy that rolls back because responses
-# have changed prints these IDs. To accept the changes, pass the IDs on the command line.
+# A deploy compares the site's responses before and after the change. A difference, such as status
+# 404 instead of 200, can make the deploy roll back. The deploy then prints an ID for each
+# difference. If the difference is intended, deploy again with its ID: --data
+# accept_differences=c41f07.
 accept_differences = ""
 
 # Shell commands (hooks) that run on this machine; "" runs nothing. before_roll runs just before the
@@ -187,10 +190,10 @@ firewall_open: dict[str, list[str]] = {}
 # must include this machine as the hosts see it: behind a bastion, the bastion's address.
 ssh_allow: list[str] = []
 
-# SSH host keys must be known in advance. Run `session-cluster host-keys INVENTORY` once: it shows
-# each key's fingerprint for you to verify, and adds the keys to ssh_known_hosts_file. The default
-# file is inventory/known_hosts. If that file is missing and your project isn't a clone of the kit's
-# repository, the default is "known_hosts".
+# SSH host keys must be known in advance. Run `session-cluster host-keys INVENTORY` once. That
+# command shows each key's fingerprint for you to verify, and adds the keys to ssh_known_hosts_file.
+# In a clone of the kit's repository, the default file is inventory/known_hosts. Other projects use
+# that file if it exists, and otherwise "known_hosts".
 ssh_strict_host_key_checking = "yes"
 ssh_known_hosts_file = "inventory/known_hosts"
 

@@ -261,8 +261,8 @@ def plan_mismatch_warnings(
     profile: Profile, store: str, unplanned: Sequence[Migration]
 ) -> Iterator[str]:
     """Yield a warning for each way in which the app differs from the plan's assumptions."""
-    # Warn only about the store "memory". A store such as Apache Shiro's doesn't use Spring Session,
-    # but may still keep the sessions in Redis.
+    # `store` is "memory", or names the framework that manages the sessions, such as Apache Shiro. A
+    # framework may keep the sessions in Redis, so only "memory" causes a warning.
     if profile.in_redis and store == "memory":
         yield (
             "the app keeps its sessions in memory, not in Redis: if visitors have one, add Spring "

@@ -3,8 +3,9 @@
 # evict sessions and keep the cache. The volatile-ttl policy evicts only keys with a TTL, and most cache entries have no
 # TTL.
 #
-# Five times a second, this script makes Redis run a Lua script. The Lua script deletes the entries, and returns any new
-# maxmemory-policy that this script must set.
+# Five times a second, this script makes Redis run a Lua script that deletes cache entries if memory is short. The Lua
+# script also chooses the maxmemory-policy, which this script then sets. While deleting cache entries can free memory,
+# the policy is noeviction, which protects the sessions. Otherwise the policy is volatile-ttl.
 #
 # Usage: keep-room.sh TLS_FOLDER [end]
 # With `end`, this script only restores the configured maxmemory-policy. systemd passes `end` when the service stops.

@@ -28,9 +28,10 @@ LEAST_PROBES, PROBES_IF_BUSY = 3, 24
 # request's thread is waiting with a timeout, because that wait will end by itself.
 STUCK_SECONDS, LONG_STUCK_SECONDS = 8, 60
 DUMP_SECONDS = 2
-# The watchdog pauses for this many seconds before and after a JVM's drain deadline (the `linger`
-# setting). At that deadline, the supervisor has only a few seconds to restart the draining JVM with
-# the active release. A probe would block the supervisor, and could make the restart too late.
+# After a deploy, the old JVM may keep serving its visitors until a deadline (the `linger` setting).
+# The supervisor then restarts that JVM with the new release. The restart must begin on time,
+# because the load balancers start delaying requests at the same deadline. A probe would block the
+# supervisor, so the watchdog pauses for this many seconds before and after the deadline.
 BEFORE_LINGER_SECONDS = 10
 FROZEN = "frozen"
 

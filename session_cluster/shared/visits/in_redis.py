@@ -65,9 +65,9 @@ def forget(run: Run, keys: Collection[str]) -> SessionDeletionResult:
     """Delete sessions from the app's Redis. If the app has no Redis, no host is contacted."""
     if not keys:
         return SessionDeletionResult()
-    # Record the keys as test sessions, so that later session counts skip any key that is still in
-    # Redis. A key remains if the deletion below fails. With Spring Session's indexed repository, a
-    # key also remains for ENDED_SESSION_TTL_SECONDS after a successful deletion.
+    # Remember these test sessions, so that the kit doesn't count them as real visitors later. Their
+    # keys can outlive this call, because the deletion may fail. Also, with Spring Session's indexed
+    # repository, the script only sets the keys to expire in ENDED_SESSION_TTL_SECONDS.
     run.test_sessions.update(keys)
     by_id = {key.rpartition(":")[2]: key for key in keys}
     in_redis = run.decision.profile.in_redis

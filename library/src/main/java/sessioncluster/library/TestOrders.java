@@ -27,9 +27,8 @@ final class TestOrders {
     private static final String KEEP = "keep";
     private static final Set<String> ORDERS = Set.of(KEEP, "move-first", END);
     private static final String SPRING = "org.springframework.session.";
-    // A random ID that identifies this JVM in the response "end unlisted". The response means that the session is
-    // deleted, but that Spring Security may still list the login in another JVM. The test visitor repeats the order
-    // through the load balancer to reach that other JVM. The visitor gives up if it receives the same ID too often.
+    // Identifies this JVM in responses to `end`. A test visitor may repeat that order to reach another JVM (see
+    // endInSpringSession). The visitor gives up if the same JVM responds too often.
     private static final String THIS_JVM = UUID.randomUUID().toString();
     private static final int NO_CONTENT = 204;
     // The maximum number of sessions that one `end` order deletes. A request can carry many session cookies.
@@ -143,6 +142,9 @@ final class TestOrders {
             ReflectionUtils.invokeMethod(Types.method(SPRING + "SessionRepository", "deleteById"), filter.getPropertyValue("sessionRepository"), id);
             slot.logins.forget((String) id);
         }
+        // Any JVM can delete the session, but only one JVM has the login in Spring Security's in-memory registry.
+        // "unlisted" means that this JVM's registry lacks the login. The test visitor then repeats the order through
+        // the load balancer, to reach the JVM that has the login.
         return mayBeListedElsewhere ? END + " unlisted " + THIS_JVM : END;
     }
 }
