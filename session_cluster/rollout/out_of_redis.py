@@ -63,8 +63,9 @@ class OutOfRedis:
         ids = id_lines(listed, slot, step.owners)
         problem = self.slots.act(Actions.start, slot, may_decline, ids)
         if problem and problem.retry_with == "blue-green":
-            # The release can't load the sessions. Drop the suggestion to retry with a second JVM
-            # (blue-green), because the rollout only uses a restart when blue-green is impossible.
+            # The release can't load the sessions, so `problem` asks for a retry in a second JVM
+            # (blue-green). The planner has already ruled out blue-green for this server, so return
+            # a Problem without `retry_with`.
             return _declined_restart(slot, "the release can't load them")
         return (
             _declined_restart(slot, problem.reason) if problem and problem.is_refusal else problem

@@ -8,8 +8,9 @@
 # lost. So this script pauses writes, waits for the replicas to catch up, and only then starts the failover.
 set -u
 conf="{{ sentinel_conf }}"
-# This script locks the following file during the failover. Sentinel runs another script, demoted.sh, after every
-# failover. Without the lock, demoted.sh would demote the old primary before all Sentinels know the new primary.
+# Sentinel runs demoted.sh after every failover, to demote the old primary at once. In a planned failover, the demotion
+# must wait until all Sentinels know the new primary. So hand-over.sh locks this file, and demoted.sh does nothing while
+# the file is locked.
 lock="{{ redis_settings }}"
 redis_cli="{{ redis_cli }}"
 limit=15
@@ -82,10 +83,11 @@ fail_if_all_are_down() { # fail_if_all_are_down REPLICA_ADDRESSES
     [ -z "$1" ] || fail "no other Redis is left to take over from $primary"
 }
 
-# Succeeds if Sentinel knows a replica that it can promote. If the script was given an ADDRESS, only that replica
-# counts. The caller has then set the replica's replica-priority to 1, because Sentinel promotes the replica with the
-# lowest value. This function fails until Sentinel has read the new value, as Sentinel could otherwise promote another
-# replica.
+# Succeeds if Sentinel knows a replica that it can promote.
+#
+# SENTINEL FAILOVER takes no address, and prefers the replica with the lowest replica-priority. To choose a replica, the
+# deploy sets that replica's priority to 1 before running `hand-over.sh ADDRESS`. Sentinel notices the change up to ten
+# seconds later. So with an ADDRESS, this function succeeds only once Sentinel reports priority 1 for that replica.
 can_promote() {
     listed=$(ask_sentinel replicas "$group")
     replicas=$(echo "$listed" | sed -n '/^ip$/{ n; p; }')

@@ -90,9 +90,9 @@ class RequestGroup:
 class PageHistory:
     """The statistics of one page's responses.
 
-    `served_at`, `streak_began` and the parameter `now` are times on a clock that counts only the
-    seconds in which the site had a request. With Unix times, a period without any traffic would
-    count as time during which the page was failing.
+    This class counts only the seconds in which the site had traffic. For example, `served_at` is 60
+    if the page last succeeded in the 60th such second. `streak_began` and `now` use the same count.
+    An hour without visitors therefore doesn't count as an hour of failure.
     """
 
     served: int = 0

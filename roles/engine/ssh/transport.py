@@ -44,9 +44,9 @@ def open_socket(route: SshRoute, seconds: float) -> socket.socket:
         # Wait for the first byte from sshd. The timeout is `seconds` for the target host, plus
         # `seconds` for each jump host.
         #
-        # A fixed deadline could expire while the user types a password. So the loop counts
-        # one-second polls instead. A password prompt blocks this whole Python process, and
-        # therefore uses up only one poll, however long the user takes.
+        # Count one-second polls instead of elapsed time, so that typing a jump host's password
+        # can't cause a timeout. ssh passes its password prompt to this process (see prompts.py).
+        # Reading the password from the terminal blocks all gevent greenlets, including this loop.
         hop_count = 2 + route.option("proxyjump").count(",")
         is_ready = any(
             select.select([connection], [], [], 1)[0] for _ in range(int(hop_count * seconds))

@@ -26,9 +26,8 @@ class Judge:
 
     def __init__(self, witness: ReleaseProbes, old: Tally) -> None:
         self.witness, self.old = witness, old
-        # `new` counts all requests to the new release. `_fresh` is reset whenever `of_errors` finds
-        # the error rate too high. A rollback may require a second finding, and the reset ensures
-        # that the second finding is based on new errors.
+        # `new` counts all requests to the new release. `_fresh` counts only the requests since
+        # `of_errors` last detected a high error rate.
         self.new, self._fresh = Tally(), Tally()
         # Maps a page (a group of similar URL paths) to one URL path for which a GET has failed. To
         # test the page, `witness` sends a request to that path.
@@ -37,8 +36,8 @@ class Judge:
         # The pages that fail on the previous release too.
         self.shared = set[str]()
         self._is_suspected = False
-        # The most recent suspected fault, if it was attributed to an outage and not to the new
-        # release. Otherwise None.
+        # Set when an unrelated outage explains the latest failure. For example, the journey has
+        # failed while the database was down.
         self.excused: WatchVerdict | None = None
 
     def add(self, requests: Sequence[RequestGroup]) -> None:
@@ -63,6 +62,7 @@ class Judge:
         pages, fresh = failing_pages(self._fresh, self.old, untried), self._fresh
         if not pages:
             return None
+        # Restart the count, so that the next call doesn't mistake these errors for a second fault.
         self._fresh = Tally()
         fault = f"{_rate(fresh)} failed; with the previous release, {_rate(self.old)}"
         verdict = WatchVerdict(fault, self._failed_pages(pages))

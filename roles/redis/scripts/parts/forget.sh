@@ -5,12 +5,12 @@
 # `client` is $redis_cli with its options. No option or key contains a space, so word splitting is safe.
 delete_key() { printf '%s' "$1" | $client -x del; }
 
-# Deletes each session in `keys`.
+# Ends each session in `keys`, either by deleting it or by giving it a short TTL.
 #
-# Spring Session's indexed repository needs special handling. It keeps an index of sessions by user name, and an extra
-# `expires` key for each session. When the `expires` key is deleted, Redis notifies the app. The app then reads the
-# session to find the index entry to remove, so the session must still exist. If a session had an `expires` key, this
-# function therefore sets a short TTL instead of deleting the session at once.
+# The TTL is for Spring Session's indexed repository, which needs time to update its index of sessions by user name:
+# 1. This function deletes the session's `expires` key. Only the indexed repository creates such keys.
+# 2. Redis notifies the app of the deletion.
+# 3. The app reads the user name from the session, and removes the index entry. So the session must still exist.
 forget_sessions() {
     for key in $keys; do
         case $(delete_key "${key%:*}:expires:${key##*:}") in

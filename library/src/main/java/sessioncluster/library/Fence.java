@@ -14,11 +14,10 @@ final class Fence {
     static final String HEADER = "Session-Cluster-Sequence";
 
     private long latest = Long.MIN_VALUE;
-    // True from a DELETE until the next accepted change of another kind, or the next PING (a check that Redis is up).
+    // Detects a late SAVE from kit version 0.4.0, which sends no fencing token.
     //
-    // The flag detects a late SAVE from kit version 0.4.0, which sends no fencing token. After a DELETE, that version
-    // always sends a PING before its next SAVE. So a SAVE that arrives while the flag is true must have been sent
-    // before the DELETE, and is rejected.
+    // When a SAVE times out, that version sends DELETE, then PING, and only then a new SAVE. So a SAVE that arrives
+    // between the DELETE and the PING is the old request. This flag is true during that interval.
     private volatile boolean hasRoundEnded;
 
     /** Returns a new token. On Linux, nanoTime counts from the boot, so tokens keep growing across a JVM restart. */

@@ -72,8 +72,8 @@ final class MoveGiver {
     }
 
     /**
-     * Gives up deleting the `inDoubt` session from Redis. Called after the kit has ended the move by removing the
-     * MoveOrder file. A request to the other slot needs the secret from that file, so no further retry is possible.
+     * Clears `inDoubt` after the kit has ended the move. If a save was still unconfirmed, a copy of that session may
+     * remain in Redis. This JVM can't delete the copy, because the receiver accepts commands only during a move.
      */
     void endMove() {
         inDoubt = null;
@@ -204,14 +204,11 @@ final class MoveGiver {
         return question == Question.SAVE ? save(current, session, packed, reservedUntil) : receiver.ask(current, question, packed);
     }
 
-    /**
-     * Sends the session to the receiver to be saved in Redis, and returns the reply.
-     *
-     * <p>The session's requests are blocked during the save, but only until `reservedUntil`. If either JVM stalls for
-     * longer, a request could change the session in memory although Redis already has a copy. To prevent that,
-     * `inDoubt` is set before sending, which makes such a request fail with status 503.
-     */
+    /** Sends the session to the receiver to be saved in Redis, and returns the reply. */
     private String save(MoveOrder current, StandardSession session, byte[] packed, long reservedUntil) throws Packing.PostponedException {
+        // The session must not change during the save, because the copy in Redis would miss the change. Until
+        // `reservedUntil`, the visitor's requests wait. After that time, they get status 503 as long as `inDoubt` is
+        // set.
         inDoubt = session;
         if (System.nanoTime() - reservedUntil >= 0) {
             // Requests are no longer blocked, so one may have changed the session since it was serialized.

@@ -98,9 +98,9 @@ final class MoveReceiver {
             String[] words = String.valueOf(question).split(" ");
             if (words.length == 2 && order.hasSecret(words[0])) {
                 ByteArrayOutputStream body = new ByteArrayOutputStream();
-                // Until this JVM has passed the kit's health checks, reply as if it were unreachable. The other slot
-                // then forwards no visitors to this JVM. The move's dry run (phase `try`) is exempt, because it moves
-                // no real visitor's session.
+                // Refuse control requests until this JVM has passed the kit's health checks. A successful reply could
+                // make the other slot forward visitors to a broken app. Requests in the phase `try` are allowed,
+                // because that phase moves only the kit's test sessions.
                 boolean mustWait = !order.phase.equals("try") && slot.isUnchecked();
                 String answer = mustWait ? OtherSlot.NO_ANSWER : answerTo(Question.valueOf(words[1]), request, body);
                 request.getResponse().setHeader(MoveOrder.HEADER, answer.replaceAll("[^ -~]", "?"));
@@ -196,9 +196,8 @@ final class MoveReceiver {
     }
 
     /**
-     * Moves the sessions that were saved on disk into Redis, and returns the number of real visitors' sessions moved.
-     * If one of these sessions can't be saved, the copies made so far are deleted from Redis. The kit then rolls back
-     * to a JVM that loads all sessions from disk into memory.
+     * Moves the sessions that the previous JVM saved on disk into Redis. Returns the number of sessions moved, not
+     * counting the kit's test sessions.
      */
     private int moveSavedSessions(MoveOrder order) throws IOException {
         List<MovingSession> saved = new ArrayList<>();
@@ -216,6 +215,7 @@ final class MoveReceiver {
         try {
             saveWhileOrdered(saved, order);
         } catch (IOException | RuntimeException failure) {
+            // The kit will roll back to a JVM that loads all sessions from disk, so undo the partial move.
             Tasks.attempt("delete the copies in Redis", this::deleteCopies);
             throw failure;
         }
