@@ -23,7 +23,8 @@ class Command:
     #   order, such as --serial, are refused.
     # - "all": all hosts, in any order.
     # - "any": any selection of hosts.
-    # - "retired": hosts that were removed from their inventory. Their only setting is app_name.
+    # - "retired": a host that was removed from the inventory. The user names the host on the
+    #   command line, in place of an inventory file.
     hosts: Literal["in step", "all", "any", "retired"] = "in step"
     # The revision (a release plus its settings) that the command starts on the app servers:
     # - "new": app_jar with the current settings.

@@ -64,9 +64,8 @@ def lb_files(
     own = render_own_site(settings, peers, nginx, site)
     texts = [
         upstream,
-        # This None stands for `announced_file`, a temporary copy of the next upstream file. The
-        # copy should exist only during a deploy. If an interrupted deploy leaves the copy behind,
-        # the next deploy deletes it and reloads nginx.
+        # Delete `announced_file`, which an interrupted deploy may have left behind. A deploy uses
+        # that temporary file to publish the new upstream configuration before nginx reloads.
         None,
         render_site(settings, peers, nginx, site),
         *pages,

@@ -48,9 +48,9 @@ IF_IN_USE = {
     "sub_filter_types": "text/html",
     "userid": "off",
 }
-# nginx accepts these directives only before the first `map`. The kit's upstream file contains maps,
-# and nginx reads it before nginx_site. So the kit moves these directives from the installed copy of
-# nginx_site to the top of the upstream file.
+# nginx rejects these directives once it has read a `map` block. The kit's upstream file has `map`
+# blocks and is read before the operator's file. So if the operator's file has these directives, the
+# kit moves them to the top of the upstream file.
 BEFORE_ALL_MAPS = ("map_hash_bucket_size", "map_hash_max_size")
 
 

@@ -98,14 +98,13 @@ def missing_include_patterns(settings: LbSettings, facts: LbFacts) -> list[str]:
     }
     if not settings.nginx_site:
         del needed[paths.own_site_link]
-    # If nginx already includes all of `app_files`, return no patterns. The shared files
-    # session-cluster-*.conf alone don't justify a change to nginx.conf. They only add support for
-    # long host names, and default servers for unknown host names.
     unread = [
         path
         for path in needed
         if path not in facts.nginx_files and not any(matches(each, path) for each in patterns)
     ]
+    # Change nginx.conf only if nginx would otherwise miss one of `app_files`. The files
+    # session-cluster-*.conf are optional. They only add default servers and allow long host names.
     return [needed[path] for path in unread] if set(unread) & set(app_files) else []
 
 
@@ -130,14 +129,13 @@ def _edits(
     edits: list[Edit] = []
     if is_adopted and path not in removed_files(settings, facts):
         # Delete the app's server blocks from the file, and keep the blocks of other sites.
-        #
-        # `known` and `blocks` list the same server blocks in the same order, but were parsed
-        # separately. Only the entries of `known` can be compared with the other sites' blocks
-        # (`others`). Only the entries of `blocks` have the right offsets for editing `text`, which
-        # was decoded as Latin-1. So the two lists are paired by position.
         known = [each for each in http_block(_files(facts)).named("server") if each.file == path]
         others, blocks = staying_servers(settings, facts), servers_in(text)
+        # The file has been parsed twice: as part of the whole configuration (`known`), and from
+        # `text` (`blocks`). Directives are compared by identity, and `others` comes from the first
+        # parse. So pair each block with its counterpart in `known` to look it up in `others`.
         staying = [block for block, same in zip(blocks, known, strict=False) if same in others]
+        # Edit `blocks`, because the offsets in `known` may not fit the Latin-1 `text`.
         edits += (replacing(each) for each in blocks if each not in staying)
         edits += explicit_default_edits(staying, _files(facts))
     if path == LbPaths.nginx_conf and (patterns := missing_include_patterns(settings, facts)):

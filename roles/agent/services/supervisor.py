@@ -23,13 +23,12 @@ LOOK_SECONDS = 1
 
 
 class SupervisorSettings(NamedTuple):
-    """The supervisor's settings. `session_seconds` is the session timeout.
+    """The settings of the supervisor service."""
 
-    `follower_unit_file` is the path of a systemd unit file that contains Redis's port. The
-    supervisor needs this file if the app uses Sentinel.
-    """
-
+    # The app's session timeout.
     session_seconds: int
+    # The path of a systemd unit file that contains Redis's port. With Sentinel, the supervisor
+    # reads the port from this file to find the app's connections to Redis.
     follower_unit_file: str
     restart_hung_jvm: bool
 
@@ -62,17 +61,19 @@ def _watch_connections(machine: Machine, connections: RedisConnections) -> None:
 
 
 def supervise_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> bool:
-    """Do any pending work on both slots; return whether the slots must be checked again."""
+    """Do any pending work on both slots; return whether the slots must be checked again.
+
+    `has_work` is the result of the previous call, or True after this service has started. A deploy
+    restarts this service to announce new work, such as a slot to drain.
+    """
     files, must_recheck = supervisor.machine.files, False
-    # Return early if there is nothing to do. The only new work to check for is a suspended slot (a
-    # slot that a deploy has stopped for a restart). For any other new work, the deploy restarts
-    # this service, which resets `has_work` to True.
+    # The file `suspended` exists while a deploy restarts a slot. Check such a slot even if
+    # `has_work` is False, because the deploy could die and leave the slot stopped.
     if not has_work and not any(files.exists(f"{layout.slots}/{name}/suspended") for name in SLOTS):
         return False
-    # If a deploy has died, kill its candidates (new JVMs that haven't passed their health checks).
-    # Do so in both slots before the second loop rolls back either slot. A rollback blocks for as
-    # long as a JVM needs to start. During that time, the load balancers would send requests to the
-    # candidate in the other slot.
+    # A deploy that dies can leave a candidate in each slot. A candidate is a new JVM that hasn't
+    # passed its health checks. Kill both candidates before the next loop begins a rollback.
+    # Otherwise the second candidate would serve visitors during the first slot's slow rollback.
     for slot in read_slots(files, layout):
         supervisor.end_bad_candidate(slot)
     for name in SLOTS:

@@ -105,9 +105,9 @@ class Conditions:
 
     def _by_context(self, context: str) -> Applies:
         if not context or not self._contexts:
-            # An element normally applies if it has no context, or if the app configures no
-            # contexts. However, a context with @, such as @test, must be activated explicitly. The
-            # app's code might do that, so return PERHAPS for a context with @.
+            # No context filter is in effect, so the element applies. The exception is a context
+            # with @: an element with "@test" applies only if the context "test" is active. The kit
+            # can't tell whether the app's Java code activates that context.
             return Applies.PERHAPS if "@" in context else Applies.YES
         if re.search(r"[^\w\s.,@!()-]", context):
             return Applies.PERHAPS

@@ -1,14 +1,11 @@
 # shellcheck shell=sh
-# Gives this load balancer the next routes (the rules that map session cookies to JVMs) before any load balancer reloads
-# nginx. Another load balancer may reload first, and send visitors to a new JVM. If these visitors then reach this host,
-# nginx needs the next routes to find their sessions.
+# Lets this load balancer route sessions to a new JVM before nginx has reloaded. The script prevents this failure:
+# 1. Another load balancer reloads first, and sends a visitor to the new JVM, which creates a session.
+# 2. The visitor's next request reaches this load balancer.
+# 3. nginx doesn't know the new JVM yet, and sends the request to a JVM that lacks the session.
 #
-# The script stores a copy of the next upstream file, whose content is in the variable `upstream`. It also creates a
-# marker file, which tells nginx that the loaded routes are outdated (see parts/routings.sh). nginx then queries the
-# hold service (the kit's helper process next to nginx) for each session that it can't route. That service looks up the
-# JVM in the copy. The balancing of new visitors doesn't change.
-#
-# If `upstream` is empty, the script removes the copy and the marker file instead.
+# The variable `upstream` has the content of the new upstream file, which maps session cookies to JVMs. An empty value
+# undoes the script's changes.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/routings.sh
@@ -18,6 +15,8 @@ loaded=$(routing_id "$upstream_file")
 [ -n "$loaded" ] || exit 0
 if [ -n "$upstream" ]; then
     place "$announced_file" 0644 "$upstream"
+    # Mark nginx's loaded routes as outdated. For each session that nginx can't route, nginx then queries the hold
+    # service (the kit's helper process on this host). That service looks up the JVM in the file written above.
     replace_routing "$loaded" "$(routing_id "$announced_file")"
 else
     rm -f "$outdated_routings/$loaded" "$announced_file"

@@ -63,10 +63,9 @@ def announced_app_warnings(run: Run) -> list[str]:
         raise RefusedError("\n".join(bypasses))
     runs_clustered = any(facts.profile.in_redis for facts in all_facts)
     forced = forced_redis_sessions(artifact, settings)
-    # Refuse a swap from `clustered` (sessions in Redis) to `sticky` (sessions in memory) if the
-    # app's code would keep the sessions in Redis. `forced` has a message for each annotation with
-    # that effect, such as @EnableRedisHttpSession. A site that is already `sticky` gets only a
-    # warning, because the site may always have run with the annotation.
+    # An annotation such as @EnableRedisHttpSession keeps the sessions in Redis, whatever the
+    # settings say. So refuse a swap from Redis to in-memory sessions. If no server runs `clustered`
+    # (the session profile for Redis), the annotation only causes a warning below.
     if forced and runs_clustered:
         raise RefusedError("\n".join(forced))
     is_changing = any(map(run.needs_update, run.cluster.app))

@@ -58,10 +58,8 @@ class Rehearsal:
             Counter(responses[copy].symptom for copy in worse),
             count_classes(self.pages.run, [copy.control for copy in worse], classes),
             untested=len(copies) - tested,
-            # `versions` pairs each incompatible class with its serialVersionUID in the sessions.
-            # The kit will advise the user to declare these UIDs in the new release. Omit a UID if
-            # the running release rejects it too, because sessions with that UID are already
-            # unreadable.
+            # These are the serialVersionUIDs that the kit advises the user to declare in the new
+            # release. Omit the UIDs of sessions that even the running release can't read.
             stored_versions=[each for each in versions if each not in self._unreadable_versions],
         )
 

@@ -1,11 +1,11 @@
 # shellcheck shell=sh disable=SC2154
-# Functions that report and remove the TLS configuration of a host's Redis. The report includes the TLS port, the
-# certificate chain, and whether the app needs only TLS or also plain connections.
+# Functions that report and remove the TLS configuration of a host's Redis.
 
 print_redis_tls() {
     [ -e "$redis_tls" ] || return 0
     # shellcheck disable=SC2086
     sum=$(cat $redis_tls_files 2>/dev/null | sha256sum)
+    # The file in apps/ names the protocols that the app needs: "tls", or "both" for TLS and plain TCP.
     echo "redis_tls ${sum%% *} $(cat "$redis_tls/apps/$app_name" 2>/dev/null)"
     # The last entry of redis_tls_files is the renewal timer. It exists only if the host creates its own certificate.
     [ ! -e "${redis_tls_files##* }" ] || echo "redis_tls_renews yes"

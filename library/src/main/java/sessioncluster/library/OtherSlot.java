@@ -135,9 +135,8 @@ final class OtherSlot {
     /**
      * Sends a control request to the other slot, and returns the reply.
      *
-     * <p>The request is sent from a loopback address, so that the kit doesn't count it as visitors' traffic. The kit
-     * doesn't stop a draining slot while visitors use that slot. Even an expired session cookie causes a control
-     * request (see `findSession`). If control requests counted, expired cookies could keep the other slot running.
+     * <p>The source address is loopback, because the kit treats connections from any other address as visitors'
+     * traffic. If the other slot is draining, such traffic can keep the kit from stopping that slot.
      *
      * <p>This method uses a plain Socket, because the JDK's HTTP clients can't choose the source address.
      */

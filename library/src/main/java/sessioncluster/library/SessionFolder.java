@@ -60,10 +60,7 @@ final class SessionFolder {
         return message.replaceAll("/[\\w-]{40,}", "/...");
     }
 
-    /**
-     * Returns whether the folder exists. As long as it does, a missing session file means that the session has ended.
-     * The clean-up after a handover deletes session files too, but only after the folder has been renamed.
-     */
+    /** Returns whether the folder exists. The folder disappears when the handover ends (see `retire`). */
     boolean exists() {
         return Files.isDirectory(folder);
     }
