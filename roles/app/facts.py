@@ -52,10 +52,12 @@ class SlotFacts:
     revision: str = text("")
     release: str = text("")
     profile: Profile = fact(_profile)
+    # The slot's ID, such as 3fa85f6457. The JVM appends it to the IDs of new in-memory sessions, so
+    # that nginx can route their requests to this slot.
     id: str = text("")
-    # Identifies the earlier JVMs whose sessions this slot has taken over, so that nginx can route
-    # those sessions to this slot. The value is a comma-separated list of slot IDs (see `id`), each
-    # shortened to its first six characters.
+    # A comma-separated list of families. A family is the first six characters of a slot ID.
+    # For example, this slot takes over the sessions of the slot 9b1c2d0e4f. Their IDs still end
+    # with 9b1c2d0e4f. Listing the family 9b1c2d makes nginx route those sessions to this slot.
     families: str = text("")
     # This slot's share of the sessions that move from Redis into memory. For example, "0123" means
     # the sessions whose IDs start with 0, 1, 2 or 3.
@@ -114,8 +116,9 @@ class SlotFacts:
     is_shared: bool = flag()
     # The number of sessions that this slot failed to move to the new JVM at the end of a handover.
     staying: int = number(0)
-    # The number of sessions that can't move even later. The value equals `staying` if a JVM has
-    # reported an obstacle, and is 0 if the sessions were merely busy with requests.
+    # How many of the `staying` sessions would be lost if this slot stopped. The value is 0 if they
+    # are only waiting for open requests to finish. It equals `staying` if either JVM has reported
+    # another cause (see `reason_to_stay`).
     unmovable: int = number(0)
     # How many sessions were lost when the supervisor service restarted or stopped the slot: a
     # number or "unknown". The value is cleared when the next revision passes its health checks.
@@ -223,9 +226,8 @@ class AppFacts(SystemFacts):
     exposed: bool = flag()
     port: int | None = number()
     running_user: str = text("")
-    # The path of a file that the JVM has open, usually a log. A second JVM would write to the same
-    # file. Open files in /var/lib/APP count too, if the app runs under the account that the kit
-    # created.
+    # The path of one log or data file that the JVM has open, or "". A second JVM would write to the
+    # same file, so a deploy then avoids running both slots side by side.
     log_file: str = text("")
     # The path of any one file in /var/lib/APP that is not a log. Such a file shows that the app
     # stores data on disk, which two JVMs running side by side would share.
@@ -252,9 +254,12 @@ class AppFacts(SystemFacts):
 
     @property
     def unwatched_since(self) -> int:
-        """The Unix time at which an unfinished deploy replaced this server's revision, or 0.
+        """The Unix time at which an unfinished deploy updated this server, or 0.
 
-        That deploy may not have completed the watch (the monitoring of errors after the cutover).
+        A deploy monitors the new revision for errors, which is called the watch. If the deploy is
+        interrupted, this value tells the next deploy to repeat the watch.
+
+        The value is 0 if there is no previous revision, or if that revision was rolled back.
         """
         return self.moved_at if self.previous and self.previous not in self.rolled_back else 0
 

@@ -43,10 +43,10 @@ def try_sample(machine: Machine, giver: HostSlot) -> str:
         machine, giver, move_order.give(machine, "try", giver, receiver)
     )
     if earlier:
-        # An earlier move from Redis into memory is unfinished, so some sessions are still in Redis.
-        # An instruction file told `giver` to forward the requests for those sessions to the other
-        # JVM. The call of `give` above has overwritten that file. `pause` tells `giver` to keep
-        # forwarding, without moving any sessions.
+        # The kit controls the JVMs through a file that holds one instruction at a time. The "try"
+        # instruction has just overwritten the instruction of an earlier, unfinished move.
+        # That move still needs the old JVM to forward some requests to the other slot's JVM.
+        # `pause` writes the instruction "keep forwarding, but move no sessions".
         move_order.pause(machine.files, giver)
     return tried.reason
 

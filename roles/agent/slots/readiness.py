@@ -42,9 +42,10 @@ def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) 
     if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
         return answer
     is_rejected = answer.is_from_app and answer.status != 200
-    # If the app has Actuator, fall back only if the request reached Actuator and was rejected. An
-    # Actuator at an unexpected URL must fail the check. nginx blocks only the expected URL, so that
-    # Actuator could be exposed to visitors.
+    # If the app has Actuator, the fallback has two conditions:
+    # 1. The app rejected the request, for example with 401.
+    # 2. Actuator really is at the requested URL. nginx hides only that location from visitors.
+    #    An Actuator at another location could be public, and must therefore fail the check.
     if app.actuator and not (is_rejected and url.endswith(app.actuator + READINESS_ENDPOINT)):
         return answer
     return READY if app.is_ready else NOT_READY

@@ -64,10 +64,10 @@ disable_old_site() {
     done <"$work/rewritten_lines"
 }
 
-# Fails if any file of the old site is still enabled. Called only if no adoption is recorded on the host.
-#
-# If a deploy stalls for too long during an adoption, the host cancels the adoption and restores the old site. The
-# deploy may resume afterwards. Without this check, the deploy would then enable the new site next to the old site.
+# Fails if any nginx file of the old site is enabled. This check guards against the following sequence:
+# 1. A deploy begins an adoption, and then stalls.
+# 2. After a timeout, the host cancels the adoption and restores the old site.
+# 3. The deploy resumes, and would enable the new site next to the old site.
 refuse_next_to_old_site() {
     in_use=$(while read -r path _; do grep -LF "$rewritten_mark" "$path" || true; done <"$work/rewritten_lines")
     for path in $removed_files $in_use; do

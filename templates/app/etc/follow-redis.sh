@@ -27,9 +27,10 @@ pause=0.25
 # The following durations are in microseconds.
 # - check_interval: the time between two evaluations of the Sentinels' responses.
 # - max_silence: a Sentinel counts as down if it hasn't responded for this long.
-# - grace_period: how long a connection to a wrong host may stay open. Closing a connection by force makes a request
-#   fail. In a planned failover, the delay lets hand-over.sh on the Redis host disconnect the app cleanly first. The
-#   delay also protects the connections of an app that has found the new primary before this script has.
+# - grace_period: the delay between finding a connection to close and closing it. A forced close makes a request fail,
+#   and the delay avoids that in two cases:
+#   1. In a planned failover, the former primary disconnects the app cleanly in the meantime (hand-over.sh).
+#   2. The app has found the new primary before this script has, so the connection turns out to be correct.
 check_interval=500000 max_silence=1000000 grace_period=1000000
 # - alert_period: for this long after the primary or the set of responding Sentinels has changed, every evaluation
 #   searches for connections to close. The app may reconnect to a wrong Redis until all Sentinels know the new primary.

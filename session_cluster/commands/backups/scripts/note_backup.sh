@@ -9,8 +9,9 @@ printf '%s\n' "$error" | place_input "$state/backup-error" 0644
 {
     echo "backup_time $(now)"
     echo "backup_untested $untested"
-    # Append the new name to the list of backups. The kit deletes an old backup only if the backup is still listed. The
-    # list therefore keeps 1000 earlier names, which is the maximum of the setting keep_backups.
+    # Append the new name to the list of this site's backups. The cleanup of old backups deletes only listed files,
+    # because other sites may use the same backup folder. Each name must therefore remain listed until its file is
+    # deleted. 1000 earlier names are enough, because the setting keep_backups is at most 1000.
     grep -s '^backup ' "$state/backups" | tail -n 1000
     echo "backup $name"
 } | place_input "$state/backups" 0644
