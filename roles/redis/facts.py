@@ -40,21 +40,21 @@ class FoundRedis:
 
 @dataclass(frozen=True)
 class FoundRedisTls:
-    """The current TLS configuration of a Redis host.
+    """The current TLS configuration of a Redis host."""
 
-    `files` is one checksum over the TLS settings and the certificate renewal files. `renews` is
-    true if the host issues and renews Redis's certificate. `chain` is Redis's certificate, followed
-    by the CA certificate.
-
-    `protocols` records which connections Redis must accept from this app: "tls", "" for plain TCP,
-    or "both" while the app servers switch protocol. Any other value means that a change was
-    interrupted.
-    """
-
+    # A combined checksum of Redis's TLS configuration file, the certificate renewal script, and
+    # that script's systemd service and timer.
     files: str
+    # The connections that Redis must accept from this app:
+    # - "tls": TLS connections.
+    # - "" (empty): plain TCP connections.
+    # - "both": both kinds, while the app servers switch to or from TLS.
+    # Any other value means that a change of the TLS configuration was interrupted.
     protocols: str
+    # Whether the host itself issues and renews Redis's certificate.
     renews: bool
     port: int | None
+    # Redis's certificate, followed by the CA certificate.
     chain: bytes
 
 

@@ -20,9 +20,9 @@ def candidates(facts: SystemFacts) -> list[str]:
             each.network.version != (ssh.network.version if ssh else 4),
             not each.network.ip.is_private,
             each != ssh,
-            # Finally, prefer an interface that the SSH connection doesn't use. SSH is assumed to
-            # use the public interface. At hosting providers, a private address on that interface
-            # often reaches only the provider's gateway, not the other hosts.
+            # Among the remaining addresses, rank those on the public interface last. At hosting
+            # providers, a private address on that interface often reaches only the provider's
+            # gateway. The interface of the SSH connection is assumed to be the public one.
             ssh is not None and each.interface == ssh.interface,
         )
 

@@ -85,9 +85,11 @@ class AdoptingRunner(Runner):
 
     def routing(self, step: Step) -> Routing:
         old = self.old_site
-        # With `drains`, the rollout waits for open requests to finish after reloading nginx. These
-        # requests could fail if the old app were stopped too soon. There is no wait if any old app
-        # must stop before its replacement starts (`old.stopping`).
+        # After reloading nginx, wait for open requests to finish (`drains`), so that stopping the
+        # old app doesn't abort them.
+        #
+        # Skip the wait if an old app must stop before its replacement starts (`old.stopping`).
+        # nginx delays new requests during that restart, and waiting would prolong the delay.
         routing = replace(super().routing(step), drains=not old.stopping)
         if all(each.member in old.stopping for each in old.apps):
             return routing

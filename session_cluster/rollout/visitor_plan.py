@@ -176,7 +176,11 @@ def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
 
 
 def _may_fail_to_load(site: Site, plan: Plan) -> list[Slot]:
-    """Return the slots that must restart with a release that may fail to load their sessions."""
+    """Return the slots (JVM instances) whose in-memory sessions could be lost in a restart.
+
+    A JVM saves its sessions to disk at shutdown, and loads them at startup. If the release or the
+    settings change in between, the app may fail to deserialize the sessions.
+    """
     with_fallback = {server.name for server in site.servers if server.drawback}
     starts = (step for step in plan.steps if step.action == "start" and not step.is_optional)
     swapping = keys_of(slot for slot in plan.slots("start") if slot.takes_saved)

@@ -31,9 +31,9 @@ ask() { # ask [COMMAND]: sends COMMAND, or else standard input, to the local Red
         kill -9 "$(cat "{{ redis_pid_file }}")"
 }
 
-# Skip SLAVEOF if the former primary has a full disk (MISCONF). A replica with a full disk requests a full resync every
-# second, which would delay the resyncs of the other replicas. Sentinel demotes the former primary ten seconds later,
-# after those resyncs.
+# Skip SLAVEOF if this Redis has a full disk (MISCONF). As a replica, it would fail to store the new primary's snapshot,
+# and request another every second. These requests would delay the healthy replicas, which must also sync with the new
+# primary. Leaving the demotion to Sentinel gives the healthy replicas ten seconds to sync first.
 case $(ask ping) in
 *MISCONF*) follow= ;;
 *) follow="SLAVEOF $6 $7" ;;

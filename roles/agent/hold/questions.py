@@ -6,9 +6,10 @@ waits until the server responds, with the address in the header X-Backend.
 The query is GET /ID, where ID identifies the visitor's backend. If nginx could not connect to that
 backend, the query is GET /ID/failed.
 
-After a reload, an old nginx worker may choose the wrong ID, because its configuration is outdated.
-Old workers therefore add the visitor's cookies to the query, so that the backend can be looked up
-again. Other queries contain no data from the visitor's request.
+After a reload, nginx's old workers still map cookies to backends with the old configuration. They
+may therefore send the wrong ID. The kit creates a marker file that makes these workers send the
+visitor's cookies too. choosing.py then finds the right backend from the cookies. Other queries
+contain no data from the visitor's request.
 """
 
 import os

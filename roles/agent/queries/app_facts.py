@@ -115,10 +115,12 @@ def _running(
 ) -> Facts:
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
-    # A deploy compares the fact `fingerprint`, a checksum, to decide whether to restart the JVM.
-    # The checksum normally covers the whole systemd unit. A unit with ExecReload comes from a
-    # previous kit version (state format 2), and would never match. To avoid a needless restart, use
-    # only that unit's ExecStart line. The deploy accepts this form of the checksum too.
+    # The fact `fingerprint` is a checksum of the slot's release, settings and systemd unit. A
+    # deploy replaces the JVM if the files to deploy have a different checksum.
+    #
+    # Upgrading the kit should not cause such a restart. But a previous kit version (state format 2)
+    # wrote a different unit, recognisable by its ExecReload line. For that unit, both this query
+    # and the deploy hash only the ExecStart line.
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)
@@ -209,8 +211,8 @@ def _settings(environment: str) -> Facts:
 def _revision_facts(files: Files, layout: Layout) -> Facts:
     yield "healthy", files.line(f"{layout.healthy}/fingerprint")
     yield "revision", healthy_revision(files, layout)
-    # The file `previous` names the previous revision. Kit version 0.1.0 created a folder at that
-    # path instead, in which case the fact is omitted.
+    # This path is normally a file that holds the previous revision's name. In kit version 0.1.0,
+    # the path was a folder. If the host still has that folder, report no previous revision.
     previous = f"{layout.state}/previous"
     yield "previous", None if files.names(previous) else files.line(previous)
     if moved := files.status(f"{layout.state}/moved"):

@@ -20,9 +20,9 @@ from session_cluster.shared.visits.walk import CSRF_FIELD
 SECONDS = 10
 # How often to try sending an order. A restart or reload may just have closed the idle connection.
 ATTEMPTS = 3
-# The response to the "end" order from a JVM whose SessionRegistry (Spring Security's in-memory list
-# of logins) lacks the session. The JVM appends its ID to this text. The session is now deleted from
-# Redis, but the order must be repeated until it reaches the JVM that lists the login.
+# Spring Security lists a login in the in-memory SessionRegistry of the JVM that handled the login.
+# The "end" order must reach that JVM, or the entry still counts towards the user's session limit.
+# Any other JVM only deletes the session from Redis, and responds with this text plus the JVM's ID.
 NOT_LISTED = "end unlisted "
 # The retry limit for the "end" order: `log_out` gives up after this many NOT_LISTED responses from
 # the same JVM. The retries rely on nginx's round robin to reach the JVM with the registry entry.

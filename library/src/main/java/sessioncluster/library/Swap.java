@@ -134,9 +134,9 @@ final class Swap {
     }
 
     /**
-     * Returns whether the request has a cookie whose session may be in Redis. Such a request is refused while Redis is
-     * down. Session IDs that this slot has issued don't count. A visitor whose in-memory session has expired can
-     * therefore log in again, even while Redis is down.
+     * Returns whether the request has a session ID that this slot didn't issue. Such a session may be in Redis. IDs
+     * issued by this slot are ignored, so that visitors with an expired in-memory session can log in during a Redis
+     * outage.
      */
     private boolean mayHaveSessionInRedis(Request request, MoveOrder current) {
         String ownSuffix = "." + slot.ownId();
