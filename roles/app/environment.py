@@ -116,6 +116,8 @@ def app_environment(
         "SPRING_CONFIG_ADDITIONALLOCATION": "file:" + settings.paths.properties_file,
         "SERVER_ADDRESS": member.address,
         "SERVER_PORT": str(settings.app_port),
+        # Don't move FORWARDING to `defaults`. That would reorder the lines of the environment file,
+        # and the next deploy would restart the app of every existing site.
         FORWARDING: "native",
         "SERVER_SHUTDOWN": "graceful",
         "SERVER_SSL_ENABLED": "false",
@@ -131,9 +133,7 @@ def app_environment(
     ):
         defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = settings.session_timeout
     names = configured_names(settings.given_properties)
-    # The kit's value for FORWARDING is only a default, so drop it if the operator sets a value.
-    # FORWARDING is kept out of `defaults` to preserve the line order of the environment file. A new
-    # order would restart the app of every existing site at the next deploy.
+    # Let the operator override server.forward-headers-strategy.
     if canonical(FORWARDING) in names:
         del environment[FORWARDING]
     if artifact and boot_is_before(artifact, 3):

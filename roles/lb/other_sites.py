@@ -61,9 +61,9 @@ def other_sites(
         names = host_names([server])
         if any(server.below(*CONTENT)) and not names & host_names(of_app):
             return not (names & app_names and _redirect_targets(server))
-        # Several sites may share one block, such as a redirect to HTTPS that lists all their names.
-        # Assume that another site needs the block if the block lists that site's name. However, if
-        # the block redirects to one of the app's names, the block belongs to the app.
+        # Sites may share a block, such as an HTTPS redirect with `server_name app.com blog.com`.
+        # The blog needs that block too. However, a block that redirects blog.com to app.com
+        # belongs to the app alone.
         return bool(names & other_names) and not _redirect_targets(server) & app_names
 
     rest = [each for each in servers if each not in of_app]

@@ -47,9 +47,9 @@ def redis_variables(
 ) -> dict[str, str]:
     """Return the variables of redis.sh, without the secrets that several hosts share.
 
-    `is_last` is true once all app servers have been updated. Until then, the app's Redis user is
-    allowed to run CONFIG GET if either the old or the new JVMs need that command. Afterwards, the
-    permission is kept only if the new JVMs need it.
+    Some releases of the app need permission for CONFIG GET, to check Redis's keyspace notifications
+    at startup. Pass `is_last=True` once all app servers have been updated. redis.sh then revokes
+    that permission if only the old release needed it.
     """
     group, primary = redis.group, redis.primary().address
     return {

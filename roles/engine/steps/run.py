@@ -22,9 +22,11 @@ from roles.engine.steps.lock import FoundLock, Lease, Lock
 # Names of log record attributes, which are set with `extra=`. `PLAN` marks a line of the plan (the
 # list of intended changes). `MEASURED` marks the summary of measurements at the end of a run.
 PLAN, MEASURED = "plan", "measured"
-# `PHASE` is the log record attribute that marks a progress line. The output divides a long step
-# into titled phases. The attribute's value is a title if a new phase begins, "" if the current
-# phase continues, or `FAILED` if the current phase has failed.
+# The terminal output divides a long step into phases, and prints a line for each finished phase.
+# A step reports its progress by logging a message with one of these arguments:
+#   extra={PHASE: "Some title"}   begins a phase with that title
+#   extra={PHASE: ""}             continues the current phase
+#   extra={PHASE: FAILED}         ends the current phase as failed
 PHASE, FAILED = "phase", "failed"
 
 

@@ -16,8 +16,8 @@ LOCAL_CACHE = re.compile(r"ConcurrentMap|SimpleCacheManager|caffeine|ehcache|cac
 IGNORED_FILES = re.compile(
     r"(^|/)logs?/|\.(log|jfr|class|java|so|mv\.db|trace\.db)$|/upload_\w+\.tmp$"
 )
-# The app under test gets its writable folders inside `LocalApp.disk`. This table maps each such
-# folder to its name in the report. "state" is the app's working directory.
+# During the check, the app's working directory, /tmp, cache and home are redirected to subfolders
+# of `LocalApp.disk`. This table maps each subfolder's name to the path shown in the report.
 FOLDERS = {"state": ".", "tmp": "/tmp", "cache": "$CACHE_DIRECTORY", "home": "~"}
 
 

@@ -193,15 +193,13 @@ class StartPages:
 
         The result is normally the recorded status. Even a recorded 500 counts as normal, because
         many apps always respond to / with a server error.
-
-        With a static front end, however, a 500 from / must always be reported. When that page
-        responds with 500, this method returns a status that ranks no lower than 404. The 500 is
-        then worse than expected, even if a 500 was recorded.
         """
         recorded = self._recorded[page.name].status if page.name in self._recorded else 0
         response = self._now.get(page.name)
         is_front_end = bool(self.settings.static_folder) and page.request.path == "/"
         if is_front_end and response and response.status == 500:
+            # A 500 is never normal for static files. If the record is missing or is a 5xx too,
+            # expect 404 instead. The 500 is then worse than expected, and gets reported.
             return max(recorded, NOT_FOUND, key=condition_of)
         return recorded
 

@@ -53,9 +53,9 @@ final class MovingSession {
         Snapshot snapshot = Snapshot.read(data);
         Map<String, Object> attributes = new TreeMap<>();
         for (Part part : snapshot.parts) {
-            // Deserialize this part of the session into `attributes`. Fail if a field, such as a transient field, has
-            // lost its value. The app can't restore the value later in an HttpSessionActivationListener, because Spring
-            // Session never calls these listeners.
+            // `unpack` fills `attributes`, and returns the Java fields that serialization has skipped, such as
+            // transient fields. Refuse the session if such a field had a value before and is now unset. An
+            // HttpSessionActivationListener can't refill the field, because Spring Session never calls these listeners.
             SessionInput.requireRestored(part.unpack(slot, classes, attributes));
         }
         return new MovingSession(id, snapshot.created, lastUsed, snapshot.timeout, attributes);

@@ -34,11 +34,12 @@ final class RedisFit {
     }
 
     /**
-     * Returns one or two lines for Inspection's report. The line "kilobytes N" estimates the total size of `all`
-     * sessions from the sample. The line "unfit REASON" is added if a session can't move into Redis.
+     * Returns one or two lines for Inspection's report. The line "kilobytes N" estimates the total size of the
+     * sessions. The line "unfit REASON" is added if a session can't move into Redis.
      *
-     * <p>`ofAnyMove` is a problem, found by the caller, that prevents a session from leaving this JVM at all. If
-     * present, that problem is reported instead of any problem specific to Redis.
+     * @param all the number of sessions in this JVM, including the sessions outside the sample
+     * @param ofAnyMove a problem that the caller has already found, such as an attribute that isn't serializable. If
+     *     present, this problem becomes the REASON.
      */
     String lines(int all, Optional<Obstacle> ofAnyMove) {
         return "kilobytes " + (sessions == 0 ? 0 : bytes * all / sessions / 1024) + "\n"

@@ -98,8 +98,8 @@ final class RedisImport {
     }
 
     /**
-     * Stops treating a session's key in Redis as a stale copy. Call this when an imported session has moved back into
-     * Redis.
+     * Removes an ID from the set of imported sessions. Call this when the session has moved back into Redis. Otherwise,
+     * this JVM would mistake the session in Redis for a stale copy left over from the import.
      */
     void forget(String id) {
         taken.remove(id);
