@@ -168,11 +168,7 @@ def is_tls_current(
     """Return whether a host's TLS configuration (`found`) needs no change.
 
     `protocols` are the desired protocols, and `files` is the desired checksum of the TLS files.
-    `supplied` is the operator's certificate, which the host must have.
-
-    If `supplied` is empty, the host generates a certificate, which a systemd timer normally renews.
-    If that certificate expires soon, the result is False, so that the deploy renews it even if the
-    timer has failed.
+    `supplied` is the operator's certificate, or empty if the host generates its own certificate.
     """
     certificate = found_redis_certificate(found)
     if found is None or certificate is None:
@@ -180,6 +176,8 @@ def is_tls_current(
     if supplied:
         is_certificate_current = leaf(found.chain) == leaf(supplied)
     else:
+        # A systemd timer on the host normally renews the generated certificate. In case the timer
+        # has failed, the deploy also renews a certificate that expires soon.
         is_certificate_current = certificate.ends - now >= SELF_SIGNED_RENEWAL_MARGIN
     return is_certificate_current and (found.protocols, found.files) == (protocols, files)
 

@@ -50,8 +50,8 @@ def next_holds(
     for each in backends:
         if each.held_by:
             found[each] = _for_run(each, holds.get(each), moment, start_seconds)
-        # Check the drain deadline even if `held_by` is set, because `held_by` may be stale. If a
-        # run dies, its ID remains in that field until the next run.
+        # This is not an `elif`, because both cases can apply to one backend. A run that dies leaves
+        # its ID in `held_by`, and the backend's drain time may end afterwards.
         if each.state == "draining" and 0 < each.until <= moment.now:
             plain = _without_held_by(each)
             found[plain] = _after_linger(each, holds.get(plain), moment, start_seconds)

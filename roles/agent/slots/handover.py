@@ -1,17 +1,21 @@
 """The handover: moves in-memory sessions between a server's two slots (its blue and green JVM).
 
-A deploy calls the following functions in sequence. It calls `withdraw` only to cancel a handover.
+The slot that hands its sessions over is the "giver", and the other slot is the "receiver". The kit
+controls both JVMs through the "order", a file that names the current phase of the handover
+(library/README.md). Each JVM responds in a file of its own.
 
-offer      the new JVM loads copies of the old JVM's sessions, as a test of the new release
-withdraw   cancels the offer, and the sessions remain in the old JVM
-share      both JVMs serve all sessions through a shared folder, so either may crash or stop
-let_go     the JVM that is about to stop gives up each session that the other JVM can take over
-leave      after that stop, assigns the stopped JVM's sessions to the remaining slot
-conclude   the remaining JVM loads the last changes, and the shared folder is deleted
+A deploy calls these functions in sequence:
 
-The kit controls both JVMs through the "order", a file that names the current phase of the handover
-(library/README.md). Each JVM responds in a file of its own. The slot that hands its sessions over
-is the "giver", and the other slot is the "receiver".
+1. `offer` runs the phases "copy" and "rehearse". As a test of the new release, the new JVM loads
+   copies of the old JVM's sessions. At this point, `withdraw` can still cancel the handover.
+2. `share` starts the phase "share". Both JVMs serve all sessions through a shared folder, so either
+   may crash or stop.
+3. `let_go` starts the phase "leave", which prepares one JVM to stop. That JVM gives up each session
+   that the other JVM can take over.
+4. `leave` ends the phase "leave" after the JVM has stopped. The function assigns the stopped JVM's
+   sessions to the remaining slot.
+5. `conclude` runs the phase "take". The remaining JVM loads the last changes, and the shared folder
+   is deleted.
 
 The order is the only record of the handover's progress. A reboot deletes the order, and the
 in-memory sessions are lost as in any reboot.

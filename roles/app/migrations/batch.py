@@ -26,11 +26,12 @@ class NewColumn:
     changed_by: int
     # Whether the column may have existed already, for example if it was added with IF NOT EXISTS.
     may_be_old: bool = False
-    # Whether existing rows may hold values other than the column's default, as after an UPDATE.
+    # Whether existing rows may hold values other than the column's default. If so, a new constraint
+    # on the column is risky. For example:
     #
-    # If so, a new constraint on the column is risky. The database validates only the existing rows,
-    # so the migration can succeed even though the default violates the constraint. The running
-    # release then inserts rows with the default value, and those INSERTs fail.
+    # 1. A migration adds the column `price` with DEFAULT 0, and updates all rows to real prices.
+    # 2. The migration adds CHECK (price > 0). All existing rows pass, so the migration succeeds.
+    # 3. The running release inserts a row without a price. The default 0 fails the check.
     is_filled: bool = False
 
     @property

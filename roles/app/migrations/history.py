@@ -58,8 +58,9 @@ def _with_schemas(migration: Migration) -> Iterator[tuple[str, str]]:
 class MigrationHistory:
     """The migrations that have already been applied, oldest first.
 
-    `repeated` lists the migrations that will run again because their SQL has changed. Their
-    previous SQL is unknown, so any object that the new SQL names may already exist.
+    `repeated` lists applied migrations that will run again, such as an edited R__views.sql in
+    Flyway. The kit has only the edited SQL, so it can't tell what the earlier version created. It
+    assumes that the earlier version may have created any object named in the edited SQL.
     """
 
     def __init__(self, migrations: Sequence[Migration], repeated: Sequence[Migration]) -> None:

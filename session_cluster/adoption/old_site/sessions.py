@@ -1,4 +1,7 @@
-"""Converts a hand-made app's profile, session and Redis properties to the kit's settings."""
+"""Converts the old app's profile, session and Redis properties to the kit's settings.
+
+The old app is a Spring Boot app that was deployed without the kit. The kit is taking it over.
+"""
 
 from collections.abc import Iterator
 from urllib.parse import unquote, urlsplit

@@ -40,9 +40,9 @@ REPLY_SECONDS = 60
 # JVM options that are omitted on this machine. They may refer to files that exist only on the
 # servers, or make both local instances listen on the same port.
 SERVER_ONLY_OPTIONS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
-# UNREACHABLE matches network exceptions, whose messages don't always name the address. If the log
-# also matches DRIVER_ERROR, `last_error` assumes that the database is unreachable, and adds the
-# database's address to the message.
+# An unreachable database leaves two traces in the app's log: a network exception (UNREACHABLE) and
+# a JDBC exception (DRIVER_ERROR). The network exception may only say "Connection refused", so
+# `last_error` adds the database's address.
 UNREACHABLE = re.compile(r"java\.net\.(Connect|NoRouteToHost|SocketTimeout|UnknownHost)Exception")
 DRIVER_ERROR = re.compile(r"SQL\w*Exception|SQLServerException|CommunicationsException")
 REJECTED_HISTORY = re.compile(r"FlywayValidateException|liquibase.*ValidationFailedException")

@@ -119,11 +119,13 @@ def _with_scratch(settings: Settings) -> tuple[Settings, set[str]]:
 def _with_referenced_variables(
     values: Mapping[str, str], configuration: Configuration, settings: Settings
 ) -> dict[str, str]:
-    """Extend the property overrides in `values` to the variables in the properties' old values.
+    """Return the property overrides in `values`, plus overrides for variables such as DB_URL.
 
-    For example, if the site's database URL contains ${DB_HOST}, DB_HOST is overridden too. But if
-    an unrelated property also uses DB_HOST, the variable keeps its value, so that the unrelated
-    property doesn't change.
+    App code could reach the site's database by reading such a variable directly. The variable's new
+    value depends on how the site's configuration uses the variable:
+
+    - With spring.datasource.url=${DB_URL}, DB_URL is set to the scratch URL.
+    - With spring.datasource.url=jdbc:mysql://${DB_HOST}/shop, DB_HOST is set to NOWHERE.
     """
     entries, found = configuration.entries, dict(values)
     parts = {name: _references(entry.text) for name, entry in entries.items()}
@@ -137,6 +139,8 @@ def _with_referenced_variables(
                 queue.append(part)
     overridden_names = set(map(canonical, queue))
     secrets = set(map(canonical, [*settings.app_secrets, *settings.env_file_variables]))
+    # Find the variables that other properties use too, as in spring.mail.host=${DB_HOST}. These
+    # variables keep their values, so that the other properties still work.
     shared = [canonical(part) for name in parts.keys() - overridden_names for part in parts[name]]
     for name in shared:
         if name not in map(canonical, values):

@@ -20,9 +20,9 @@ from session_cluster.shared.run.run import Run
 COPY_SECONDS = 180
 SCRIPT_SECONDS = 120
 MOST_BYTES = 256 * 2**20
-# The minimum TTL of a session to copy. Spring Session's indexed repository keeps an ended session
-# in Redis for five more minutes, so a session with a lower TTL may already have ended.
-# `make_copies` caps this minimum at half the session timeout.
+# Sessions with a TTL up to this value aren't copied, because they may already have ended. Spring
+# Session's indexed repository sets the TTL to the session timeout plus 300 s. During those last
+# 300 s, the session has expired but is still in Redis. The other 30 s are a margin.
 ENDED_SECONDS = 330
 
 
@@ -68,6 +68,7 @@ def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
         "test_session_ids": " ".join([own_session, *run.test_session_ids]),
         "most": str(settings.rehearsal_sessions),
         "most_bytes": str(MOST_BYTES),
+        # With a short session timeout, even live sessions may have a TTL below ENDED_SECONDS.
         "least_seconds": str(min(ENDED_SECONDS, settings.session_timeout_seconds // 2)),
         "copy_seconds": str(COPY_SECONDS),
         "new_ids": "\n".join(f"{uuid4()} {uuid4()}" for _ in range(settings.rehearsal_sessions)),

@@ -17,8 +17,9 @@ from session_cluster.shared.visits.visitor import Visitor
 class VisitsThroughNginx(Visits):
     """Simulates visitors who reach the app through the load balancer `lb`.
 
-    The visitors follow the journey (a scripted series of requests) that applies to `revision` (a
-    release plus its settings) on `server`.
+    Each visitor follows a journey, which is a scripted series of requests. Journeys can differ
+    between deploys, so each revision (a release plus its settings) has its own journeys. The
+    arguments `server` and `revision` select the journeys, but don't affect nginx's routing.
 
     All simulated visitors share an IP address, so ip_hash would send them all to the same server.
     To target one slot (a server's blue or green JVM), pass `slot_id`. New visitors then start with

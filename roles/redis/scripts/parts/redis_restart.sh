@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2046
 # Finds out if the new configuration needs a restart of Redis, and why.
 
-# The directives whose change requires a restart. Only `port` could also be changed at runtime. But the calling script,
-# redis.sh, would then send its remaining commands to the old port, and fail.
+# The kit restarts Redis to change any of these directives. CONFIG SET rejects all of them except `port`. Changing the
+# port at runtime would break the calling script, redis.sh, which would send its remaining commands to the old port.
 fixed="aclfile appenddirname appendfilename daemonize dir logfile pidfile port supervised"
 live_port=$port
 
@@ -69,9 +69,9 @@ write_append_only_file() {
     done
 }
 
-# Succeeds unless systemd is waiting to restart a crashed Redis. With several Redis hosts, systemd delays the restart so
-# that Sentinel has time to promote a replica. The caller must not start Redis during that delay. A crashed primary
-# would come back as the primary, and reject writes until its replicas had resynchronised.
+# Fails while systemd is waiting to restart a crashed Redis. With several Redis hosts, this delay gives Sentinel time to
+# promote a replica. If the deploy started a crashed primary during the delay, that Redis would still be the primary.
+# It would then reject writes until its replicas had resynchronised.
 has_no_restart_pending() { [ "$(systemctl show -p SubState --value "$redis_server")" != auto-restart ]; }
 
 # Sets `way` to the method that applies the new configuration: start, restart, or change (at runtime). Must be called

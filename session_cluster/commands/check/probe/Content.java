@@ -51,9 +51,10 @@ class Content {
     }
 
     /**
-     * Returns the name of the first field, in traversal order, whose checksum differs from its checksum in `before`.
-     * Returns "" if nothing has changed. Also returns "" if the root value itself has changed, such as a list that has
-     * gained an element.
+     * Returns the name of the first field, in traversal order, that has changed since `before`.
+     *
+     * <p>The result is "" if nothing has changed, or if the first change is outside any field. For example, the graph's
+     * root may be a list that has gained an element. No field holds that list, so there is no name to return.
      */
     String changedField(Content before) {
         return sums.keySet().stream()

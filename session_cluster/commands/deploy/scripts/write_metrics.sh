@@ -1,6 +1,8 @@
 # shellcheck shell=sh
 # Made by the deploy. Writes this host's Prometheus metrics to a file for node_exporter's textfile collector. A systemd
 # timer runs this script every minute. The metrics come from the same facts that `session-cluster status` collects.
+#
+# The deploy installs a copy of this script on the host. The words "Made by the deploy" mark that copy as a kit file.
 facts=$(mktemp)
 trap 'rm -f "$facts"' EXIT
 {
