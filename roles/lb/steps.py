@@ -235,9 +235,11 @@ def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
 def announce(run: LbRun, member: Member, routing: Routing | None) -> ScriptResult:
     """Store a copy of the next upstream file on a load balancer, before any nginx reloads.
 
-    Load balancers don't reload at the same moment. The first to reload sends visitors to a new JVM,
-    which creates sessions. A load balancer that has not reloaded yet needs the copy to route these
-    sessions to the new JVM.
+    Load balancers don't reload at the same moment, so this can happen:
+
+    1. Load balancer A reloads, and sends a visitor to a new JVM, which creates a session.
+    2. The visitor's next request reaches load balancer B, whose nginx doesn't know that JVM yet.
+    3. B's nginx queries the kit's helper service on the same host, which finds the JVM in the copy.
 
     If `routing` is None, the copy is deleted instead.
     """

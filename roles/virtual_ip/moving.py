@@ -14,9 +14,8 @@ from roles.engine.steps.changes import command, required
 from roles.virtual_ip.plan import has_virtual_ip
 from roles.virtual_ip.steps import VirtualIpRun
 
-# The new holder forwards packets for the setting drain_timeout plus this margin. The old holder
-# waits up to drain_timeout for its connections to close. The margin covers the steps before and
-# after that wait.
+# The old holder waits up to drain_timeout seconds for its connections to close. Packet forwarding
+# must also cover the steps before and after that wait, so it lasts this many seconds longer.
 SPARE_SECONDS = 60
 # The timeout for another load balancer to take the address. A keepalived that has only just started
 # needs a few seconds to do so.

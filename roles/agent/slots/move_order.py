@@ -85,12 +85,13 @@ def adjust_to_active(machine: Machine, active: HostSlot) -> None:
         return
     order = read(files, active.layout)
     is_importing = bool(order and order.phase == "take")
-    # The slot that uses Redis is now active. If a move out of Redis had already begun, tell the
-    # in-memory slot to stop fetching sessions, but to keep forwarding requests.
+    # The active slot uses Redis. The other slot may have begun or finished moving sessions from
+    # Redis into its memory. If so, tell the other slot to fetch no more sessions, but to forward
+    # requests ("follow").
     #
-    # nginx still routes a request to the in-memory slot if the session ID starts with a character
-    # in `prefixes`. New sessions in Redis get random IDs, so some of them match too. The in-memory
-    # slot doesn't have these sessions, and must forward their requests.
+    # Forwarding is needed because nginx routes the moved sessions by the first character of their
+    # ID. For example, a slot with the `prefixes` "01" gets the IDs that start with 0 or 1. The ID
+    # of a session in Redis can start with 0 or 1 too.
     if other.record.profile.saves_sessions and (other.record.prefixes or is_importing):
         give(machine, "follow", other, active)
 

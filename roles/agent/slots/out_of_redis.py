@@ -52,8 +52,7 @@ def assign(machine: Machine, slot: HostSlot, prefixes: str, families: str) -> st
 def move(machine: Machine, redis_slot: HostSlot, id_lines: str) -> Moved:
     """Move the listed sessions from Redis into the other slot, and wait for the result.
 
-    If some sessions haven't moved when the wait ends, the JVMs keep trying, even if the deploy
-    dies.
+    The wait can end before all sessions have moved. The JVMs then continue the move on their own.
     """
     files, importer = machine.files, read_other(machine.files, redis_slot)
     if not has_flag(files, importer, "imports"):
@@ -78,7 +77,12 @@ def export_failure(files: Files, slot: HostSlot) -> str:
 
 
 def reason_to_keep_release(files: Files, redis_slot: HostSlot) -> str:
-    """Return why the draining `redis_slot` can't restart with the other slot's release, or ""."""
+    """Return why `redis_slot` must keep its old release, or "" if the slot can be updated.
+
+    After a deploy, `redis_slot` may still be serving its existing sessions. The kit later restarts
+    the slot with the new release, so that old code doesn't run indefinitely. This requires a new
+    release that can read these sessions from Redis.
+    """
     if has_flag(files, read_other(files, redis_slot), "memoryonly"):
         return LACKS_SPRING_SESSION
     is_refused = files.exists(redis_slot.path(REFUSED))

@@ -95,7 +95,11 @@ class DesiredMigrations:
         return self.read(self.running)
 
     def unplanned(self, server: str) -> list[Migration]:
-        """Return the migrations that the plan missed, at the locations that `server` reported."""
+        """Return the migrations that are missing from the plan.
+
+        The plan covers only the old release's locations. The new release on `server` may have
+        reported additional locations.
+        """
         known = {each.file for each in self.planned()}
         found = self.read(self.reported.get(server, self.running))
         return [each for each in found if each.file not in known and not each.doubt]

@@ -69,9 +69,9 @@ class TrafficComparison:
 class Watch:
     """Monitors the slots in `new`. `previous` holds the slots that still run the previous release.
 
-    `cutover` is the Unix time at which the new release went live, or 0 if it has only just gone
-    live. Requests after that time are left out of the baseline. This matters when an interrupted
-    deploy is resumed, because the log already contains requests to the new release.
+    `cutover` is normally 0. When an interrupted deploy is resumed, `cutover` is the Unix time at
+    which the new release went live. The baseline then ends at that time, because later requests
+    went to the new release.
     """
 
     def __init__(
@@ -95,8 +95,11 @@ class Watch:
 
     def _read(self, back: int = 0, until: int = 0) -> list[RequestGroup]:
         def read(log: AccessLog) -> list[RequestGroup]:
-            # If `until` is 0, skip the requests from before the previous release went live. They
-            # may have gone to an older, faulty release, whose errors would distort the baseline.
+            # Normally, start at the time when the previous release went live. Errors from even
+            # older releases would distort the baseline.
+            #
+            # A resumed deploy passes its cutover time as `until`. In that case, start
+            # BASELINE_SECONDS before the cutover.
             since = until - BASELINE_SECONDS if until else self.before[log.lb].last_cutover
             return log.read(back, since, until) or []
 
@@ -202,9 +205,8 @@ class Watch:
 
         nginx logs a request only when it ends, so requests that still wait are not in the log.
         """
-        # Allow enough extra time for nginx's read timeout to expire twice. The first requests that
-        # time out only suggest a hang. If a test request can't reproduce the hang, later requests
-        # from visitors must time out too in order to confirm it.
+        # Allow time for two of nginx's read timeouts in a row. The first timeout may only mean that
+        # the new JVM is warming up. A second timeout confirms the hang.
         limit = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
         if extra_seconds <= limit and self.requests.hangs.is_undecided(time()):
             return True

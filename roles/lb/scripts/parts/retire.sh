@@ -6,8 +6,8 @@ has_lb() {
         [ -e "$certificate_file" ] || [ -e "$renewal_file" ]
 }
 
-# Prints the default_server files that are no longer needed. The kit has one such file per port. A file is needed as
-# long as another site listens on its port.
+# The kit installs catch-all server blocks (default_server) that reject unknown host names, in one file per port.
+# This function prints the path of each such file whose port no other site uses.
 unused_defaults() {
     for file in $nginx_default_files; do
         [ -e "$file" ] || continue

@@ -1,12 +1,14 @@
 # shellcheck shell=sh disable=SC2086,SC2154
-# Prints the type, owner and mode of the files and folders that are named after the app, and reports the empty ones.
-# Also reports the files with the marker, a comment that the kit puts in its files. entries.py parses the output.
+# Inspects the paths that the kit uses for an app. From the output, entries.py determines whether the kit or someone
+# else created each path. The output has three kinds of lines:
+#   entry ...     the type, owner, mode, path and link target of an existing file or folder
+#   marked PATH   a file that contains the comment with which the kit marks its own files
+#   empty PATH    an empty folder, or a file without text
 
 print_entries() {
     columns='entry %y\t%u\t%m\t%p\t%l\n'
-    # Collect the existing files first, so that grep and find examine the same list. The kit might create a file after
-    # grep has run but before find runs. Without a fixed list, that file would be reported without its marker, and so be
-    # mistaken for a file that the kit did not write.
+    # List the existing files once, and give grep and find the same list. Otherwise, a file that the kit creates between
+    # the two commands would get an `entry` line but no `marked` line. The file would seem to belong to someone else.
     set --
     for named_file in $named_files; do
         if [ -e "$named_file" ] || [ -L "$named_file" ]; then

@@ -37,7 +37,8 @@ class Store {
     }
 
     /**
-     * Returns whether the write to Redis is skipped if the app calls setAttribute although this value hasn't changed.
+     * An app may read an attribute and pass the unchanged object back to setAttribute. Returns whether the kit skips
+     * that redundant write to Redis for this value.
      */
     boolean skipsUnchanged(Object value) {
         boolean isPlain = value instanceof String || value instanceof Enum

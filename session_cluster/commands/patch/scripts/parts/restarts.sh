@@ -42,8 +42,10 @@ print_needs() {
     has_needrestart || say "lacks_needrestart yes"
     find_outdated
     # Print `outdated ROLE` for each outdated unit of the kit, and `other_service UNIT` for any other outdated unit.
-    # `own` collects the kit's units. The app's main unit is included, so that it is never reported as `other_service`.
-    # That unit only relays the log, and restarting it would needlessly restart the app's JVMs.
+    #
+    # `own` lists the units to leave out of `other_service`. The list starts with APP.service, the parent unit of the
+    # blue and green JVM units. The process of APP.service only relays log messages. Restarting APP.service isn't
+    # worthwhile, because systemd would restart both JVMs with it (PartOf=).
     own=$app_name
     for role in $roles; do
         for each in $(units_of "$role"); do
