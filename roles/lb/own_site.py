@@ -90,10 +90,9 @@ class OwnSite:
 
     @cached_property
     def header_buffers(self) -> tuple[int, int]:
-        """The highest number of header buffers in the file, and the largest buffer size in KB.
+        """The largest buffer count and buffer size (in KB) that the operator has set for headers.
 
-        The number comes from `large_client_header_buffers`. The size is the maximum over that
-        directive (request headers) and `proxy_buffer_size` (response headers).
+        For example, `large_client_header_buffers 4 16k` and `proxy_buffer_size 32k` give (4, 32).
         """
         # Also search the server blocks that don't proxy to the app. One of them may be the port's
         # default server. nginx may read any request's headers with the default server's buffers.

@@ -45,9 +45,7 @@ def backed_up_paths(machine: Machine, adopted: str) -> list[str]:
 def restore_original_files(
     machine: Machine, nginx: NginxPaths, revised: Mapping[str, bytes]
 ) -> None:
-    """Restore the old site's nginx files, and disable their replacement.
-
-    The replacement is the operator's new server configuration (the setting `nginx_site`).
+    """Restore the old site's nginx files, and disable the new server blocks (`nginx_site`).
 
     Some originals would break other sites on the host if they were restored unchanged. `revised`
     maps their paths to the content to write instead (computed by roles/lb/leaving.py).

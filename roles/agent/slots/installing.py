@@ -12,7 +12,9 @@ JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
 
 
 def install_slot(files: Files, slot: HostSlot, must_load: int = 0) -> None:
-    """Write a slot's environment, properties, unit and files where systemd and the app read them.
+    """Install a slot's environment file, Spring properties, systemd unit and app files.
+
+    App files are the operator's extra files, such as a keystore (the setting `app_files`).
 
     If the next JVM loads fewer than `must_load` saved sessions, it exits before opening its port.
     """

@@ -3,7 +3,11 @@
 #
 # Runs on each load balancer that may take over the address. The new holder of the address doesn't know the existing
 # connections, and would reset them. So for a limited time (`seconds`), an nftables rule forwards their packets to the
-# previous holder. The rule selects the packets that have no SYN flag and match only a listening socket on this host.
+# previous holder.
+#
+# The rule recognises these packets by two conditions:
+# - The packet has no SYN flag, so it belongs to an existing connection.
+# - That connection is unknown on this host. The socket lookup finds only the listening socket (`socket wildcard 1`).
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

@@ -133,11 +133,12 @@ def check(run: Run, member: Member) -> None:
         error := address_error(member, facts)
     ):
         host.log_styled(error, fg="yellow", log_func=logger.warning)
-    # Preflight errors are normally raised by the step `check_host`. With the option -y, that step
-    # runs under the deploy lock, so the failure is recorded in a report and in the audit log.
+    # If the kit has never run on this host, raise preflight errors now to leave the host untouched.
+    # The step `check_host` could be too late. With -y (no confirmation), that step runs after the
+    # kit has created the deploy lock's files.
     #
-    # But taking the lock creates files on the host. If the kit has never run on this host, raise
-    # the errors now instead, so that the host remains untouched.
+    # On other hosts, leave the errors to `check_host`. A failure under the lock is recorded in a
+    # report and in the audit log.
     if not has_run(run.paths, facts.entries) and _host_errors(run, member):
         raise RefusedError(preflight_refusal(run))
     check_host(run, member)

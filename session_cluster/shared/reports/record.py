@@ -28,11 +28,11 @@ class Phase:
 
 @dataclass
 class ReturningResults:
-    """The results of the returning visitors.
+    """The results of checking that test sessions survive a change.
 
-    A returning visitor is a test visitor who gets a session before a change, and uses the session
-    again afterwards. The fields identify each visitor by the session's store, which is Redis or a
-    specific JVM.
+    Before the change, a test visitor gets a session in a session store (Redis or a specific JVM).
+    Afterwards, the visitor returns with that session. The store's name is then added to `survived`
+    or `lost`.
     """
 
     survived: set[str] = field(default_factory=set)

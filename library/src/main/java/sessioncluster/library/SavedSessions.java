@@ -29,9 +29,10 @@ import sessioncluster.library.Visitors.Travel;
  * <p>All real visitors' sessions are serialized into one object stream, as in Tomcat's format. With one stream per
  * session, an object that many sessions share would be loaded once for each session, which could fill the heap.
  *
- * <p>The session of a test visitor (one of the kit's scripted HTTP clients) is saved only on request. Each test session
- * has its own nested stream, so that a failure to load it affects no other session. The test sessions come last in the
- * file. Kit version 0.4.0 stops reading after the real sessions, and so can still load the file.
+ * <p>Test sessions belong to the kit's scripted HTTP clients. A test session is saved only if its client has asked to
+ * keep it (see TestOrders). Each test session has its own nested stream, so that a failure to load it affects no other
+ * session. The test sessions come last in the file. Kit version 0.4.0 stops reading after the real sessions, and so can
+ * still load the file.
  */
 final class SavedSessions {
 
@@ -69,7 +70,8 @@ final class SavedSessions {
     }
 
     /**
-     * Loads the saved sessions, and returns how many were restored without losing a field's value.
+     * Loads the saved sessions, and returns the number of real sessions that are complete. A session is incomplete if
+     * serialization has lost some of its data, such as the value of a transient field.
      *
      * <p>The file is deleted so that it is loaded only once. Otherwise a restart after a crash would load the file
      * again, and revive the sessions of users who have logged out in the meantime.
@@ -99,7 +101,7 @@ final class SavedSessions {
 
     /**
      * Returns a file's real sessions without adding them to the manager, and passes test sessions to `tests`. Throws an
-     * Obstacle if a real session has lost a field's value.
+     * Obstacle if a real session is incomplete, for example because a transient field has lost its value.
      */
     static List<StandardSession> read(Path file, Manager manager, Slot slot, TestTaker tests) throws IOException {
         List<StandardSession> sessions = new ArrayList<>();

@@ -27,9 +27,10 @@ final class SharedRequest {
     }
 
     /**
-     * Takes the session's turn, and holds it until the request ends. There is no need to wait for the other JVM. If the
-     * session already existed, this JVM has acquired the turn before this call. If the ID is new, the other JVM doesn't
-     * know it yet.
+     * Makes this JVM keep the session's turn until the request ends. Several requests in one JVM can share a turn.
+     *
+     * <p>This method never waits for the other JVM. SharedSessions.admit does the waiting when a request arrives. A
+     * session ID created during the request needs no wait, because the other JVM doesn't know that ID yet.
      */
     synchronized void hold(String id) {
         if (!hasEnded && SessionFolder.isUsableId(id) && !turns.contains(id) && sessions.turns.tryToBegin(id)) {

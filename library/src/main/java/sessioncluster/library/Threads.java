@@ -36,9 +36,9 @@ final class Threads {
     // The frame of the thread with which Spring keeps a reactive app alive. That thread waits for the web server's
     // shutdown the whole time, so it must not count as waiting for another server.
     private static final Pattern AWAITS_SHUTDOWN = Pattern.compile("\\.NettyWebServer\\$");
-    // Frames of network clients, of Tomcat's socket I/O, and of retry libraries. A request with one of these frames is
-    // not stuck. Idle background threads have these frames too. So the pattern is applied only to request threads, and
-    // to threads that block a request by holding a lock.
+    // Frames of network clients, of Tomcat's socket I/O, and of retry libraries. A request in such a frame is slow
+    // rather than stuck. Apply this pattern only to request threads and to the lock owners that block them. An idle
+    // background thread, such as a Kafka consumer, would always match and so hide every hang.
     private static final Pattern IN_CLIENT = Pattern.compile(
             "\\.(lettuce|redisson|mongodb|grpc|kafka)\\.|\\.NioEndpoint\\$NioSocketWrapper\\.|\\.retry\\.");
     // The CPU time between two dumps above which a thread counts as busy. Any busy thread counts as progress, because
@@ -70,8 +70,9 @@ final class Threads {
         Arrays.stream(all).forEach(thread -> now.put(thread.getThreadId(), threads.getThreadCpuTime(thread.getThreadId())));
         now.remove(Thread.currentThread().getId());
         processorTimes = now;
-        // A request has progressed if its thread has blocked or waited again since the last dump. A little CPU time
-        // would not prove progress, because even a thread that remains blocked on a monitor wakes up now and then.
+        // The JVM counts how often each thread has begun to block or wait. A stuck request never leaves its current
+        // wait, so a changed count means progress. A little CPU time is no sign of progress, because even a blocked
+        // thread wakes up now and then.
         Map<Long, Long> waits = Arrays.stream(all).collect(Collectors.toMap(ThreadInfo::getThreadId, Threads::waits));
         return requests.stream().anyMatch(thread -> waits.getOrDefault(thread.getThreadId(), -1L) != waits(thread))
                 || now.keySet().stream().anyMatch(id -> now.get(id) - before.getOrDefault(id, 0L) > BUSY_NANOSECONDS);
