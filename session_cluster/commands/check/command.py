@@ -18,7 +18,9 @@ NOT_CHECKED = 2
     "--inventory",
     help='Use these settings instead of those in this folder; "": none.',
 )
-@click.option("--previous", metavar="JAR", help="Test if this release survives the migrations.")
+@click.option(
+    "--previous", metavar="JAR", help="Test if this older JAR works after the new migrations."
+)
 @click.option("--data", multiple=True, metavar="KEY=VALUE", help="Override a setting.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @click.option("--strict", is_flag=True, help="Fail for warnings too.")
