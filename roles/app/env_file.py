@@ -32,9 +32,11 @@ ESCAPE = re.compile(r"\\([\s\S])")
 ADOPTED_TEXT = re.compile(r"(?:\w+='(?:\\[\\']|[^'\\])*+'\s*)+")
 # Where `init --adopt`, which takes over a hand-made site, writes its .env file.
 ADOPTED_PATH = "private/*/app.env"
-# Matches the Spring property names that the parser rejects. The parser normally converts a name
-# such as server.port to the variable SERVER_PORT. That conversion loses case and punctuation, which
-# matter in a map key such as the class name in logging.level.com.shop.OrderService.
+# The parser converts a Spring property name such as server.port to the variable SERVER_PORT. It
+# rejects the names that match this pattern, because Spring would read back a different name:
+# - An underscore would become a dot, so jdbc.batch_size would be read as jdbc.batch.size.
+# - A map key would lose its capitals and hyphens, so logging.level.shop.Cart would be read as
+#   logging.level.shop.cart.
 MAP_KEY = re.compile(r"_|(^logging\.level|\.properties)\..*[A-Z-]")
 ASSIGNMENT = "expected NAME=value, with a name of letters, digits and _, and with closed quotes"
 

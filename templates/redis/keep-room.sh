@@ -3,9 +3,10 @@
 # evict sessions and keep the cache. The volatile-ttl policy evicts only keys with a TTL, and most cache entries have no
 # TTL.
 #
-# Five times a second, this script makes Redis run a Lua script that deletes cache entries if memory is short. The Lua
-# script also chooses the maxmemory-policy, which this script then sets. While deleting cache entries can free memory,
-# the policy is noeviction, which protects the sessions. Otherwise the policy is volatile-ttl.
+# Five times a second, this script:
+# 1. Runs keep-room.lua in Redis, to delete cache entries if memory is short.
+# 2. Sets the maxmemory-policy that keep-room.lua returns. On a primary with caches, the policy is normally noeviction,
+#    which protects the sessions. It becomes volatile-ttl if memory is short and no more cache entries are found.
 #
 # Usage: keep-room.sh TLS_FOLDER [end]
 # With `end`, this script only restores the configured maxmemory-policy. systemd passes `end` when the service stops.

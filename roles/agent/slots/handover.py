@@ -10,10 +10,10 @@ A deploy calls these functions in sequence:
    copies of the old JVM's sessions. At this point, `withdraw` can still cancel the handover.
 2. `share` starts the phase "share". Both JVMs serve all sessions through a shared folder, so either
    may crash or stop.
-3. `let_go` starts the phase "leave", which prepares one JVM to stop. That JVM gives up each session
-   that the other JVM can take over.
-4. `leave` ends the phase "leave" after the JVM has stopped. The function assigns the stopped JVM's
-   sessions to the remaining slot.
+3. `let_go` starts the phase "leave", which prepares one JVM to stop. That JVM writes all its
+   sessions to the shared folder once more.
+4. The function `leave` is called after that JVM has stopped. It assigns the stopped JVM's sessions
+   to the remaining slot.
 5. `conclude` runs the phase "take". The remaining JVM loads the last changes, and the shared folder
    is deleted.
 
@@ -44,8 +44,9 @@ SHARED_PHASES = ("share", "leave")
 # The name of a marker file in a slot's folder. The file records that the new release has failed to
 # take over the slot's sessions.
 #
-# When a slot's drain time ends, the kit's supervisor service normally restarts the slot with the
-# new release. If the marker exists, that restart could lose the sessions, so the service skips it.
+# After a failed handover, the old slot continues to serve its sessions with the old release. The
+# kit's supervisor service would later restart that slot with the new release, to retire the old
+# code. The marker prevents this restart, which could lose the sessions.
 REFUSED = "refused"
 
 

@@ -125,10 +125,10 @@ def split_list(text: str) -> list[str]:
 
 def statements_and_switches(script: str, mysql: bool) -> Iterator[tuple[str, str | None]]:
     """Yield each statement, paired with the schema that it switches to, or with None."""
-    # A call such as set_config('search_path', …) also switches the schema. The loop below can't see
-    # the arguments, because the function `statements` empties all string literals. So if
-    # SCHEMA_SETTING matches anywhere in the script, assume that any set_config call may switch the
-    # schema.
+    # set_config('search_path', 'shop', false) also switches the schema. But string literals are
+    # emptied, so the loop below sees only set_config('', '', false). Therefore search the original
+    # script for settings that affect the schema, such as search_path. If the script mentions one,
+    # treat every set_config call as a switch to an unknown schema.
     mentions_schema_setting = SCHEMA_SETTING.search(script)
     may_be_local = False
     for statement in statements(SCHEMA_AS_STRING.sub(r"\1 \2", script), mysql):

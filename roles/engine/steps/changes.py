@@ -22,9 +22,9 @@ from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.lock import LOST
 from roles.engine.steps.run import LockedRun
 
-# Seconds until a host reverts an unconfirmed change. `confirm` makes up to two attempts to connect,
-# because the host may still be busy with the change at first. This value leaves time for both
-# attempts, plus a margin.
+# Seconds until a host reverts an unconfirmed change. Within this time, `confirm` must open a new
+# SSH connection. The first attempt can fail while the host is still applying the change. The value
+# therefore allows for two attempts, plus a margin.
 TRIAL_SECONDS = 45
 # The timeout for a script that makes a change on trial. Before the change, the script may have to
 # wait for three things:

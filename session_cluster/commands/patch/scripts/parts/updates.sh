@@ -64,7 +64,8 @@ print_updates() {
         left=$(upgradable $unpinned)
         left=$(printf '%s\n' $left $candidates | sort -u)
         try_upgrade
-        # Keep only real upgrades. The simulation also lists packages that an apt pin would downgrade.
+        # `possible` now also lists packages that an apt pin would downgrade. Use `taken` instead, which is limited to
+        # the packages that `upgradable` has listed above.
         possible=$taken
     else
         left=$(with_security_fix)

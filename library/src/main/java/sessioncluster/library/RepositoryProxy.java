@@ -13,9 +13,11 @@ import org.springframework.util.ReflectionUtils;
 /**
  * A proxy between Spring Session's filter and the Redis repository. It wraps each session in a SessionProxy.
  *
- * <p>This proxy also prevents probes (one-off test requests from the kit) from creating sessions in Redis. The kit may
- * be counting the sessions in Redis during a probe. The count could then include the probe's session, even if that
- * session were deleted right afterwards. If a probe uses an existing session, that session is read and saved as usual.
+ * <p>This proxy also prevents probes (the kit's one-off requests, such as readiness checks) from creating sessions in
+ * Redis. Such sessions would inflate the session counts that the kit reports. Deleting them after the probe wouldn't be
+ * enough, because the kit may count during the probe.
+ *
+ * <p>If a probe uses an existing session, that session is read and saved as usual.
  */
 final class RepositoryProxy implements InvocationHandler {
     // The value of the Session-Cluster-Test header that marks a probe.
@@ -32,9 +34,10 @@ final class RepositoryProxy implements InvocationHandler {
 
     private final Object repository;
     private final IdPrefixes prefixes;
-    // Serializes attributes, to detect those that the app has modified without calling setAttribute. The field is null
-    // if the app has set Spring Session's `save-mode` itself, which turns the detection off. Don't rename this field:
-    // session_cluster/commands/check/probe/Store.java reads it by reflection.
+    // Used to detect attributes that the app has modified without calling setAttribute. If the app configures Spring
+    // Session's `save-mode`, the detection is off and this field is null.
+    //
+    // Don't rename this field: session_cluster/commands/check/probe/Store.java reads it by reflection.
     private final AttributeSerializer serializer;
     private final ThreadLocal<WeakReference<Object>> lastSaved = ThreadLocal.withInitial(() -> new WeakReference<>(null));
     // The class of a probe's session. The Redis repositories use other classes, so only a probe has a MapSession.

@@ -18,9 +18,11 @@ import org.springframework.beans.BeanUtils;
 /**
  * Relays a WebSocket between a visitor and the app server's other JVM.
  *
- * <p>When a session moves from this JVM's memory into Redis, the visitor keeps the old cookie. nginx therefore keeps
- * sending the visitor to this JVM, which forwards the requests to the other JVM. If the other JVM accepts a forwarded
- * WebSocket handshake, this class copies the bytes in both directions.
+ * <p>While a site moves its sessions into Redis, each server runs two JVMs. This JVM serves the sessions that are still
+ * in memory, and the other JVM serves the sessions in Redis. A visitor's cookie doesn't change when the session moves.
+ * nginx therefore still sends the visitor's requests to this JVM, which forwards them to the other JVM.
+ *
+ * <p>If the other JVM accepts a forwarded WebSocket handshake, this class copies the bytes in both directions.
  *
  * <p>This class implements Tomcat's upgrade handler through a dynamic proxy, because the Servlet API's package differs
  * between Boot 2 and 3.
