@@ -22,9 +22,9 @@ from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 # The Retry-After header of error pages.
 RETRY_AFTER_SECONDS = 60
 ERROR_PAGES = (413, 429, 502, 503)
-# nginx's worker_shutdown_timeout is this factor times the setting drain_timeout. Draining one app
-# server reloads nginx. When worker_shutdown_timeout expires, the old workers abort their requests
-# to all app servers. The factor gives long uploads to the other app servers time to finish.
+# nginx's worker_shutdown_timeout is this factor times the setting drain_timeout. The timeout is
+# long because it affects all app servers. For example, the kit reloads nginx to take app1 out of
+# rotation. When the timeout expires, the old workers also abort any unfinished upload to app2.
 WORKER_SHUTDOWN_FACTOR = 10
 # How long a WebSocket may be idle.
 STREAM_SECONDS = 3600

@@ -263,14 +263,15 @@ class Planner:
         return any(each.prefixes and each.key != slot.key for each in self._in_memory())
 
     def _families_in_redis(self, slot: Slot, other: Slot) -> tuple[str, ...]:
-        """Return the families (shortened IDs of earlier slots) for a slot that starts to use Redis.
+        """Return the families for a slot that starts to use Redis.
 
-        For example, slot 3fa85f6457 creates the session "9C41.3fa85f6457" in memory. After a move
-        into Redis, the session has the same ID, but the slot has a new ID. The family "3fa85f"
-        tells nginx to keep sending the session to this slot.
+        A family is the start of a former slot ID. nginx uses families to route older sessions:
+        1. app1's slot has the ID 3fa85f6457, and creates the session "9C41.3fa85f6457" in memory.
+        2. The session moves into Redis. The slot's ID changes, but the session's ID stays the same.
+        3. The slot has the family "3fa85f", so nginx still sends the session's requests to app1.
 
-        Without the family, nginx would send the session to the `sticky` slot that owns the prefix
-        "9". That slot doesn't read from Redis.
+        Families are needed only while another slot is `sticky` and owns prefixes. If that slot owns
+        the prefix "9", it would otherwise get these requests, and fail to find the session.
         """
         if not self._others_own_prefixes(slot):
             return ()
@@ -370,9 +371,9 @@ class Planner:
             if is_lost or self.goal.draining == "stop" or slot not in self._in_use(slot.server):
                 stopping.append(slot)
             elif moves and (is_forced or self._survives_restart(slot)):
-                # Predict whether the restarted JVM can export sessions from Redis. Exporting works
-                # if the kit supports the app's Spring Session setup. Only running JVMs report that
-                # support (`can_take`). This slot's JVM may have crashed, so check all slots.
+                # If the kit supports the app's Spring Session setup, the restarted JVM can export
+                # sessions from Redis. A running JVM reports that support as `can_take`. Accept the
+                # report of any slot, because this slot's JVM may have crashed.
                 exports = slot.profile.in_redis and any(s.can_take for s in self.slots.values())
                 restarted = replace(slot, revision=revision, until=0, can_export=exports)
                 restarting.append(_running(restarted))
@@ -443,11 +444,9 @@ class Planner:
     def _must_hand_over(self, slot: Slot) -> bool:
         """Return whether a draining slot that blocks the rollout must hand its sessions over.
 
-        No handover is needed if all of these conditions hold:
-        - The command is a deploy, and `linger` is set.
-        - The server has a port for each slot.
-        - The slot's session profile doesn't change.
-        In that case the slot can be restarted instead, which saves and reloads its sessions.
+        A handover is the normal way to free the slot. The exception is a deploy with `linger`, on a
+        server with a port for each slot. That deploy can restart the slot with the new revision,
+        which saves and reloads the sessions. The exception requires an unchanged session profile.
         """
         is_two_port_deploy = self.goal.draining == "keep" and len(self.goal.ports) > 1
         return not (self.goal.lingers and is_two_port_deploy) or self._has_other_profile(slot)
@@ -530,9 +529,9 @@ class Planner:
         ):
             return False
         # This server's active JVM (`pair[1]`) writes the sessions to Redis, and every active JVM
-        # must find them there. A JVM started by kit 0.4.0 can't find sessions moved by a newer kit,
-        # because the Redis keys differ. `can_export` identifies the newer JVMs, because kit 0.4.0
-        # had no export.
+        # must find them there. Kit 0.4.0 and newer kits use different Redis keys for these
+        # sessions. So if the writer was started by a newer kit, all active JVMs must be newer too.
+        # `can_export` serves as the version check: only the newer JVMs have that flag.
         return all(
             each.profile.in_redis and each.can_take and (each.can_export or not pair[1].can_export)
             for each in self._slots_in_state("active")
@@ -607,10 +606,11 @@ class Planner:
             for slot in exporters
             if self._can_move_out(slot) and slot.key not in self.goal.staying_in_redis
         ]
-        # Change the routing even if no sessions move, so that all new logins go to the `sticky`
-        # slots. Otherwise, new sessions in Redis could keep the draining slots running.
         has_cut_over = self.plan.cutover is not None
+        # After the cutover, nginx needs another reload only if `_assign` has changed an importer.
         if not has_cut_over or importers != list(map(self._other, exporters)):
+            # Reload even if `moving` is empty, so that all new logins go to the `sticky` slots.
+            # Otherwise, new sessions in Redis could keep the draining slots running.
             self._route(drains=any(map(self._can_move_out, exporters)), is_final=has_cut_over)
         self._add("move_out", moving)
         for slot in moving:
@@ -668,9 +668,10 @@ class Planner:
 
     def _as_successor(self, new: Slot) -> Slot:
         old = self.slots[new.key]
-        # The slot gets a new ID, but nginx workers from before the reload still use the old ID. Add
-        # the old ID to `families`, which act as aliases for the slot. The requests that those
-        # workers hold during the restart then still reach this slot.
+        # The restart changes the slot's ID, so keep the old ID as an alias in `families`. During
+        # the restart, nginx queries the kit's hold service for each delayed request's backend.
+        # nginx workers from before the last reload still name the slot by its old ID. The hold
+        # service then finds the slot through the alias.
         families = families_of([old.id, *old.families])
         return replace(new, loads_exported=True, prefixes=old.prefixes, families=families)
 
@@ -785,9 +786,11 @@ class Planner:
     def _leave_redis_to_others(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
         """Take slots out of rotation before they stop using Redis, if other slots still use Redis.
 
-        The run may be killed just after the restart, before the next nginx reload. A slot that was
-        only held would then get requests again, because holds expire. nginx would send visitors
-        with a session in Redis to a JVM that no longer uses Redis.
+        Holding a slot's requests during the restart would not be enough:
+        1. The slot restarts without Redis.
+        2. The run is killed before the next nginx reload.
+        3. The hold expires, and nginx still lists the slot as a backend that uses Redis.
+        4. Visitors with a session in Redis reach the slot, which can't find their sessions.
         """
         in_use = (slot for server in self.site.servers for slot in self._in_use(server.name))
         if not any(slot.profile.in_redis and slot.answers for slot in in_use if slot not in slots):

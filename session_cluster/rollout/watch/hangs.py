@@ -32,7 +32,7 @@ class Hangs:
         pages.add(earlier)
         self.old.add(earlier)
         self._quick_pages = {page for page, each in pages.items() if each.is_quick}
-        # The pages to ignore, because they were already slow or have never been served.
+        # Ignore the pages that were already slow in the previous release, or that always failed.
         self._ignored_pages = self.old.requests.keys() - self._quick_pages
         self._examples, self._answered = dict[str, str](), set[str]()
         self._suspected_at: float | None = None
