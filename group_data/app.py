@@ -101,10 +101,10 @@ migrations = "auto"
 
 # How long the old release keeps serving visitors who have an in-memory session, such as "30m". The
 # old JVM then restarts with the new release, provided that all its sessions can survive the
-# restart. With None, sessions move to the new JVM at once, and session_timeout is the time limit
-# for any that can't move. A very short time, such as "0s", is raised to a minimum of 15 s. If the
-# deploy waits for open requests, that minimum grows by drain_timeout. If the deploy monitors errors
-# after the cutover, the minimum also grows by twice watch_seconds.
+# restart. With None, sessions move to the new JVM at once. Sessions that can't move stay on the old
+# JVM, as if linger were set to session_timeout. The kit extends a very short time, such as "0s", so
+# that the deploy can finish first. The minimum is 15 s + drain_timeout + 2 * watch_seconds. A
+# deploy that skips one of these two waits leaves it out of the sum.
 linger: str | None = None
 
 # Whether sessions may be moved between two running JVMs, or into and out of Redis. With False, the

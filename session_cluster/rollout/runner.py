@@ -128,12 +128,14 @@ class Runner:
                 self._check_sessions(returning.after, step)
                 done += 1
             elif step.action in ("share", "move", "assign", "move_out"):
-                # These steps move sessions, which a server may refuse to do. The new plan has the
-                # same completed steps as the old plan, so `done` remains a valid index.
+                # A server may refuse to move its sessions. Make a new plan without that move. The
+                # new plan still begins with the completed steps, so `done` remains valid.
                 self._replan_after_refusal(step, problems)
-                # Suppose that app1 has moved its sessions, and app2 has refused. The new plan then
-                # lists this step for app1 alone, so count the step as done. "assign" is different,
-                # because it needs all servers. A single refusal removes "assign" from the plan.
+                # If the step succeeded on some servers, the new plan still lists the step for those
+                # servers. Advance `done`, so that they don't repeat the step.
+                #
+                # The exception is "assign", which divides the sessions in Redis among all servers.
+                # One refusal removes that whole step, so `done` already points to the next step.
                 if len(problems) < len(step.slots) and step.action != "assign":
                     returning.note(self.plan.steps[done])
                     done += 1
@@ -297,9 +299,10 @@ class Runner:
         ]
 
     def _accept(self, step: Step) -> list[Problem]:
-        # "accept" records a restarted slot as healthy. The step normally fails if it would lose the
-        # sessions that the old JVM saved at shutdown. A recovery tolerates the loss, because a
-        # recovery must end with a running app.
+        # "accept" records the new JVM as healthy. If the slot has restarted to switch to Redis,
+        # this step first moves the old JVM's saved sessions from disk into Redis. A failed move
+        # normally fails the step. A recovery gives up those sessions instead, because it must end
+        # with a running app.
         declining = set() if self.is_recovery else keys_of(step.slots)
         return _refusals_as_failures(step, self._act(Actions.accept, step.slots, declining))
 
@@ -358,7 +361,8 @@ class Runner:
         first case that applies:
 
         - The step is optional: the slot keeps running.
-        - The sessions could move, except that they have open requests: the stop is forced.
+        - Only open requests keep the sessions from moving to the other JVM: the stop is forced. The
+          sessions then move when the slot has stopped.
         - This rollout is a recovery: the stop is forced.
         - Any other case raises StepError.
         """
@@ -429,7 +433,8 @@ class Runner:
     def _make_plan(self) -> Plan:
         self.site, self._old_apps = self.observer.site(), self.read_old_apps()
         self.lbs.read()
-        # The slots that have stopped since the plan was made.
+        # The keys of the slots whose restart has begun under this plan. Their old JVMs can no
+        # longer serve test requests, although `self.site` may still show them as running.
         self._restarted = set[str]()
         plan = plan_rollout(self.site, self.goal)
         # Inspecting sessions runs the app's code, so inspect only the servers that will change.
@@ -610,10 +615,12 @@ def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> b
         # This restart moves sessions from Redis into the JVM's memory. If some sessions can't move,
         # a deploy must fail, whereas a rollback accepts the loss.
         return goal.draining == "keep"  # True in a deploy, and false in a rollback.
-    # The planner may choose a restart in place although the server could run a second JVM.
-    # `server.drawback` then holds the reason for that choice. Such a restart should fail rather
-    # than end sessions, because the rollout can retry with a second JVM.
+    # A restart in place loses sessions if the new release can't load them. Let such a restart fail
+    # if blue-green is available as a fallback. With blue-green, the old JVM can keep serving its
+    # sessions.
     server = next(each for each in site.servers if each.name == slot.server)
+    # `drawback` is set if blue-green is possible but is only the second choice. For example, both
+    # JVMs would write to the same log file.
     has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)
     return has_choice and slot in plan.methods.get("in place", []) and goal.migrates != "breaking"
 

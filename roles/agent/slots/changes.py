@@ -79,9 +79,11 @@ def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 
     files = machine.files
     install_slot(files, slot, must_load)
     checked = read_slot(files, slot.layout, slot.name)
-    # The new JVM should load the saved sessions only if nginx will send their visitors to it. For
-    # in-memory sessions, nginx routes by a cookie that contains `record.id`, so that ID must be
-    # unchanged. Sessions exported from Redis aren't tied to the stopped JVM's ID.
+    # Load the saved sessions only if nginx will send their visitors to the new JVM. nginx does so
+    # in two cases:
+    # - The slot keeps its ID (`record.id`). nginx routes by a cookie that contains this ID.
+    # - The old JVM exported the sessions from Redis. nginx routes such sessions by their session
+    #   ID, so the slot's ID may change.
     are_for_new_jvm = checked.record.id == slot.record.id or checked.record.profile.in_redis
     offer_saved(machine, slot, are_for_new_jvm and not slot.record.profile.in_redis)
     machine.systemd.reload()

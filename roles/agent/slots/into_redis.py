@@ -43,10 +43,9 @@ def try_sample(machine: Machine, giver: HostSlot) -> str:
         machine, giver, move_order.give(machine, "try", giver, receiver)
     )
     if earlier:
-        # The kit controls the JVMs through a file that holds one instruction at a time. The "try"
-        # instruction has just overwritten the instruction of an earlier, unfinished move.
-        # That move still needs the old JVM to forward some requests to the other slot's JVM.
-        # `pause` writes the instruction "keep forwarding, but move no sessions".
+        # An earlier, unfinished move may have left some sessions in Redis. The old JVM must keep
+        # forwarding the requests for those sessions to the new JVM. So end the test with `pause`,
+        # which tells the old JVM to forward requests without moving any more sessions.
         move_order.pause(machine.files, giver)
     return tried.reason
 

@@ -41,7 +41,9 @@ confined() ( # confined COMMAND
         sh -c "exec 2>/dev/null; $command"
 )
 
-take() { # take COMMAND: runs COMMAND in the sandbox, and prints up to `most` bytes of its output
+# Runs COMMAND in the sandbox, and prints its output. The caller must set the variable `most` to the output limit in
+# bytes.
+take() { # take COMMAND
     rm -rf "$scratch" "$work/all"
     install -d -m 0700 -o "$app_name" "$scratch" "$scratch/state" "$scratch/logs" \
         "$scratch/cache" "$scratch/tmp"

@@ -124,9 +124,12 @@ final class SessionFolder {
     }
 
     /**
-     * Marks a session as a "kept" test session. Such a session belongs to one of the kit's test visitors, but is handed
-     * over like a real session. The marker is a separate file, so that a JVM can recognise a test session even if it
-     * can't deserialize the session.
+     * Marks a test session as "kept". The kit's test requests create sessions, which are normally dropped when their
+     * JVM stops. A kept session is handed over instead, so that the kit can check whether sessions survive a deploy.
+     *
+     * <p>The marker is a separate file, so that a JVM can read it without deserializing the session.
+     *
+     * @param travel FIRST if the session must move into Redis before the real sessions, otherwise ALWAYS
      */
     void markKept(String id, Travel travel) throws IOException {
         file(id, "." + travel).createNewFile();
