@@ -85,12 +85,12 @@ session_cookie = ""
 adopt_apps: list[str] = []
 adopt_nginx: list[str] = []
 
-# Gives the deployed app access to folders of the old, hand-installed app. This setting is only for
-# sites that were taken over with a previous kit version. For other sites, set app_user to the old
-# app's user. Each key is a folder, and its value is the name under which the folder appears in the
-# app's working directory: {"/home/ubuntu/shop/uploads": "uploads"}. The value "." makes the folder
-# itself the working directory, and "" only grants access. The folders keep their owner, and get an
-# ACL for the app's user.
+# Lets the deployed app write to folders of the old, hand-installed app. The folders keep their
+# owner, and get an ACL for the app's user. For example, {"/home/ubuntu/shop/uploads": "uploads"}
+# also creates the symlink "uploads" in the app's working directory. With the value "", no symlink
+# is created. With ".", the folder becomes the working directory. Only sites that were taken over
+# with a previous kit version need this setting. For other sites, set app_user to the old app's
+# user.
 adopt_folders: dict[str, str] = {}
 
 # A disposable database that the app uses during `session-cluster check`, and may migrate and fill:

@@ -82,9 +82,9 @@ class OperatorErrorPages:
     def __init__(self, own: OwnSite, settings: LbSettings) -> None:
         self.variable = variable_name(settings)
         self.statuses = () if "502" in settings.error_pages else GATEWAY_ERROR_STATUSES
-        # Two locations in a server block, such as / and /api, may have different error pages. Each
-        # distinct set of pages gets a number, which keeps its named locations apart from the rest.
-        # For example, a 502 in / goes to @shop_502_0, and a 502 in /api goes to @shop_502_1.
+        # Locations such as / and /api may have different error pages, and then need separate named
+        # locations: @shop_502_0 and @shop_502_1. `numbers[server][pages]` is the last number in
+        # such a name, for a server block and a location's `error_page` directives.
         self.numbers: dict[Directive, dict[tuple[Directive, ...], int]] = {}
         for each in own.passes:
             of_server = self.numbers.setdefault(each.server, {})

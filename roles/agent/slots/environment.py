@@ -41,8 +41,8 @@ def with_profile_of(text: str, other: str) -> str:
     """
     if profile_in(text) == profile_in(other):
         return text
-    # If `text` names a different Redis or namespace, drop its Redis variables. The draining JVM
-    # wouldn't find its sessions there.
+    # The draining JVM must keep the Redis and the namespace that contain its sessions. If the
+    # operator has since changed either setting, use only the old Redis variables from `other`.
     dropped = f"{STORE}|{ANY_REDIS}" if _changes_session_store(other, text) else STORE
     # Put the lines of `text` last, so that the current Redis password and hosts override old values
     # from `other`.

@@ -98,8 +98,8 @@ def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
     files.write(slot.unit_file, unit, 0o644)
     files.make_folder(f"{slot.unit_file}.d")
     options = [f"SyslogIdentifier={slot.name}/{release}"]
-    # Set the working directory to this slot's release. Units from a previous kit version (state
-    # format 1) use the symlink `current` instead, which may point to the other slot's release.
+    # A unit from a previous kit version (state format 1) runs the app in the symlink `current`.
+    # That symlink may point to the other slot's release, so override the working directory.
     if f"WorkingDirectory={layout.current}" in unit.splitlines():
         options.append(f"WorkingDirectory={layout.releases}/{release}")
     _write_drop_in(files, f"{slot.unit_file}.d/00-release.conf", options)

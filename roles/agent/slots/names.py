@@ -7,11 +7,10 @@ SLOTS = ("blue", "green")
 # The active slot gets new visitors. A draining slot serves only its existing visitors.
 State = Literal["empty", "active", "draining"]
 # The first characters of a slot's ID are called its family. With in-memory sessions, a new slot
-# inherits the family of the slot that it replaces.
-#
-# A session's ID ends with the ID of the slot that created the session. A deploy moves the session
-# to the new slot without changing the session's ID. The family in that ID still matches the new
-# slot, so nginx needs only one pattern for the sessions of all earlier slots.
+# inherits the family, so that nginx can route older sessions with a single pattern:
+# 1. Slot 3fa85f6457 creates a session, whose cookie ends with ".3fa85f6457".
+# 2. A deploy moves the session to the new slot 3fa85f09bc. The cookie doesn't change.
+# 3. nginx finds the family 3fa85f in the cookie, and sends the request to the new slot.
 FAMILY_LENGTH = 6
 
 

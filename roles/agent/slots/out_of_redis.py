@@ -1,12 +1,13 @@
 """Moves sessions from Redis into a JVM's memory, when a site switches to in-memory sessions.
 
-The main functions are:
+An app server has two slots (JVM instances). During the switch, the old slot uses Redis, and the
+new slot keeps sessions in memory.
 
-assign         gives the server its share of the sessions, defined by prefixes of their IDs
-move           makes the new slot (JVM instance) fetch that share from Redis, via the old slot
-order_export   for a restart in place, tells the old JVM to move the share into a file at shutdown
+1. `assign` gives the new slot a share of the sessions, such as all IDs that begin with 0 to 7.
+2. `move` makes the new slot request these sessions from the old slot, which reads them from Redis.
 
-In a "restart in place", the old JVM stops before the new JVM starts.
+If the old JVM must stop before the new JVM starts, the kit uses `order_export` instead of `move`.
+The old JVM then moves the sessions from Redis into a file at shutdown.
 
 The control machine supplies the session IDs, because the app's Redis user isn't allowed to list
 keys. library/README.md describes what the JVMs do.

@@ -93,11 +93,10 @@ class Routes:
         running = [each for each in self._slots.values() if each.runs]
         if slot.profile.in_redis:
             return [each for each in running if each.profile.in_redis or each.prefixes]
-        # An in-memory session is normally still on its original server, with one exception:
-        # 1. A deploy of the profile `clustered` moves the session into Redis.
-        # 2. A rollback moves the sessions back into memory, and divides them among the slots by the
-        #    first character of the session ID. A slot's `prefixes` lists its characters.
-        # So any slot with `prefixes` may have the session too.
+        # An in-memory session normally stays on its server. But a deploy may have moved the session
+        # into Redis, and a rollback from Redis into another server's memory. So also include the
+        # slots that take over sessions from Redis. These slots have `prefixes`, the first
+        # characters of the session IDs that they take over.
         return [each for each in running if each.server == slot.server or each.prefixes]
 
     def known_process(self, slot: Slot) -> int:

@@ -48,8 +48,9 @@ from session_cluster.shared.visits.walk import StepFailedError
 # The names of this module's checks. Two other health checks, "start" and "readiness", run on the
 # app server instead.
 SESSIONS, SMOKE = "sessions", "smoke"
-# A new JVM is slow, so a test visitor warms it up by repeating a request. The warm-up ends after 30
-# requests, or once 4 requests in a row fail to beat the best earlier response time by 10 %.
+# A new JVM is slow, so a test visitor warms it up by repeating a request, at most 30 times. The
+# warm-up ends early once responses stop getting faster. For example, the best time so far is
+# 100 ms, and the next 4 requests each take 90 ms or more.
 WARM_UP_WINDOW, MAX_WARM_UP_REQUESTS = 4, 30
 WARM_DURATION_RATIO = 0.9
 OLD_SESSION = "a session of the previous release can't be read"
