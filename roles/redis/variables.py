@@ -45,11 +45,11 @@ def _configuration(redis: RedisRun, member: Member) -> str:
 def redis_variables(
     redis: RedisRun, member: Member, action: RedisAction, is_last: bool = False
 ) -> dict[str, str]:
-    """Return the variables of redis.sh, without the secrets that several hosts share.
+    """Return the variables of redis.sh. The variables for secrets (NO_SECRETS) are left empty.
 
-    Some releases of the app need permission for CONFIG GET, to check Redis's keyspace notifications
-    at startup. Pass `is_last=True` once all app servers have been updated. redis.sh then revokes
-    that permission if only the old release needed it.
+    `is_last` means that the rollout has finished. The app's Redis user then gets only the
+    permissions that the remaining JVMs need. For example, the old release may have needed
+    CONFIG GET at startup, while the new release does not.
     """
     group, primary = redis.group, redis.primary().address
     return {

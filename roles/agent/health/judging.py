@@ -26,7 +26,7 @@ class Expected(NamedTuple):
 
 
 class Health(NamedTuple):
-    """The problems of a host in one role (lb, app or redis), as sentences; "" means no problem."""
+    """The problems of a host in one role (lb, app or redis). An empty field means no problem."""
 
     # Why the host serves no visitors.
     outage: str

@@ -6,8 +6,8 @@ from typing import NamedTuple
 from roles.profile import Profile
 
 LINE = re.compile(r"^# Backend: ([^\s+]+)(\S*) (\S+) (\S+) (\S+) (\d+) ?(\S*)$", re.MULTILINE)
-# The value of `UpstreamEntry.state` for an old JVM that shares its sessions with the server's
-# active JVM. The old JVM is the fallback while the active JVM is down.
+# During a deploy, a server's old JVM hands its sessions over to the new JVM. The old JVM then keeps
+# running for a while in the state "standby", so that it can take over if the new JVM fails.
 STANDBY = "standby"
 
 

@@ -115,12 +115,10 @@ def _running(
 ) -> Facts:
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
-    # The fact `fingerprint` is a checksum of the slot's release, settings and systemd unit. A
-    # deploy replaces the JVM if the files to deploy have a different checksum.
-    #
-    # Upgrading the kit should not cause such a restart. But a previous kit version (state format 2)
-    # wrote a different unit, recognisable by its ExecReload line. For that unit, both this query
-    # and the deploy hash only the ExecStart line.
+    # The unit's text goes into the checksum `fingerprint`, which tells a deploy whether the JVM is
+    # outdated. A unit with an ExecReload line comes from a previous kit version, so it always
+    # differs from the new unit. To avoid a needless restart, hash only its ExecStart line. The
+    # deploy accepts a match of either the whole unit or that line.
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)

@@ -35,8 +35,10 @@ def share_out(slots: Sequence[Slot], all_slots: Iterable[Slot]) -> dict[str, str
 def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
     """Return the server to which nginx routes a session.
 
-    `slots` are the slots in use. The first match wins, so the caller must list the slots that keep
-    sessions in memory (`sticky`) first.
+    The session ID "9C41.3fa85f6457" goes to slot 3fa85f6457, or to that slot's successor. If
+    neither exists, the session goes to the in-memory slot that owns the prefix "9".
+
+    `slots` must be in the order of nginx's routes: in-memory slots first, then Redis slots.
     """
     slot_id = session_id.partition(".")[2]
     named = (slot for slot in slots if slot_id.startswith((slot.id, *slot.families)))
@@ -47,11 +49,12 @@ def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
 
 def reason_against_routing(session_ids: Collection[str], servers: int) -> str:
     """Return why nginx couldn't route some of these sessions after the move, or else ""."""
-    # With several servers, a non-random UUID is unsafe, because it may have this origin:
-    # 1. Kit version 0.4.0 moved the session into Redis, under a UUID derived from its Tomcat ID.
-    # 2. The visitor's cookie kept the Tomcat ID.
-    # The kit would now place the session by the UUID, but nginx would route by the cookie. The
-    # visitor could reach the wrong server. One in 64 derived UUIDs looks random and goes unnoticed.
+    # Kit version 0.4.0 renamed the sessions that it moved into Redis. For example, the cookie still
+    # has the Tomcat ID "9C41...", but Redis has a derived UUID "2b7e...". The session would move to
+    # the server that owns "2", while nginx would send the visitor to the server that owns "9".
+    #
+    # So with several servers, require UUIDs to have the version 4 format. This check detects about
+    # 63 of 64 derived UUIDs. The rest have that format by chance.
     uuid = RANDOM_UUID if servers > 1 else PLAIN_UUID
     if all(re.fullmatch(f"{uuid}|{TOMCAT_ID}", each) for each in session_ids):
         return ""

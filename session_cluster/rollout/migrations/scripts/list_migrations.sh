@@ -5,8 +5,8 @@
 if [ -e "$state/revisions/$revision/migrations" ]; then
     sed 's/^/listed /' "$state/revisions/$revision/migrations"
 fi
-# The stored list may be missing or incomplete if a previous kit version deployed the revision. As a fallback, the
-# caller passes the names of migration files in `files`. Print "contains NAME" for each name in the release's JARs.
+# The stored list may be missing or incomplete if a previous kit version deployed the revision. As a fallback, search
+# the release's JARs for the migration files that the caller names in `files`. Print "contains NAME" for each match.
 if [ -n "$files" ]; then
     cd "$releases/${revision%.*}" || exit
     set -- ./*.[jw]ar lib/*.jar

@@ -127,8 +127,8 @@ final class SharedSessions {
      */
     void salvage(String id) throws IOException {
         exclusively(id, () -> {
-            // `isKeptTest` identifies a session that the kit has created to test whether sessions survive a deploy.
-            // Such a test session must load completely, or else it is ended below.
+            // The second argument allows a partial load. The kit's test sessions (`isKeptTest`) must load completely,
+            // because the kit uses them to check that sessions survive a deploy.
             refresh(id, !folder.isKeptTest(id));
             markDamagedIfOutdated(id);
             if (refused.containsKey(id)) {
@@ -212,8 +212,8 @@ final class SharedSessions {
             refresh(id, false);
             markDamagedIfOutdated(id);
         }));
-        // Serve the request in this JVM if the session's file was usable. Until `takesOthers` is set, also serve the
-        // kit's test sessions (`isKeptTest`), whatever the state of their files.
+        // Serve the request if this JVM has accepted the session's file. While forwarding is off (`!takesOthers`), also
+        // serve a test session whose file was refused. Otherwise the kit's test request would keep waiting in `admit`.
         if (!refused.containsKey(id) || (!takesOthers && folder.isKeptTest(id))) {
             return true;
         } else if (!isLastResort && other.isRunning()) {
