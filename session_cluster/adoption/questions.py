@@ -136,12 +136,11 @@ class _Chooser:
     def _add(self, request: ProbeRequest) -> None:
         blocks = self.blocks_at.get(request.entrance, [])
         handlers = [(block, block.handler(request.path)) for block in blocks]
+        # A request is unsafe to send if it may run a program or reach a third party's server.
         unsafe = [h for block, h in handlers if block.configuration.leaves_the_site(h, self.known)]
-        # Skip a request that may run a program or reach a third party. GET / is never skipped.
-        #
-        # Any remote backend outside `self.known` counts as a third party. But the old configuration
-        # may reach the app itself through a DNS alias, such as app.internal. So keep every request
-        # that the new configuration proxies to the app.
+        # The old configuration may reach the app through a DNS alias, such as app.internal. The
+        # check above mistakes that alias for a third party. So a request counts as safe if the new
+        # configuration proxies it to the app.
         reaches_app = any(self._proxies_to_app(block, handler) for block, handler in handlers)
         is_start_page = (request.method, request.path) == ("GET", "/")
         if unsafe and not reaches_app and not is_start_page:

@@ -12,6 +12,6 @@ reads the state allows for the gap. More compatibility code is in these files ou
 
 roles/agent/slots/counts.py                        session reports of an older Java library
 roles/app/env_file.py                              doubled backslashes in old generated .env files
-session_cluster/shared/cluster/validation.py       the settings that `journey` has replaced
-session_cluster/shared/startup/operator_files.py   former module names that old group_data imports
+session_cluster/shared/cluster/validation.py       the old smoke_* settings for test requests
+session_cluster/shared/startup/operator_files.py   imports of a renamed module in group_data files
 """

@@ -18,8 +18,8 @@ MOST_BYTES = 256 * 1024
 SAMPLE_BYTES, FURTHER = 64 * 1024, 4
 # Report an outage if at least this number and this share of the recent requests have failed.
 FEWEST_ERRORS, LEAST_SHARE = 3, 0.03
-# An outage is over after (RECOVERY_THRESHOLD / its error rate) successful requests in a row.
-# That is 10 requests if every request was failing, or 100 requests if one in ten was failing.
+# Decides how many successful requests in a row end an outage. If every request was failing, 10
+# successes are enough. If only one request in ten was failing, 100 successes are needed.
 RECOVERY_THRESHOLD = 10
 # Just after an outage begins, the share of failed requests is still below LEAST_SHARE. So an outage
 # is also reported if BURST of the last LAST_REQUESTS requests have failed, or if one page has

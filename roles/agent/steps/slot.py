@@ -130,9 +130,8 @@ class Actions:
             self._fail(failure)
 
     def suspend(self) -> None:
-        # Start the kit's supervisor service before stopping the slot's JVM. If this deploy dies,
-        # the supervisor rolls the slot back. A supervisor that is already running notices the
-        # stopped slot without being restarted.
+        # Make sure that the kit's supervisor service is running before the JVM stops. If this
+        # deploy dies while the JVM is down, the supervisor rolls the slot back.
         if not self._machine.systemd.is_active(self._slot.layout.supervisor_unit):
             self._restart_supervisor()
         exported_ids = self._order.id_lines if self._order.loads_exported else None
@@ -261,11 +260,11 @@ class Actions:
             raise FailedError(f"failure {moved.reason or HAVE_OPEN_REQUESTS}")
 
     def _require_release_for_redis(self) -> None:
-        """Fail if the active slot's release can't use the existing sessions in Redis.
+        """Fail if the new release can't read this draining slot's sessions from Redis.
 
-        This slot still serves sessions from Redis, and is about to restart with the active slot's
-        release. That release may lack Spring Session, for example. Failing before the restart
-        leaves this slot's JVM running.
+        A draining slot serves only its existing visitors. The kit eventually restarts the slot with
+        the new release, so that old code doesn't run forever. If that release lacks Spring Session,
+        for example, the visitors would lose their sessions. Failing keeps the old JVM running.
         """
         if reason := out_of_redis.reason_to_keep_release(self._machine.files, self._slot):
             self._machine.say("unloadable yes")

@@ -10,7 +10,7 @@ as_user() { setpriv --reuid="$user" --regid="${group:-$(id -g "$user")}" --init-
 
 getent passwd "$user" >/dev/null || lacks user
 [ -z "$group" ] || getent group "$group" >/dev/null || lacks group
-# Test the paths with the user's permissions. Root could succeed where the app would fail. Root could also follow a
-# symlink that the user has pointed at a protected directory.
+# Test the paths as the app's user, because root can access paths that the app can't. This is also safer, because
+# that user may control the paths and could redirect root with a symlink.
 as_user env -C "$directory" true || lacks directory
 [ -z "$java_command" ] || as_user test -f "$java_command" -a -x "$java_command" || lacks java

@@ -55,10 +55,10 @@ from session_cluster.shared.startup.operator_files import (
 _stray: dict[str, tuple[str, Any]] = {}
 DEFAULTS = KIT / "group_data"
 
-# A --data value is normally parsed as a number or as JSON, which would turn the password 0042 into
-# 42. These two sets of settings are exceptions. A setting in NAMES never becomes a number, but may
-# become another JSON value, such as null or a list. A setting in TEXTS is always a string.
+# The settings whose --data value must not be parsed as a number. For example, the password 0042
+# would become 42. JSON values such as null and lists are still parsed.
 NAMES = {"spring_profiles", "without", *SSH_FILES, *SSH_NAMES, *SSH_PASSWORDS}
+# The settings whose --data value is always a string, even if it looks like a number or a list.
 TEXTS = {name for name, field in Settings.model_fields.items() if field.annotation is str} - NAMES
 
 

@@ -48,8 +48,8 @@ final class AttributeChanges {
     /**
      * Tracks a value that the app has just set.
      *
-     * <p>setAttribute normally queues a write in `delta()`. If no write is queued, Redis already has the new value
-     * (`flush-mode=immediate`). Later changes must be compared with that value, so the old checksum is discarded.
+     * <p>With `flush-mode=immediate`, setAttribute writes to Redis at once and leaves no pending write. The old
+     * checksum then no longer matches the value in Redis, so this method computes a new checksum.
      */
     void watchAfterSet(String name, Object value) {
         if (name != null && !delta().containsKey(FIELD_PREFIX + name)) {
