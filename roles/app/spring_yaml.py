@@ -26,10 +26,10 @@ def read_yaml(content: bytes | str, allowance: SizeBudget) -> list[Any] | None:
         try:
             return _Builder(yaml.parse(content, parser), allowance).documents()
         except (yaml.YAMLError, ValueError, OverflowError) as error:
-            # Report excessive nesting as a LimitError, and not as invalid YAML. libyaml reads
-            # ahead, so it can reach its own nesting limit before the kit's lower limit is checked.
-            # The following call of check_depth always raises the LimitError.
+            # libyaml has its own nesting limit. Because libyaml reads ahead, it can fail before
+            # `_Builder` notices the deep nesting.
             if "maximum nesting depth" in str(error):
+                # Raise the same LimitError that `_Builder` would have raised.
                 check_depth(MOST_LEVELS + 1)
     return None
 

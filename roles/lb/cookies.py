@@ -32,8 +32,9 @@ class CookieNames:
     # The name that each slot (JVM instance) has reported, by slot ID. JVMs started by kit version
     # 0.4.0 or earlier report no name.
     of_slots: Mapping[str, str] = field(default_factory=dict)
-    # For each session profile, the name used by the newest revision (release plus settings) with
-    # that profile. Visitors still send this cookie after all slots with the profile have stopped.
+    # The most recent cookie name of each session profile. nginx needs the name even after the
+    # profile's last JVM has stopped. For example, browsers still send JSESSIONID after a change
+    # from `sticky` to `clustered`.
     of_profiles: Mapping[Profile, str] = field(default_factory=dict)
 
 
@@ -61,7 +62,8 @@ class SessionCookies:
         """Return whether a JVM has reported the cookie name for sessions in Redis.
 
         The JVM needn't be running any more, because the hosts store the name with the JVM's
-        revision. The name is forgotten when the last revision that used Redis is deleted.
+        revision (release plus settings). The name is forgotten when the last revision that used
+        Redis is deleted.
         """
         return bool(self._reported(Profile.CLUSTERED))
 
@@ -103,13 +105,12 @@ class SessionCookies:
     def _redis_value(self, name: str) -> str:
         """Return a pattern for the cookie value of a session in Redis; "" matches any value.
 
-        Normally any value may match. The cookie of an in-memory session ends with the ID of its
-        slot, and nginx routes such cookies before it tries this pattern.
+        The pattern is normally "", because nginx has already routed the in-memory sessions. nginx
+        recognises those sessions by the slot ID at the end of the cookie value.
 
-        The exception is an adopted app, which was started by hand before the kit took over. Its
-        sessions are in memory, but its cookies contain no slot ID. If that app uses the same cookie
-        name, nginx would mistake its sessions for sessions in Redis. The pattern then requires a
-        UUID, the format of Spring Session's IDs.
+        An adopted app (one that was running before the kit took over) puts no slot ID in its
+        cookies. If that app uses the same cookie name, "" would match its in-memory sessions too.
+        In that case, the pattern matches only UUIDs, the format of Spring Session's IDs.
         """
         has_adopted = any(each.state == ADOPTED for each in self.backends)
         return f"({ENCODED_UUID}|{PLAIN_UUID})" if has_adopted and name == self.in_memory else ""

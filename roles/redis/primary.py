@@ -41,8 +41,9 @@ def _text(version: Version) -> str:
 def replication_error(facts: RedisFacts, primary: str, primaries: RedisFacts) -> str | None:
     """Return an error if a host's Redis is too old to replicate from the primary.
 
-    `facts` describes the host to check, and `primaries` describes the primary. `primary` is the
-    primary's name.
+    `facts`: the facts of the host to check.
+    `primary`: the name of the primary host.
+    `primaries`: the facts of that same primary host.
     """
     own, its = redis_version(facts), redis_version(primaries)
     if own is None or its is None or own >= its:

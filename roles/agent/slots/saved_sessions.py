@@ -6,8 +6,8 @@ SESSIONS.ser   written by the JVM at shutdown, and deleted by the next JVM after
 saved.ser      SESSIONS.ser renamed, and kept for a rollback until the restart has ended
 next.ser       a hard link to saved.ser, which systemd renames to SESSIONS.ser for the next JVM
 
-This code runs as root, in a folder that the app can write to. For safety, the code only renames,
-links and deletes these three files, and never follows a symbolic link.
+This code runs as root, in a folder that the app can write to. For safety, the code never opens
+these three files, and never follows a symbolic link.
 """
 
 import re
@@ -53,8 +53,9 @@ def stop_and_save(machine: Machine, slot: HostSlot) -> None:
 def offer_saved(machine: Machine, slot: HostSlot, are_own: bool) -> None:
     """Let the next JVM load the saved sessions, unless they are too old.
 
-    If `are_own` is false, the next JVM loads no sessions. For example, the caller passes false if
-    the next JVM will keep its sessions in Redis.
+    `are_own` is whether the saved sessions are meant for the next JVM. The value is false if nginx
+    will route the sessions' visitors elsewhere, or if the next JVM uses Redis. The JVM then loads
+    no sessions.
     """
     _delete(machine.files, slot, "next.ser")
     saved = f"{slot.sessions_folder}/saved.ser"

@@ -78,11 +78,11 @@ def _watch_connections(
     def prepare() -> None:
         # Keep paramiko from printing a traceback for each of its exceptions.
         logging.getLogger("paramiko").addHandler(logging.NullHandler())
-        # Disable pyinfra's prompts for the kit's commands, which pass `validate`. A user's own
-        # pyinfra script keeps the prompts, provided that there is a terminal.
+        # Disable pyinfra's prompts if one of the kit's scripts is running, or if there is no
+        # terminal. `validate` is set only for the kit's scripts.
         if validate or not can_ask():
-            # `stop_at_failures` registers this handler too, while pyinfra loads config.py. But
-            # without -y, pyinfra then overwrites the handler with its "continue?" prompt.
+            # Register `stop_run` even if `stop_at_failures` has already done so. Without -y,
+            # pyinfra has meanwhile replaced that handler with its "continue?" prompt.
             on_failed_hosts(state, stop_run)
             replace_password_prompt(refuse_prompt)
         passwords = SudoPasswords(_sudo_passwords(state))

@@ -1,10 +1,7 @@
 # shellcheck shell=sh
 # Rotates the passwords of Redis and Sentinel on this host. Every client has a valid password at all times.
 # A rotation calls this script three times, in this order:
-#   action=accept  Makes the next passwords valid in addition to the current passwords.
-#                  A replica receives the primary's next passwords in app_password and sentinel_password.
-#                  To start a rotation, the caller sets begins=yes, and the script generates any missing next password.
-#                  To finish an interrupted rotation, a deploy leaves `begins` empty, and the script generates nothing.
+#   action=accept  Gives each user a second valid password, called the next password.
 #   action=use     Switches to the next passwords. This host then uses them to connect to the other Redis hosts.
 #                  The old passwords remain valid.
 #   action=forget  Revokes the old passwords, which no client uses any more.
@@ -43,6 +40,8 @@ logins() {
     done
 }
 
+# The variable `begins` is "yes" when the operator starts a rotation. The variable is empty when a deploy finishes an
+# interrupted rotation.
 prepare() { # prepare FILE PASSWORD: stores the next password; generates one if PASSWORD is "" and begins=yes
     if [ -n "$2" ] && [ "$(cat "$1")" = "$2" ]; then
         rm -f "$1.coming"
@@ -112,6 +111,7 @@ wait_for_other_runs "$redis_state" "$busy_timeout"
 case "$action" in
 accept)
     prepare "$redis_admin_password_file" ""
+    # On a replica, app_password and sentinel_password hold the next passwords of the primary.
     [ ! -s "$redis_password_file" ] || prepare "$redis_password_file" "$app_password"
     [ ! -s "$sentinel_password_file" ] || prepare "$sentinel_password_file" "$sentinel_password"
     save_all_users

@@ -23,8 +23,8 @@ for address in $left; do rm -f "$keepalived_folder/$address.conf"; done
 install -d -m 0755 "$keepalived_folder"
 printf '%s' "$file_lines" >"$work/file_lines"
 while read -r mode path text; do place_decoded "$path" "$mode" "$text"; done <"$work/file_lines"
-# Ignore SIGTERM during the test. Debian 12's keepalived sends itself that signal if the tested configuration has a
-# script that runs as another user (keepalived#2587).
+# Validate the configuration. Ignore SIGTERM, because `keepalived --config-test` can kill itself with that signal on
+# Debian 12. The bug occurs if a configured script runs as another user (keepalived#2587).
 if [ -n "$file_lines" ] && ! report=$(trap '' TERM && keepalived --config-test 2>&1); then
     say "keepalived rejects its configuration, which the host will revert: $report"
     exit 1

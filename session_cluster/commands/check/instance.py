@@ -40,9 +40,7 @@ REPLY_SECONDS = 60
 # JVM options that are omitted on this machine. They may refer to files that exist only on the
 # servers, or make both local instances listen on the same port.
 SERVER_ONLY_OPTIONS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
-# An unreachable database leaves two traces in the app's log: a network exception (UNREACHABLE) and
-# a JDBC exception (DRIVER_ERROR). The network exception may only say "Connection refused", so
-# `last_error` adds the database's address.
+# If the app can't reach its database, the app's log matches both of the next two patterns.
 UNREACHABLE = re.compile(r"java\.net\.(Connect|NoRouteToHost|SocketTimeout|UnknownHost)Exception")
 DRIVER_ERROR = re.compile(r"SQL\w*Exception|SQLServerException|CommunicationsException")
 REJECTED_HISTORY = re.compile(r"FlywayValidateException|liquibase.*ValidationFailedException")
@@ -176,6 +174,8 @@ class LocalApp:
         cause = root_cause(log)
         if not (UNREACHABLE.match(cause) and DRIVER_ERROR.search(log)):
             return cause
+        # The database is unreachable. The root cause may only say "Connection refused", so append
+        # the database's address.
         urls = filter(URL.search, databases(configuration_of(self._settings)).values())
         servers = sorted({address(url) for url in urls if not EMBEDDED_DATABASE.match(url)})
         return f"{cause} ({DATABASE_AT} {' or '.join(servers)})" if servers else cause

@@ -29,9 +29,8 @@ reload_sshd() {
     done
 }
 
-# Prints the shell commands that remove the baseline. The commands are also the rollback for a new baseline that breaks
-# SSH. Installing the baseline starts a timer on the host. If the kit hasn't confirmed that SSH works when the timer
-# expires, the host runs the commands.
+# Prints the shell commands that remove the baseline. The commands are printed so that a rollback timer on the host can
+# run them too. That timer removes a new baseline unless the kit confirms in time that SSH still works.
 removal_commands() {
     echo "rm -f $sshd_baseline $kernel_baseline
         [ ! -e $kernel_before ] || $set_kernel $kernel_before

@@ -77,8 +77,8 @@ print_system() {
     [ ! -e "$baseline_mark" ] || print_sum baseline "$sshd_baseline" "$kernel_baseline"
 }
 
-# Take a first snapshot of the UDP sockets. Near the end of this script, print_sockets lists the sockets again. A socket
-# that is in both lists counts as long-lived.
+# Record the open UDP sockets, so that the firewall check can tell services from short-lived clients such as DNS
+# lookups. A socket probably belongs to a service if it is still open when print_sockets runs below.
 earlier=$(ss -Hlunp)
 export earlier
 print_system

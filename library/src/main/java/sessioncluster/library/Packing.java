@@ -202,7 +202,8 @@ final class Packing {
         final List<String> names;
         Part part;
         Obstacle obstacle;
-        // The fields whose values weren't serialized. The app's classes must restore them on deserialization.
+        // The fields that have a value but were skipped by serialization, such as transient fields. `tryRoundTrip`
+        // checks that the app restores these fields, for example in readObject.
         List<SessionOutput.Skipped> expected = List.of();
 
         // Maps each object to the field of an app class through which the object was reached.

@@ -105,12 +105,10 @@ final class RedisImport {
         taken.remove(id);
     }
 
-    /**
-     * Resets the import after the kit has ended the move by removing the MoveOrder file. A session whose deletion from
-     * Redis is still unconfirmed is discarded. The deletion can't be retried, because the removed file held the port
-     * and the secret for contacting the other slot.
-     */
+    /** Resets the import after the kit has ended the move. */
     void endMove() {
+        // Discard the session whose deletion from Redis is still unconfirmed. Retrying the deletion would need the
+        // other slot's port and secret, which the kit provides only during a move.
         inDoubt = null;
         taken.clear();
     }
