@@ -64,8 +64,8 @@ def lb_files(
     own = render_own_site(settings, peers, nginx, site)
     texts = [
         upstream,
-        # Delete `announced_file`, which an interrupted deploy may have left behind. A deploy uses
-        # that temporary file to publish the new upstream configuration before nginx reloads.
+        # This entry deletes `announced_file`, a deploy's temporary copy of the next upstream file.
+        # The copy is obsolete once the real upstream file is installed.
         None,
         render_site(settings, peers, nginx, site),
         *pages,

@@ -24,8 +24,8 @@ from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
 
-# The setting adopt_apps lists the old site's JVMs. If the list is empty, nginx can't keep routing
-# existing visitors to those JVMs. The plan then warns of lost sessions, using this phrase.
+# Part of the plan's warning about lost sessions, used when the setting adopt_apps is empty. The kit
+# then doesn't know the old site's JVMs, so nginx can't keep routing existing visitors to them.
 LOSS_IN_UNLISTED_APP = "in the old app, which adopt_apps doesn't name"
 
 

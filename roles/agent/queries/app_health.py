@@ -42,8 +42,8 @@ def _has_visitors(files: Files, slot: HostSlot) -> bool:
     # Skip a draining slot that is on standby. Such a slot gets no requests, because the active slot
     # serves the same sessions from Redis.
     #
-    # Also skip a draining slot while it restarts (`is_suspended`). A restart is normal when the
-    # drain time (the `linger` setting) ends, so a failed health check would be a false alarm.
+    # Also skip a draining slot while it restarts (`is_suspended`), to avoid a false alarm. Such a
+    # restart is planned: it moves the slot's remaining visitors to the new release.
     return not is_standby(files, slot) and not is_suspended(files, slot)
 
 

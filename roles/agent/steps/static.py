@@ -109,9 +109,9 @@ def _make_bridge(files: Files, bridge: str, served: str, new: str) -> None:
 def _own_names(files: Files, version: str) -> set[str]:
     if files.exists(f"{version}/own"):
         return set(files.text(f"{version}/own").split("\0")[:-1])
-    # A previous kit version made this folder, so the file `own` is missing. That kit version linked
-    # only assets with a content hash in their name, so every file without a hash was uploaded. The
-    # uploaded files with a hash are listed in the file `hashed`.
+    # A folder from a previous kit version has no file `own`. Its uploaded files are:
+    # - the files listed in the text file `hashed`, such as app-3f9a1c2e.js
+    # - all files without a content hash in their name, because that kit version never linked them
     hashed = set(files.text(f"{version}/hashed").split("\0"))
     names = _names(files, f"{version}/files")
     return {name for name in names if name in hashed or not HASHED.fullmatch(name)}

@@ -26,7 +26,8 @@ jar=app.jar
 # With less than 512 MB available, the extra JVM could leave too little memory for an old JVM that is still draining.
 awk '/^MemAvailable:/ { exit $2 < 512 * 1024 }' /proc/meminfo ||
     give_up "the host has less than 512 MB of memory available"
-# `take` limits the archive to this many bytes: twice the size of the release, plus 150 MB for the JDK's classes.
+# The archive's maximum size in bytes: twice the size of the release, plus 150 MB for the JDK's classes.
+# The function `take`, called below, reads this variable.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))
 
 # Create the archive. `take` (parts/confinement.sh) runs two commands in the sandbox:

@@ -109,9 +109,8 @@ class LockAcquirer:
         """
         first = self.run.members[0]
         if self._first is None:
-            # The earliest call of `take` locks the first host, even if `member` is another host.
-            # pyinfra runs only a limited number of calls at once. If all running calls waited for
-            # the first host's call, that call could never start.
+            # Lock the first host now, even if `member` is another host. Waiting for pyinfra to call
+            # `take(first)` could deadlock, because the waiting hosts could fill pyinfra's pool.
             self._first = spawn(self._take, first)
         result = self._first.get()
         if member == first:

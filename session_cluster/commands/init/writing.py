@@ -187,11 +187,10 @@ def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
 def _complete_and_validate(
     site: NewSite, artifact: Artifact | None, draft: Path
 ) -> tuple[NewSite, Cluster]:
-    """Add values from the app's Spring properties to the site's settings, and validate the result.
+    """Add the app's Spring values, such as its session timeout, to the site's settings.
 
-    Return the updated site, and the Cluster (hosts and settings) that a deploy would load from it.
-    The validation writes a temporary inventory to the path `draft`. If `artifact` is None, the app
-    is read from the JAR that the setting app_jar names.
+    To validate the result, write a temporary inventory to the path `draft` and load that file.
+    Return the updated site and the loaded inventory.
     """
     cluster = _read_like_a_deploy(site, draft)
     completed = with_own_values(site, artifact or read_artifact(cluster.settings.jar), cluster)

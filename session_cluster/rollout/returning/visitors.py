@@ -107,11 +107,13 @@ class ReturningVisitors:
             self._get_sessions(slots.values())
 
     def follow(self, site: Site, plan: Plan) -> None:
-        """Switch to a new plan, and accept the loss of test sessions that it doesn't keep."""
+        """Switch to a new plan, which may keep fewer sessions than the previous plan."""
         if site is not self._site:
             self._routes.read(site)
         self._site, self._plan = site, plan
         for session in self._sessions:
+            # If the new plan drops a slot's sessions, accept the loss of that slot's test session.
+            # But the test session must still survive if an earlier step may have moved it.
             is_unmoved = not any(
                 step.action in ("share", "move") or step.owners for step in session.steps
             )
@@ -234,9 +236,8 @@ class ReturningVisitors:
 
     def _renew_sessions(self) -> None:
         slots, self._to_renew = list(filter(self._routes.is_routed, self._to_renew)), []
-        # Abandoning the old test sessions added "Sessions were not checked" warnings to `gaps`.
-        # Remove these warnings if nginx has yet to switch to the new release (the cutover). The new
-        # test sessions are then in time to check that switch.
+        # A test session created before the cutover (nginx's switch to the new release) still tests
+        # that switch. So remove the "Sessions were not checked" warning that `_renew_later` added.
         if not self._routes.has_cut_over:
             for slot in slots:
                 del self._results.gaps[place_of(slot)]
@@ -263,12 +264,11 @@ class ReturningVisitors:
     # Deciding whether a failed session counts as lost.
 
     def _loss_reason_after_export(self, start: Step) -> str:
-        """Return why the step `start` is allowed to lose the test session; "" if it is not.
+        """Return why a move out of Redis may lose the test session, or "" if it must survive.
 
-        The step restarts slots and moves the sessions from Redis into their memory. The loss is
-        acceptable if the step has reported lost sessions or couldn't count them. The loss is also
-        acceptable if no real visitor had a session in Redis.
+        `start` is the step that restarts the slots and loads Redis's sessions into their memory.
         """
+        # The step has already reported lost sessions, or couldn't count them (None).
         if any(self._record.lost_by_candidate.get(slot.key, 0) != 0 for slot in start.slots):
             return ANNOUNCED
         return NO_REAL_SESSIONS if self._site.sessions_in_redis == 0 else ""
