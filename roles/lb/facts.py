@@ -82,9 +82,9 @@ class LbFacts(SystemFacts, CertificateFacts):
     # Whether nginx still routes some visitors to an app that was started by hand, before the kit
     # adopted (took over) the site. `backends` omits such apps.
     has_adopted_backends: bool = flag()
-    # The state of the adoption. The value is "trial <deploy ID>" while the host may still roll back
-    # to the hand-made site by itself. The value is "done" once the deploy has confirmed the
-    # adoption.
+    # The state of the adoption: first "trial <deploy ID>", and "done" once that deploy has
+    # confirmed the adoption. If the deploy dies during the trial, a service on the host restores
+    # the hand-made site.
     adoption: str | None = text()
     # Whether the hold service, which delays requests during a restart, is installed but not
     # running.

@@ -51,7 +51,10 @@ def overlapping(servers: Iterable[Directive], others: Iterable[Directive]) -> li
 def other_sites(
     servers: Sequence[Directive], of_app: Collection[Directive], files: NginxFiles
 ) -> list[Directive]:
-    """Return the `servers` that other sites need. The blocks in `of_app` belong to the app."""
+    """Return the server blocks in `servers` that serve a site other than the app.
+
+    `of_app` lists the blocks that are already known to belong to the app.
+    """
     app_names = host_names(of_app)
     app_names |= {n.removeprefix("www.") for n in app_names} | {f"www.{n}" for n in app_names}
     on_host = [*servers, *http_block(files).named("server")]

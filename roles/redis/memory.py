@@ -25,8 +25,8 @@ def redis_memory_mb(memory_mb: int, percent: int, found_mb: int | None) -> int:
     computed limit.
     """
     wanted = _share_mb(memory_mb, percent)
-    # A change of `percent`, even from 99 to 98, must take effect. So the tolerance is at most half
-    # of such a step: memory_mb / 200.
+    # Also cap the allowed difference at 0.5 % of the host's memory. Otherwise, changing `percent`
+    # from 99 to 98 could be mistaken for a kernel update, and be ignored.
     if found_mb is not None and abs(found_mb - wanted) < min(wanted / 100, memory_mb / 200):
         return found_mb
     return wanted

@@ -63,9 +63,9 @@ class OutOfRedis:
         ids = id_lines(listed, slot, step.owners)
         problem = self.slots.act(Actions.start, slot, may_decline, ids)
         if problem and problem.retry_with == "blue-green":
-            # The release can't load the sessions, so `problem` asks for a retry in a second JVM
-            # (blue-green). The planner has already ruled out blue-green for this server, so return
-            # a Problem without `retry_with`.
+            # The new release can't load the sessions. Normally, the rollout would then retry with a
+            # second JVM beside the old JVM (blue-green). However, this method is used only where
+            # blue-green has been ruled out. So report the failure without requesting a retry.
             return _declined_restart(slot, "the release can't load them")
         return (
             _declined_restart(slot, problem.reason) if problem and problem.is_refusal else problem
@@ -107,8 +107,9 @@ def id_lines(listed: SessionList, slot: Slot, owners: Sequence[Slot]) -> str:
 
 
 def _declined_restart(slot: Slot, reason: str) -> Problem:
-    # If Redis has failed, prevent the automatic rollback by giving a reason in `stays`. Messages
-    # about a Redis failure begin with "Redis ", both in the Java library and in `list_sessions`.
+    # A failed restart can trigger an automatic rollback, which could lose sessions while Redis is
+    # failing. Setting `Problem.stays` to an explanation prevents that rollback.
+    # The Java library and `list_sessions` begin each message about a Redis failure with "Redis ".
     stays = ROLLBACK_NEEDS_REDIS if reason.startswith("Redis ") else None
     return Problem(slot.server, unfit_for_memory(slot, reason), stays=stays)
 
@@ -134,10 +135,13 @@ def list_sessions(run: Run) -> SessionList:
 
 
 def _calls(run: Run) -> Iterator[tuple[Member, str, dict[str, str]]]:
-    """Yield the host, script and variables of each call that may be able to list the sessions.
+    """Yield (host, script, variables) for each host that should try to list the sessions.
 
-    The hosts' facts determine which Redis is queried, because they show what the app servers
-    currently use. The settings being deployed may name a different Redis, or none.
+    One successful listing is enough. For example, every Redis host tries, but only the primary
+    prints a list.
+
+    The scripts query the Redis that the app servers currently use. The settings being deployed may
+    name a different Redis, or none.
     """
     for server in run.cluster.app:
         slot = slot_with_redis_sessions(run.facts(server))

@@ -13,7 +13,8 @@ from roles.app.profile_expression import accepts
 from roles.app.spring import canonical
 
 OPERATORS = {"and": "&", "or": "|", ",": "|", "not": "!", "@": ""}
-# The elements that support `dbms` and `context`. Liquibase ignores both on other elements.
+# The changelog elements that support the attribute `dbms`, and the elements that support `context`.
+# On any other element, the kit assumes that Liquibase may ignore the attribute.
 WITH_DBMS = ("changeSet", "property", "modifySql", "sql", "sqlFile", "createProcedure", "insert")
 WITH_CONTEXT = ("changeSet", "property", "modifySql", "include", "includeAll")
 

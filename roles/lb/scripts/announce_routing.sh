@@ -15,8 +15,9 @@ loaded=$(routing_id "$upstream_file")
 [ -n "$loaded" ] || exit 0
 if [ -n "$upstream" ]; then
     place "$announced_file" 0644 "$upstream"
-    # Mark nginx's loaded routes as outdated. For each session that nginx can't route, nginx then queries the hold
-    # service (the kit's helper process on this host). That service looks up the JVM in the file written above.
+    # Create a marker file, which tells nginx that its routes are outdated. nginx checks for the marker on each request,
+    # so no reload is needed. nginx then passes requests with an unknown session cookie to the hold service, the kit's
+    # helper process. That service looks up the JVM in the new upstream file, which was saved above.
     replace_routing "$loaded" "$(routing_id "$announced_file")"
 else
     rm -f "$outdated_routings/$loaded" "$announced_file"

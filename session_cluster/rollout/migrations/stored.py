@@ -54,8 +54,8 @@ def read_list(
     if not has_list and not likely:
         return StoredMigrations(())
     if has_list:
-        # Previous kit versions left Flyway callbacks, such as afterMigrate.sql, out of the list. So
-        # search the release for the callbacks.
+        # A list written by a previous kit version lacks Flyway callbacks, such as afterMigrate.sql.
+        # The list has all other migrations, so only the callbacks need to be estimated.
         likely = [each for each in likely if each.is_callback]
     files = "\n".join(dict.fromkeys(each.file for each in likely if each.file))
     variables = {"revision": revision, "files": files}

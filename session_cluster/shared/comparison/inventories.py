@@ -61,11 +61,11 @@ def is_another_site(
     running = deployed.front or desired
     loses_all_names = not running.shares_a_name(desired)
     if not deployed.name:
-        # A site without a host name accepts any name. Giving that site its first name counts as an
-        # ordinary edit, unless the folder has another inventory.
+        # The site has no record of its inventory, so compare the host names. A deploy that would
+        # replace all of the names probably comes from another inventory.
+        # The exception is a site that has no host name yet. If the folder has only one inventory,
+        # assume that the operator is giving the site its first name.
         gets_first_name = ANY_NAME in running.names and not inventories_beside(inventory)
-        # The site has no record of its inventory. Assume another inventory if this deploy would
-        # replace all of the site's host names.
         return loses_all_names and not gets_first_name
     if deployed.name == name_of(inventory):
         # The site was deployed from an inventory of the same name. If `inventory` is that very

@@ -116,10 +116,10 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         return not is_last and any(self.facts(server).sets_up_redis for server in servers)
 
     def needs_update(self, server: Member) -> bool:
-        """Return whether a host is an app server on which the desired revision has to be started.
+        """Return whether this run must start the desired revision on `server`.
 
         A revision is a release plus its settings. When Redis's passwords are rotated, every app
-        server needs the update.
+        server needs the update. The result is False for a host that isn't an app server.
         """
         facts = self.facts(server)
         is_done = facts.active and self.decision.is_desired(server, facts.slot("active"))

@@ -53,9 +53,10 @@ final class MovingSession {
         Snapshot snapshot = Snapshot.read(data);
         Map<String, Object> attributes = new TreeMap<>();
         for (Part part : snapshot.parts) {
-            // `unpack` fills `attributes`, and returns the Java fields that serialization has skipped, such as
-            // transient fields. Refuse the session if such a field had a value before and is now unset. An
-            // HttpSessionActivationListener can't refill the field, because Spring Session never calls these listeners.
+            // `unpack` fills `attributes`, and returns the fields whose values were lost in serialization, such as
+            // transient fields. Refuse the session if any of these fields is still unset.
+            // Under Tomcat, an app can refill such fields in an HttpSessionActivationListener. Spring Session never
+            // calls these listeners, so this check doesn't call them either.
             SessionInput.requireRestored(part.unpack(slot, classes, attributes));
         }
         return new MovingSession(id, snapshot.created, lastUsed, snapshot.timeout, attributes);
