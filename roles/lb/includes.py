@@ -64,8 +64,8 @@ def http_block(files: NginxFiles) -> Directive:
 def in_configuration(text: str, files: NginxFiles, instead_of: str = "") -> Directive:
     """Parse a site's file, resolve its includes, and add what it inherits from the http block.
 
-    `instead_of` is the path of the installed file that `text` will replace. The result omits the
-    directives of that file, even if the http block has an `include` for the file.
+    The http block in `files` may already include an installed copy of the site's file. Pass the
+    path of that copy as `instead_of`, so that directives such as `upstream` don't appear twice.
     """
     top = _add_included(parse(text), dict(files))
     shared = (each for each in http_block(files).children if each.name != "server")

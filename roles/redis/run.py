@@ -36,9 +36,9 @@ class RedisRun:
 
     `used_addresses()` returns the Redis addresses to which app servers connect without Sentinel.
 
-    `is_set_up_by_app` returns whether any JVM may try to configure Redis at startup, as Spring
-    Session does to enable keyspace notifications. Pass False for the JVMs that run during the
-    rollout, or True for the JVMs that remain afterwards.
+    `is_set_up_by_app(after_rollout)` returns whether the app may send CONFIG commands to Redis at
+    startup. Spring Session sends them to enable keyspace notifications. If `after_rollout` is true,
+    the callback ignores the old JVMs that the rollout replaces.
     """
 
     def __init__(

@@ -85,13 +85,12 @@ def adjust_to_active(machine: Machine, active: HostSlot) -> None:
         return
     order = read(files, active.layout)
     is_importing = bool(order and order.phase == "take")
-    # The active slot uses Redis. The other slot may have begun or finished moving sessions from
-    # Redis into its memory. If so, tell the other slot to fetch no more sessions, but to forward
-    # requests ("follow").
+    # The active slot uses Redis, but the other slot may have moved some sessions into its memory.
+    # nginx routes those sessions by the first character of their ID. For example, if the other
+    # slot's `prefixes` are "01", that slot gets every ID that starts with 0 or 1.
     #
-    # Forwarding is needed because nginx routes the moved sessions by the first character of their
-    # ID. For example, a slot with the `prefixes` "01" gets the IDs that start with 0 or 1. The ID
-    # of a session in Redis can start with 0 or 1 too.
+    # Some of these IDs belong to sessions in Redis, which only the active slot can serve. So tell
+    # the other slot to forward such requests, and to stop fetching sessions ("follow").
     if other.record.profile.saves_sessions and (other.record.prefixes or is_importing):
         give(machine, "follow", other, active)
 

@@ -46,8 +46,8 @@ class Slot:
     server: str
     name: str
     state: State = "empty"
-    # The slot's revision. If the slot's files have changed, the value is "", which matches no
-    # desired revision and so forces a restart.
+    # The slot's revision, or "" to make the planner treat the slot as outdated. For example, a slot
+    # with the desired revision gets "" if someone has edited its environment file on the host.
     revision: str = ""
     profile: Profile = Profile.NONE
     id: str = ""
@@ -150,11 +150,12 @@ class Goal:
     ports: tuple[int, ...]
     # The desired revision and session profile, by server. Unlisted servers keep what they run.
     revisions: Mapping[str, tuple[str, Profile]] = field(default_factory=dict)
-    # What happens to the draining slots:
-    # - "keep": the slots keep their revision.
-    # - "move": the slots' visitors switch to the active revision now, if their sessions survive.
-    # - "force": the sessions move even if some of them are lost or damaged.
-    # - "stop": the slots stop.
+    # What happens to a draining slot that still serves visitors with another revision:
+    # - "keep": the slot may go on draining with that revision.
+    # - "move": the slot hands its sessions over to the active slot, or restarts with the active
+    #   revision. The restart is skipped if it could lose or damage sessions.
+    # - "force": like "move", but lost or damaged sessions are acceptable.
+    # - "stop": the slot stops.
     draining: Literal["keep", "move", "force", "stop"] = "keep"
     # The setting `handover`: whether sessions may move between running JVMs, or to and from Redis.
     hands_over: bool = True
@@ -209,8 +210,9 @@ class Step:
     # For a start or a stop: whether to skip any slot on which the step would lose session data. A
     # skipped slot keeps running.
     is_optional: bool = False
-    # For a step that moves sessions out of Redis: all slots to which nginx routes the requests of
-    # those sessions.
+    # For a step that moves sessions out of Redis: the slots that serve visitors, on all servers.
+    # Each session must move to the server that nginx picks for the session's ID. The kit uses this
+    # list to predict nginx's choice.
     owners: tuple[Slot, ...] = ()
 
 
@@ -285,11 +287,11 @@ class Plan:
         ]
 
     def begins_linger(self, route: Step) -> bool:
-        """Return whether the nginx reload `route` restarts the countdown of `linger`.
+        """Return whether to compute a new drain deadline (now + `linger`) for the reload `route`.
 
-        Every reload up to and including the cutover restarts the countdown. After the cutover, the
-        kit sends the deadline to the app servers. Later reloads keep that deadline, so that nginx
-        and the app servers agree on when draining ends.
+        `linger` counts from the cutover. An earlier nginx reload may already need a deadline, so it
+        gets a provisional value. The cutover sets the final deadline, which the app servers also
+        receive. Later reloads reuse the final deadline, so that nginx and the app servers agree.
         """
         return not route.is_final or route is self.cutover
 

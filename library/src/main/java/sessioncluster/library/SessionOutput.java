@@ -106,8 +106,8 @@ class SessionOutput extends ObjectOutputStream {
             return;
         }
         Singletons.Name name = singletons.nameOf(value, code.shapeOf(value.getClass()));
-        // Record a reference to a singleton in any class, because SessionInput can restore it. Record other values only
-        // for the app's classes. Third-party classes are assumed to restore their skipped fields themselves.
+        // Record the app's fields. Third-party classes are assumed to restore their skipped fields themselves.
+        // But always record a field that refers to a singleton, because SessionInput can set that field again.
         boolean isAppField = Modifier.isTransient(field.getModifiers()) ? code.isOwn(field.getDeclaringClass()) : shape.isOwn;
         if (name != null || isAppField) {
             skipped.add(new Skipped(owner, field, name));
