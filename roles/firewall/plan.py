@@ -86,9 +86,9 @@ def no_firewall_reason(
     if blocked := blocked_services(settings, services, facts):
         return f"it would block {' and '.join(blocked)}: add what is needed to firewall_open"
     if ports := bypassing_ports(settings, facts):
-        # The firewall would partly break a container's published port without protecting it. Most
-        # connections to such a port bypass the firewall. The firewall would block only the
-        # connections that go through docker-proxy, such as IPv6 connections.
+        # The firewall can't protect these ports, because Docker's NAT rules forward most
+        # connections past it. It could also lock out legitimate clients, by blocking connections
+        # that use docker-proxy instead of NAT. IPv6 connections may take that route.
         return (
             f"it can't close the ports that containers publish ({', '.join(ports)}): publish them "
             "on 127.0.0.1 only, or open them to everyone in firewall_open"

@@ -174,8 +174,9 @@ def _identity(name: str, kind: str) -> str:
     if kind.upper() in ROUTINES:
         # A new function "loan" must not make the batch treat an existing table "loan" as new.
         return f"routine {name}"
-    # A write through a new view can change an existing table, so the risk must be reported. Writes
-    # are reported under the bare name, which doesn't match the new view's prefixed key.
+    # Views get a prefix too. Suppose that a migration creates the view "overdue", then runs DELETE
+    # FROM overdue. This deletes rows of an existing table. Without the prefix, the batch would take
+    # "overdue" for a new table and ignore the DELETE.
     return f"view {name}" if kind.upper() == "VIEW" else name
 
 

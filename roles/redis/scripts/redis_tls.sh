@@ -4,8 +4,6 @@
 #   protocols=both  both ports, while the app servers switch one by one
 #   protocols=tls   only the TLS port, unless another app needs the plain port
 #   protocols=""    only the plain port, unless another app needs TLS
-# With several Redis hosts (replicates=yes), the script also prepares a new host whose Redis isn't configured yet. On
-# that host, it installs the primary's CA and the TLS files, so that Redis finds them when it starts.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/redis_tls.sh
@@ -14,6 +12,7 @@
 apps=$redis_tls/apps
 
 redis_config_set() {
+    # On a new host, Redis may not be running yet. Redis will then read the TLS settings from files when it starts.
     systemctl is-active --quiet "$redis_server" || return 0
     # shellcheck disable=SC2046
     said=$(REDISCLI_AUTH=$(cat "$redis_admin_password_file") \
@@ -58,6 +57,8 @@ renew_certificate() {
     }
 }
 
+# Installs the Redis primary's CA on a replica, so that the hosts can verify each other's certificates. On the primary,
+# the variable `ca` is empty.
 install_ca() {
     [ -n "$ca" ] && [ "$(cat "$redis_ca" 2>/dev/null)" != "$ca" ] || return 0
     place "$redis_ca" 0600 "$ca

@@ -20,9 +20,10 @@ from session_cluster.shared.visits.walk import CSRF_FIELD
 SECONDS = 10
 # How often to try sending an order. A restart or reload may just have closed the idle connection.
 ATTEMPTS = 3
-# Spring Security lists a login in the in-memory SessionRegistry of the JVM that handled the login.
-# The "end" order must reach that JVM, or the entry still counts towards the user's session limit.
-# Any other JVM only deletes the session from Redis, and responds with this text plus the JVM's ID.
+# The library responds with this prefix and the JVM's ID when an "end" order reaches the wrong JVM.
+# The right JVM is the one that handled the login. Only that JVM can remove the login from Spring
+# Security's in-memory SessionRegistry. Until then, the login counts towards the user's session
+# limit.
 NOT_LISTED = "end unlisted "
 # The retry limit for the "end" order: `log_out` gives up after this many NOT_LISTED responses from
 # the same JVM. The retries rely on nginx's round robin to reach the JVM with the registry entry.
@@ -41,10 +42,10 @@ def keep_session(visitor: Visitor) -> bool:
 
 
 def move_session_first(visitor: Visitor) -> bool:
-    """Like `keep_session`, but the test session moves into Redis before the real sessions.
+    """Like `keep_session`, but also mark the test session for a trial move into Redis.
 
-    When the session profile changes to `clustered`, the library saves this session in Redis before
-    the cutover.
+    When a site switches from in-memory sessions to Redis, the library moves the marked session
+    first. The kit then checks that this session still works, before the real sessions move.
     """
     return _is_acknowledged(visitor, "move-first")
 

@@ -204,15 +204,14 @@ class Walk:
 
     @property
     def last_path(self) -> str:
-        """The path and query of the journey's last page. The result may contain a secret.
+        """The path and query of the journey's last page.
 
-        Callers send an OPTIONS request to this path, to make the app load the session without
-        running a controller.
-
-        Downloads (steps with a `gives` field) don't count as pages. A download may load the session
-        only in its controller, which an OPTIONS request never reaches.
+        The result may contain a secret, because {env:NAME} placeholders are filled in.
         """
         steps = list(filter(self.can_take, self.journey))
+        # Skip downloads (steps with a `gives` field). Callers send OPTIONS to the returned path, to
+        # make the app load the session without running a controller. That might not work for a
+        # download, where the controller can be the only code that loads the session.
         pages = [step for step in steps if step.method == "GET" and step.gives is None]
         return self._request((pages or steps)[-1]).url.raw_path.decode()
 
