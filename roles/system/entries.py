@@ -23,9 +23,9 @@ class PathEntry:
     mode: str
     target: str = ""
     is_marked: bool = False
-    # Whether this is an empty folder, or a file without text. A power cut can erase the content of
-    # a file that the kit has just written, including the mark. The kit may therefore overwrite an
-    # empty file even though it is unmarked.
+    # Whether this is an empty folder, or a file that contains no letter or digit. A power cut can
+    # erase the content of a file that the kit has just written, including the mark. The kit may
+    # therefore overwrite an empty file even though it is unmarked.
     is_empty: bool = False
 
     @property

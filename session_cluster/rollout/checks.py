@@ -264,8 +264,9 @@ class Visitors:
         `harm_by_migration` must not blame that failure on the database migration.
         """
         member, revision, journeys = self.cluster.member(slot.server), slot.revision, self.journeys
-        # Each deploy stores its journey with the revision. This test is needed only if the previous
-        # revision will be checked with the currently configured journey instead.
+        # A revision is normally tested with the journey that was stored when it was deployed. That
+        # journey fits the revision, so return early. Continue only if the currently configured
+        # journey must be used instead, for example because no journey was stored.
         if journeys.is_settled(revision) or not journeys.may_have_wrong_journey(member, revision):
             return
         journeys.use_configured_journey(revision)
@@ -274,12 +275,11 @@ class Visitors:
         if not error:
             return
         self._failed_before_migration.add(revision)
-        # A rollback would test this revision again, and would fail on the configured journey. So
-        # switch to the stored journey, or to just the start page if no journey is stored.
-        #
-        # For a breaking migration, keep the configured journey, even though it blocks the rollback.
-        # A working start page wouldn't prove that the old release fits the new schema.
+        # The configured journey would also fail during a rollback to this revision, and so block
+        # the rollback. After a breaking migration, that is intended: a simpler test wouldn't show
+        # that the old release fits the new schema.
         if not is_breaking:
+            # Keep a rollback possible by testing the stored journey, or else only the start page.
             journeys.use_stored_journey(member, revision)
         line = (
             f"{revision} fails the configured journey before the migration ({error}), so that "

@@ -8,9 +8,9 @@
 # lost. So this script pauses writes, waits for the replicas to catch up, and only then starts the failover.
 set -u
 conf="{{ sentinel_conf }}"
-# Sentinel runs demoted.sh after every failover, to demote the old primary at once. In a planned failover, the demotion
-# must wait until all Sentinels know the new primary. So hand-over.sh locks this file, and demoted.sh does nothing while
-# the file is locked.
+# hand-over.sh holds a lock (flock) on the Redis configuration file below. The lock disables demoted.sh, a hook that
+# Sentinel runs after every failover. That hook would demote the old primary too early, before all Sentinels know the
+# new primary.
 lock="{{ redis_settings }}"
 redis_cli="{{ redis_cli }}"
 limit=15

@@ -26,8 +26,8 @@ class NewColumn:
     changed_by: int
     # Whether the column may have existed already, for example if it was added with IF NOT EXISTS.
     may_be_old: bool = False
-    # Whether existing rows may hold values other than the column's default. If so, a new constraint
-    # on the column is risky. For example:
+    # Whether a migration has updated the column's values or changed its default. The existing rows
+    # may then satisfy a new constraint that the default violates. For example:
     #
     # 1. A migration adds the column `price` with DEFAULT 0, and updates all rows to real prices.
     # 2. The migration adds CHECK (price > 0). All existing rows pass, so the migration succeeds.
@@ -125,13 +125,13 @@ class Batch:
             self.new.add(new)
 
     def create(self, name: str, is_table: bool, identity: str) -> None:
-        """Record a newly created object under the key `identity`, such as "view loans".
+        """Record that a migration creates an object, such as the view with the `name` "loans".
 
-        If a pending migration has dropped the object before, the risk of that DROP is lowered from
-        "breaking" to "unknown", because a recreated view or routine may still work. Dropping a
-        table remains "breaking", because its rows are lost.
+        `identity` is the object's key in `self.new`, such as "view loans".
         """
         dropped = ("breaking", f"drops {name}")
+        # After DROP VIEW and then CREATE VIEW, the running release may still work with the view. So
+        # lower the risk of the DROP to "unknown". Tables are excluded, because their rows are lost.
         if not is_table:
             for found in self._found.values():
                 found[:] = [

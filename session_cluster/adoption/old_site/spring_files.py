@@ -84,7 +84,8 @@ class SpringFiles:
         if importer and not source and not raw_path.startswith("/"):
             # Spring looks for an import such as "db.yml" next to the importing file.
             folder = dirname(importer.file)
-        # Skip locations inside the JAR. Only folders on the host start with "/".
+        # Skip locations inside the JAR, such as "classpath:db.yml". A plain "db.yml" is also inside
+        # the JAR if a file in the JAR imports it. In that case, `folder` has no leading "/".
         if not raw_path or source == "classpath" or not folder.startswith("/"):
             return
         path = normpath(join(folder, raw_path))
