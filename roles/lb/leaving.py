@@ -196,7 +196,7 @@ class InstalledSite:
         return edited(original, list(map(replacing, servers_in(original))))[0]
 
     def _with_blocks(self, text: str, blocks: Sequence[Directive]) -> str:
-        """Add server blocks to `text`, preserving nginx's current order and default servers."""
+        """Add server blocks to `text`, in the order they have in the installed nginx_site."""
 
         def position(block: Directive) -> int:
             return min(
@@ -204,6 +204,8 @@ class InstalledSite:
             )
 
         added = "".join(f"\n{each.written}\n" for each in sorted(blocks, key=position))
+        # If the app is now a port's `default_server`, add that option to its restored block too.
+        # Otherwise another site could start to get the requests for unknown host names.
         unmarked = default_sockets(self.app_servers) - default_sockets(servers_in(added))
         added, _ = edited(
             added, marking_default(overlapping(servers_in(added), self.app_servers), unmarked)

@@ -12,9 +12,9 @@ from roles.lb.syntax import Directive
 # Matches the variables for incoming forwarded headers, which a visitor can forge.
 INCOMING_FORWARDED_HEADER = re.compile(r"(?i)\$\{?(http_(x_forwarded_\w+|x_real_ip|forwarded))\}?")
 APPENDS_FORWARDED_FOR = re.compile(r"\$\{?proxy_add_x_forwarded_for\b")
-# Matches the usual values of `proxy_set_header`, such as $host, $scheme or $http_host. Behind
-# another proxy, these values describe the proxy's request instead of the visitor's request. So the
-# kit prefers the nginx variables that it defines itself, which honour the setting trusted_proxies.
+# Matches the usual values of `proxy_set_header`, such as $host, $scheme or $http_host. These values
+# can be wrong behind another proxy. For example, if that proxy terminates TLS, $scheme is "http"
+# for an HTTPS visitor. The kit then uses its own variable instead, such as $shop_scheme.
 USUAL = re.compile(r"(?i)\$(host(:\$server_port)?|scheme|server_port|proxy_host)|.*\$\{?http_.*")
 
 

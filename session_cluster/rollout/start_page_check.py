@@ -155,8 +155,8 @@ class StartPageCheck:
         facts = self.observer.facts
         changed = [s for s in self._sites if facts(s.lb).own_site_sum != s.facts.own_site_sum]
         start_page_failed = error.step.action == "visit"
-        # The action "return" means that a test visitor has lost its session. A new `nginx_site` can
-        # cause such a loss by rewriting or dropping cookies.
+        # The step named "return" checks that returning test visitors still have their sessions.
+        # A new `nginx_site` can make that step fail by rewriting or dropping cookies.
         has_lost_session = error.step.action == "return"
         may_be_cause = changed and (has_lost_session or any(self._lasting_failures().values()))
         if not (start_page_failed or may_be_cause):

@@ -23,9 +23,9 @@ class RoutingQuery(NamedTuple):
 
     slot: str
     has_failed: bool = False
-    # The visitor's Cookie header, sent only by an nginx worker that still uses the routes from
-    # before a reload. Such a worker may have chosen the wrong `slot`, so `rerouted` looks up the
-    # slot again from the cookies.
+    # The visitor's Cookie header; usually "". After a reload, old nginx workers still use the old
+    # routes, and may send the wrong `slot`. The kit therefore creates a marker file that makes
+    # these workers send the cookies too. `rerouted` then finds the right slot from the cookies.
     cookies: str = ""
 
 

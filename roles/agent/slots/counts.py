@@ -84,10 +84,10 @@ def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
 
 
 def _unchecked(counts: Counts) -> Counts:
-    """Count sessions as unchecked if only an outdated serialization test has approved them.
+    """Correct the counts of a JVM that a previous kit version has started.
 
-    A JVM started by a previous kit version still runs that version's test. The old test is
-    unreliable, because it overlooks transient fields and shared objects.
+    Such a JVM runs an old serialization test, which overlooks transient fields and shared objects.
+    Sessions that pass the old test may still lose data, so count them as `unchecked`.
     """
     if counts.unsaveable is None or not counts.real:
         return counts

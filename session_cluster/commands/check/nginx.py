@@ -68,8 +68,8 @@ def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None
         Backend(f"{port:010}", f"{server.url_address}:{port}", settings.session_profile)
         for server, port in zip(cluster.app, ports, strict=False)
     ]
-    # Always route by cookie, because ip_hash would send all local test visitors to the same server.
     app = ProxiedApp(settings.actuator.site, CookieNames(configured_cookie_value(settings, "name")))
+    # Always route by cookie, because ip_hash would send all local test visitors to the same server.
     upstream = render_upstream(settings.model_copy(update={"sticky_by": "cookie"}), backends, app)
     site = (
         render_site(settings, (), ANY_NGINX, SiteState(False, ()))

@@ -25,8 +25,8 @@ def keeps_sessions_of(slot: Slot, site: Site, plan: Plan) -> bool:
         routes = [step for step in plan.steps if step.action == "route"]
         if routes and not any(each.profile.in_redis for each in routes[-1].backends):
             return False
-        # If no real visitor has a session in Redis, the rollout may stop a draining slot or switch
-        # it to a different Redis. A test session on that slot need not survive.
+        # An active slot must keep its sessions. A draining slot must keep them only while real
+        # visitors may have sessions in Redis. After that, the rollout is free to stop the slot.
         return slot.state == "active" or site.sessions_in_redis != 0
     if slot.is_shared or acts_on(plan.steps, ("share", "move"), [slot]):
         return True

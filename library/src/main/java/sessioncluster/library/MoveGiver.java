@@ -28,7 +28,7 @@ import sessioncluster.library.Visitors.Travel;
  */
 final class MoveGiver {
     private static final int SAMPLE = 200;
-    // How long a request waits while its session is being moved. After this time, the request gets status 503.
+    // The longest time that a visitor's request waits while the visitor's session is being moved.
     private static final Duration RESERVATION_TIMEOUT = OtherSlot.TIMEOUT.multipliedBy(2);
     // The delay before retrying sessions that could not move.
     private static final Duration RETRY_DELAY = Duration.ofSeconds(30);

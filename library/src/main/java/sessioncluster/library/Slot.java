@@ -69,7 +69,7 @@ final class Slot {
         return variable("SLOT_MOVE").map(Path::of);
     }
 
-    /** Returns the slot's ID. Unlike `id()`, this method also works if the slot stores its sessions in Redis. */
+    /** Returns the slot's ID. The kit sets SLOT_OWN_ID for every slot, but SLOT_ID only if sessions are in memory. */
     String ownId() {
         return variable("SLOT_OWN_ID").orElseThrow();
     }

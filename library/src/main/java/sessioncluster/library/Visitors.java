@@ -30,7 +30,7 @@ final class Visitors {
     }
 
     static final String TEST_HEADER = "Session-Cluster-Test";
-    // The value of TEST_HEADER that makes a new test session move to the new JVM at the next handover of sessions.
+    // A session created with the header "Session-Cluster-Test: moving" moves to the next JVM with the real sessions.
     static final String MOVING = "moving";
 
     final LongAdder openRequests = new LongAdder();
