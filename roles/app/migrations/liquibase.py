@@ -126,13 +126,13 @@ class Changelogs:
         self, written: Node, path: str, logical_path: str, applies: Applies
     ) -> Iterator[Migration]:
         unread = self._load_files(written, path)
-        # A change set may refer to a file that the kit can't read, such as a huge data.csv. Then
-        # `unread` is a stand-in migration for that file, and normally replaces the change set. The
-        # deploy notices a new change set because its stand-in is new.
+        # If the change set loads an unreadable file, such as a huge data.csv, `unread` is a
+        # stand-in: an empty migration named after that file. Normally the stand-in is enough. The
+        # deploy sees a new name, and concludes that a migration is pending.
         #
-        # In two cases the deploy could miss a new change set, so yield the change set as well:
-        # - The file is outside the JAR. Such a stand-in never counts as a pending migration.
-        # - An earlier change set uses the same file. The stand-in may already count as applied.
+        # Yield the change set too in the two cases where the stand-in isn't enough:
+        # - The file is outside the JAR. The deploy never counts such a stand-in as pending.
+        # - An earlier change set loads the same file, so the stand-in's name may not be new.
         if not unread or unread.is_outside or unread.file in self._unread_files:
             yield self._migration(written, path, logical_path, applies)
         if unread:
@@ -206,15 +206,15 @@ class Changelogs:
         )
 
     def _stand_in_for(self, file: str) -> Migration:
-        """Return a stand-in migration for a file that is missing or too large.
+        """Return a stand-in migration that represents a missing or oversized file.
 
-        A stand-in counts as a pending migration whenever its checksum changes. A large file has
-        its own checksum. For a missing file, the kit can't tell what Liquibase will load. The
-        checksum then covers every file in the JAR that could contain migrations.
+        The deploy assumes that a migration is pending whenever the stand-in's checksum changes.
         """
         try:
             return opaque(file, self._files.checksum(file))
         except UnreadableError:
+            # The kit can't tell what Liquibase will load. So compute the checksum over all files in
+            # the JAR that could contain migrations.
             return self._files.opaque(file)
 
     def _checksum_text(self, node: Node) -> str:

@@ -105,8 +105,9 @@ class HeldLocks:
             return
         self._released = True
         entry = self._entry(failure) if failure or _changed(state) else ""
-        # A rollout (the update of the app servers) sets `run.failure` when it handles a failure
-        # itself. Any other failure may have left the rollout unfinished.
+        # A rollout (the update of the app servers) ends in success, or in a failure that the kit
+        # handles, for example by rolling back. Only a handled failure sets `run.failure`.
+        # Any other failure may have left the rollout unfinished.
         rollout_ended = failure is None or self.run.failure is not None
         # The marker file `moved` shows that the rollout has updated a server. The next run needs
         # these files after an unfinished rollout, so delete them only if the rollout has ended.

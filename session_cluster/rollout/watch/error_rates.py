@@ -93,8 +93,8 @@ def _is_worse(errors: int, requests: int, old_errors: int, old_requests: int) ->
 def _failing_together(errors: Counter[str], new: Tally, old: Tally) -> list[str]:
     """Return the pages with errors if their combined error rate is clearly worse, or else []."""
     old_errors = old.errors_by_page()
-    # Exclude the pages on which most requests already failed with the previous release. More visits
-    # to such a page would raise the overall error rate through no fault of the new release.
+    # Ignore pages that already failed more than half the time before the cutover. Suppose that
+    # /export always fails. A burst of visits to /export must not count against the new release.
     failed = {page for page in old_errors if 2 * old_errors[page] > old.requests[page]}
     failed.discard(UNKNOWN_PAGE)
     broken = {page for page in failed if old_errors[page] >= ERRORS_OF_BROKEN_PAGE}
@@ -118,16 +118,14 @@ def _with_open_requests(new: Tally, old: Tally) -> Tally:
 def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list[str]:
     """Return the pages that make the new release clearly worse, sorted by most errors first.
 
-    A client could provoke errors on purpose. So the client with the most errors is left out of the
-    new release's error counts.
-
-    `untried` lists pages that have no requests in `old`. The caller can still request these pages
-    from both releases. That direct comparison replaces the second test (PAGE_SIGNIFICANCE), so the
-    main test alone is enough to flag such a page.
+    `untried` lists pages that the previous release got no requests for. These pages are flagged on
+    weaker evidence: they skip the second test (PAGE_SIGNIFICANCE). The caller double-checks the
+    result by sending test requests to both releases.
     """
     new, clients = _with_open_requests(new, old), Counter[str]()
     for (_, client), count in new.errors.items():
         clients[client] += count
+    # Ignore the client with the most errors, because a client could provoke errors on purpose.
     errors = new.errors_by_page(max(clients, key=clients.__getitem__, default=None))
     old_errors = old.errors_by_page()
     # Some of the old release's errors may have no known page. When no app server responded,
@@ -143,8 +141,9 @@ def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list
             old_errors[page] + unknown,
             old.requests[page] + unknown,
         )
-        # If the previous release got no request for this page, the page has no old error rate. The
-        # second test then relates the page's errors to each release's total number of requests.
+        # If the previous release got no request for this page, the second test uses the request
+        # counts of the whole site. For example, it compares "9 errors on /cart in 500 requests to
+        # the site" (new) with "0 errors on /cart in 800 requests to the site" (old).
         evidence = numbers if old.requests[page] else (errors[page], new_total, unknown, old_total)
         return _is_worse(*numbers) and (page in untried or chance(*evidence) < PAGE_SIGNIFICANCE)
 

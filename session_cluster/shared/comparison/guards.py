@@ -23,9 +23,9 @@ def destruction_error(run: Run) -> str:
 def _cached_error(run: Run, stage: StateStage) -> Once[str]:
     def decide() -> str:
         if _undoes_adoption(run):
-            # A change of the app's configuration is one sign that the user has picked the wrong
-            # inventory. This rollback restores the hand-made app that ran before the kit took over.
-            # The kit can't compare that app's configuration, so cautiously assume that it differs.
+            # This command restores the hand-made app that ran before the kit took over. The kit
+            # can't compare that app's configuration with the running app's configuration. Assume
+            # that they differ, which makes the check for a wrong inventory stricter.
             return _another_site_error(run, has_other_configuration=True)
         changes = app_changes(run)
         differs = any(each.has_other_configuration for each in changes)
