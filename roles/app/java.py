@@ -56,9 +56,9 @@ def java_error(settings: AppSettings, facts: AppFacts, artifact: Artifact) -> st
     """Report why an app server's Java can't run the JAR; None if it can, or if that is unknown."""
     if settings.java_command and facts.java is None:
         if settings.app_user:
-            # java_command may still be valid. `facts.java` ignores programs in home folders, but
-            # the app may use them if the setting app_user is set. scripts/surroundings.sh checks
-            # separately that this user can run java_command.
+            # `facts.java` is also None for a Java in a home folder, such as /home/ubuntu/jdk.
+            # With the setting app_user, the app can access home folders, so report no error.
+            # scripts/surroundings.sh checks whether app_user can run java_command.
             return None
         return (
             f"java_command is {settings.java_command!r}: there is no such program that the app "

@@ -38,9 +38,11 @@ def routes_to_slots(
         for slot in in_redis:
             if slot.families:
                 yield CookieRoute(slot.id, rf"\.{_id_in_families(slot)}")
-            # A slot that uses Redis gets `prefixes` when its sessions start to move into memory.
-            # From then on, a visitor with this slot's affinity cookie may have a session in either
-            # place. Such visitors must be routed by prefix instead.
+            # Ignore the affinity cookie of a Redis slot that has `prefixes`. Such a slot takes part
+            # in a move out of Redis, so the cookie may be outdated. For example:
+            # 1. A visitor gets the session "9..." and the affinity cookie of app1's Redis slot.
+            # 2. The session moves into the memory of app2, which owns the prefix 9.
+            # 3. The cookie still points to Redis. Only the route by prefix leads to app2.
             if slot.state == "active" and not slot.prefixes:
                 yield CookieRoute(IN_REDIS, f"{affinity}{slot.id}(;|$)")
         yield from _routes_by_prefix(owners + [s for s in in_redis if s.prefixes], cookies)

@@ -84,11 +84,11 @@ class Recovery:
 
     @property
     def _has_migrated_earlier(self) -> bool:
-        """Whether this deploy, or an interrupted one before it, may have run a breaking migration.
+        """Whether the servers' stored state suggests that a breaking migration has run.
 
-        Each updated server reports whether the update changed the app's list of migrations. The
-        server can't tell whether the previous release works with the new schema. So any change
-        counts as breaking, unless the operator has set `migrations` to "compatible".
+        Unlike `_has_migrated`, this property also covers an earlier deploy that was interrupted.
+        A server reports only that an unfinished deploy has changed the app's list of migrations.
+        So any change counts as breaking, unless the operator has set `migrations` to "compatible".
         """
         return self.settings.migrations != "compatible" and self.observer.has_unfinished_migration()
 

@@ -136,11 +136,11 @@ class MigrationHistory:
         """Yield the statements that may define or alter the named object, newest first.
 
         The search stops at the first change whose effect is unknown, because older statements may
-        no longer describe the object. The effect is unknown if a migration has no SQL text. It is
-        also unknown if a matching statement may have been skipped, or may apply to another schema.
+        no longer describe the object.
         """
         word = _whole_word_pattern(name)
         for each in reversed(self._migrations):
+            # A Java migration or an unreadable file has no SQL text, and may have changed anything.
             if not each.text:
                 return
             if not word.search(each.text):
@@ -148,6 +148,8 @@ class MigrationHistory:
             for statement, schema in reversed(list(_with_schemas(each))):
                 if not word.search(statement) or KEEPS_DEFINITIONS.match(statement):
                     continue
+                # The statement may concern an object of the same name in another schema. Or the
+                # statement may never have run, for example because its migration has a condition.
                 if schema != self.schema or schema == UNKNOWN_SCHEMA or each.may_be_skipped:
                     return
                 yield statement

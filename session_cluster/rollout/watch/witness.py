@@ -105,9 +105,9 @@ class SlotWitness:
 
     def refuses(self, path: str) -> tuple[bool, bool]:
         new, old = self._try(path, _is_refusal)
-        # The test request has no session and no query string. If even the previous release demands
-        # a login or responds with 400, the page probably needs one of the two. The test is then
-        # inconclusive, so report that neither release refuses the request.
+        # The test request has no session and no query string. So even a working page may demand a
+        # login or respond with 400. If the previous release does so, the test is inconclusive.
+        # In that case, report that neither release refuses the request.
         if not old or _needs_login(old) or old.status == 400 or not old.is_from_app:
             return False, False
         return new, _is_refusal(old)

@@ -158,8 +158,8 @@ class AppChange:
             for name, value in setup.variables.items()
             if canonical(name) not in self.plain_names
             and not PROFILE_DEPENDENT_VARIABLES.match(name)
-            # Also skip the JVM's options and the kit's aliases. An alias makes another variable
-            # available under its Spring Boot 2 name, through a value of the form ${SERVER_...}.
+            # A value that starts with ${SERVER_ marks a variable that the kit adds for Spring
+            # Boot 2, such as SERVER_MAXHTTPHEADERSIZE=${SERVER_MAXHTTPREQUESTHEADERSIZE}.
             if name != "JAVA_OPTS" and not value.startswith("${SERVER_")
         }
 

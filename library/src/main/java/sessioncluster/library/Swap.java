@@ -108,9 +108,11 @@ final class Swap {
     }
 
     private Place placeOfSession(OpenRequests.Open open, MoveOrder current) throws IOException {
-        // sessionInDoubt() returns the session that is being saved to Redis, until Redis confirms the save. It must be
-        // called before findSession(). In the opposite order, a save could finish between the two calls. The session
-        // would then appear to be in memory and not in doubt, although it has moved into Redis.
+        // A session is "in doubt" while its save to Redis is unconfirmed. Call sessionInDoubt() before findSession(),
+        // because the opposite order allows this race:
+        // 1. findSession() finds the session in memory.
+        // 2. Redis confirms the save, and MoveGiver removes the session from memory.
+        // 3. sessionInDoubt() returns null, so this JVM serves the request although the session has moved.
         Session doubtful = giver.sessionInDoubt();
         Session inMemory = manager.findSession(open.requestedId);
         if (inMemory != null) {
