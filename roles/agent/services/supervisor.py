@@ -71,9 +71,9 @@ def supervise_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> b
     # `has_work` is False, because the deploy could die and leave the slot stopped.
     if not has_work and not any(files.exists(f"{layout.slots}/{name}/suspended") for name in SLOTS):
         return False
-    # A deploy that dies can leave a candidate in each slot. A candidate is a new JVM that hasn't
-    # passed its health checks. Kill both candidates before the next loop begins a rollback.
-    # Otherwise the second candidate would serve visitors during the first slot's slow rollback.
+    # A deploy that dies can leave a candidate (a new JVM that hasn't passed its health checks) in
+    # each slot. Kill all abandoned candidates before `look_at` rolls back either slot. A rollback
+    # is slow, and the other slot's candidate would serve visitors in the meantime.
     for slot in read_slots(files, layout):
         supervisor.end_bad_candidate(slot)
     for name in SLOTS:

@@ -46,9 +46,10 @@ mkdir -m 0700 "$layers"
 mv "$incoming" "$unpacked/$jar"
 chmod 0644 "$unpacked/$jar"
 
-# Succeeds if FOLDER has only regular files and folders, and is within the size limit. Symlinks are rejected because
-# root could follow them out of the folder. The size is checked after unpacking because even a small tar archive can
-# contain a huge sparse file.
+# Validates the files that were extracted from the JAR into FOLDER:
+# - Only regular files and folders are allowed, because root could follow a symlink out of FOLDER.
+# - The total size must be within the limit. The files arrive in a tar stream, and even a small stream can expand
+#   into a huge sparse file.
 holds_files_only() { # holds_files_only FOLDER
     [ -z "$(find "$1" ! -type d ! -type f -print -quit)" ] &&
         [ "$(du -s --apparent-size -B1 "$1" | cut -f1)" -le "$most" ]

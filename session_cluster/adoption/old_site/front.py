@@ -175,8 +175,9 @@ class OldNginx:
     def routes_in_kits_sites(self) -> Iterator[ProxyRoute]:
         """Yield the routes of the sites that the kit already manages on this host.
 
-        For example, the kit deploys a shop, and the shop's nginx_site also proxies to a blog. The
-        caller refuses to adopt the blog, because the shop's next deploy would undo the nginx edits.
+        The kit can't adopt an app behind such a route. For example, the kit deploys a shop whose
+        nginx_site also proxies to a blog. Adopting the blog would mean editing the shop's nginx
+        file on the host. The shop's next deploy would overwrite that file and undo the edit.
         """
         for file, text in self._files.items():
             tree = parse(text if file.endswith(OWN_SITE_SUFFIX) else "")

@@ -133,14 +133,13 @@ def check(run: Run, member: Member) -> None:
         error := address_error(member, facts)
     ):
         host.log_styled(error, fg="yellow", log_func=logger.warning)
-    # If the kit has never run on this host, raise preflight errors now to leave the host untouched.
-    # The step `check_host` could be too late. With -y (no confirmation), that step runs after the
-    # kit has created the deploy lock's files.
-    #
-    # On other hosts, leave the errors to `check_host`. A failure under the lock is recorded in a
-    # report and in the audit log.
+    # A failed check must leave no files on a host that is new to the kit. With -y (no confirmation
+    # prompt), `check_host` runs only after the deploy lock's files are created. So check a new host
+    # immediately.
     if not has_run(run.paths, facts.entries) and _host_errors(run, member):
         raise RefusedError(preflight_refusal(run))
+    # Other hosts can wait for this step. If the step fails under the deploy lock, the kit records
+    # the failure in a report and in the audit log.
     check_host(run, member)
 
 

@@ -132,13 +132,12 @@ def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> Non
 def print_new_plan(run: Run, member: Member) -> Commands:
     if member != run.members[0] or run.stage != StateStage.Execute:
         return
-    # `apply` normally prints the plan before this command takes the deploy lock. Print an
-    # up-to-date plan now in two cases.
+    # `apply` normally prints the plan before this command takes the deploy lock. If the command
+    # then waited for the lock, another command may have made that plan outdated.
     #
-    # 1. This command had to wait for the lock, so another command may have changed the hosts.
-    #
-    # 2. `apply` printed no plan, because a preflight check failed. If the check passes now, this
-    # command continues, and the user must see a plan first.
+    # `preflight_refusal(run)` returns the cached preflight errors from before the lock was taken.
+    # If there were errors, `apply` printed no plan. With -y (no confirmation prompt), the command
+    # still takes the lock and repeats the checks. If the checks now pass, the user needs a plan.
     if not has_waited(run) and not preflight_refusal(run):
         return
     try:

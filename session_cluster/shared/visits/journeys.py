@@ -49,10 +49,10 @@ class Journeys:
         )
 
     def may_have_wrong_journey(self, member: Member, revision: str) -> bool:
-        """Return whether the configured journey must stand in for the revision's stored journey.
+        """Return whether the revision's preferred journey may be meant for a different release.
 
-        The configured journey may not fit an older revision. For example, the journey may request a
-        page that was added in a later release.
+        This risk arises when the kit chooses the configured journey to test an older revision. That
+        journey may request a page that only later releases have, and so fail on a healthy app.
         """
         own = self._own_journey(member, revision)
         # Prefer the configured journey if only that journey can detect a lost session. This case is

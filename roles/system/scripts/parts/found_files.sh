@@ -18,8 +18,9 @@ print_line() { # print_line KEY FILE: prints the file's first line, if it exists
     echo "$1 $line"
 }
 
-# Builds the path of another app's file. In PATH, the literal word ANOTHER stands for that app's name.
-resolve_app_path() { # resolve_app_path PATH APP: sets `place` to PATH, with the placeholder ANOTHER replaced by APP
+# Inserts an app's name into a path template, and stores the result in the variable `place`. For example,
+# `resolve_app_path /etc/ANOTHER/ANOTHER.env blog` sets `place` to /etc/blog/blog.env.
+resolve_app_path() { # resolve_app_path TEMPLATE APP
     place=
     rest=$1
     while [ "${rest#*ANOTHER}" != "$rest" ]; do

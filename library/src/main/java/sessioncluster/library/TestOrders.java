@@ -79,8 +79,8 @@ final class TestOrders {
         if (open == null || session == null || slot.reasonToStay.isPresent() || slot.report.hidden().isPresent()) {
             return "";
         }
-        // If a test visitor has just created the session, mark it as a test session now. The request that created the
-        // session normally sets this mark, but may still be in progress.
+        // The check below accepts only sessions that are marked as test sessions. A session normally gets that mark at
+        // the end of the request that creates it. This order can arrive earlier, so mark a new session here too.
         slot.visitors.noteIfTest(open.request);
         if (!slot.visitors.isTest(session) || !keepPermits.tryAcquire()) {
             return "";
