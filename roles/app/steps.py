@@ -52,8 +52,8 @@ def restore_tcp_timeout(run: AppRun, member: Member) -> Commands:
 def install_slots(run: AppRun, member: Member) -> Commands:
     """Install the files that both slots (the server's two JVM instances) share.
 
-    The running JVM may have been started by a previous kit version that had no slots. This step
-    then also assigns the JVM to a slot.
+    Early kit versions had no slots. If such a version started the running JVM, this step also
+    assigns that JVM to a slot.
     """
     shared = shared_files(run.settings, member.url_address)
     if run.facts(member).shared_by_slots != shared_sum(shared):

@@ -3,8 +3,8 @@
 from urllib.parse import quote
 
 NUMBER = r"(?:[0-9]+(?:\.[0-9]+)?|\.[0-9]+)"
-# The maximum length of a value that `normalized_text` accepts. Any duration or percentage fits. The
-# limit keeps the regexes that later parse the value fast.
+# `normalized_text` returns "" for a value that is longer than this. Its callers parse short
+# settings such as "1h30m" or "5%" with regexes, which could be slow on a very long value.
 MOST_CHARACTERS = 80
 ASCII = "".join(map(chr, range(128)))
 

@@ -131,9 +131,8 @@ def _edits(
         # Delete the app's server blocks from the file, and keep the blocks of other sites.
         known = [each for each in http_block(_files(facts)).named("server") if each.file == path]
         others, blocks = staying_servers(settings, facts), servers_in(text)
-        # The file has been parsed twice: as part of the whole configuration (`known`), and from
-        # `text` (`blocks`). Directives are compared by identity, and `others` comes from the first
-        # parse. So pair each block with its counterpart in `known` to look it up in `others`.
+        # `known` and `blocks` list the same server blocks in the same order, but as separate
+        # objects. Directives compare by identity, so only those in `known` can match `others`.
         staying = [block for block, same in zip(blocks, known, strict=False) if same in others]
         # Edit `blocks`, because the offsets in `known` may not fit the Latin-1 `text`.
         edits += (replacing(each) for each in blocks if each not in staying)

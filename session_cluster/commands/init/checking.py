@@ -57,11 +57,10 @@ def check_hosts(
     except RefusedError as error:
         errors = [str(error)]
     try:
-        # Choose a name, ports and session namespace that no other site on the hosts uses.
-        #
-        # Skip this step if `init --adopt` is taking over a running site, which must keep its name,
-        # port and namespace. Only an adopted site has additional settings in `site.more`.
+        # `site.more` is empty unless `init --adopt` is taking over a running site. An adopted site
+        # must keep its name, port and session namespace.
         if not site.more:
+            # Choose a name, ports and session namespace that no other site on the hosts uses.
             write_files(
                 avoid_site_conflicts(site, inventory, settings, asks_hosts=not errors), inventory
             )

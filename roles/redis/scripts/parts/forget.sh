@@ -5,12 +5,14 @@
 # `client` is $redis_cli with its options. No option or key contains a space, so word splitting is safe.
 delete_key() { printf '%s' "$1" | $client -x del; }
 
-# Ends each session in `keys`, either by deleting it or by giving it a short TTL.
+# Ends each session in `keys`. A session without a separate `expires` key is deleted at once.
 #
-# The TTL is for Spring Session's indexed repository, which needs time to update its index of sessions by user name:
-# 1. This function deletes the session's `expires` key. Only the indexed repository creates such keys.
-# 2. Redis notifies the app of the deletion.
-# 3. The app reads the user name from the session, and removes the index entry. So the session must still exist.
+# A session with an `expires` key comes from Spring Session's indexed repository, which indexes sessions by user name.
+# The app needs such a session a little longer to clean up that index:
+# 1. This function deletes the `expires` key, and gives the session a short TTL.
+# 2. Redis notifies the app of the deleted key.
+# 3. The app reads the user name from the session, and removes the session from the index.
+# 4. The TTL runs out, and Redis deletes the session.
 forget_sessions() {
     for key in $keys; do
         case $(delete_key "${key%:*}:expires:${key##*:}") in

@@ -28,8 +28,8 @@ import org.apache.catalina.util.SessionConfig;
 final class Sharing {
 
     private static final String COOKIES = "cookies.txt";
-    // How long the method `copy` waits for open requests to end, so that it can write their sessions. If a request
-    // takes longer, `copy` returns without that session. The session is then checked and written when the request ends.
+    // Writing a session to the shared folder is postponed while a request is using that session. The method `copy`
+    // retries postponed writes for this long. After the timeout, a busy session is written when its request ends.
     private static final Duration BUSY_SESSIONS_TIMEOUT = Duration.ofMillis(500);
 
     final Path path;

@@ -203,9 +203,11 @@ final class Singletons {
     }
 
     /**
-     * Returns whether the value must be saved by name, because it is mutable or isn't Serializable. Other values, such
-     * as String constants, are copied with the session. Saving a constant by name would alter the session's data
-     * whenever a new release changed that constant.
+     * Returns true if the value is mutable, a container or not Serializable. Such a value must be saved by name.
+     *
+     * <p>Plain values such as strings are copied instead. Suppose that a session holds "EUR" from the constant
+     * DEFAULT_CURRENCY, and a new release changes the constant to "USD". If only the constant's name were saved, the
+     * session's currency would change to "USD" too.
      */
     private boolean needsName(Object value) {
         Shape shape = code.shapeOf(value.getClass());
