@@ -23,15 +23,14 @@ BUSY_TIMEOUT = 300
 
 # The minimum drain time, so that all hosts learn the drain deadline before it passes.
 LEAST_LINGER = 15
-# How long the load balancers wait for an app server to stop a JVM. An open port normally means that
-# a restart is over, and that held requests can be released. During this wait, the open port may
-# still belong to a JVM that is about to stop:
-# - the old JVM, just after its drain deadline;
-# - a new JVM whose run died before finishing the health checks.
+# How long the load balancers keep holding a slot's requests although the slot's port is open. This
+# gives the app server time to stop the slot's JVM. The wait begins at either of two events:
+# - The drain deadline passes. The app server is about to stop the old JVM.
+# - A run dies during a restart. The app server is about to kill the new, unchecked JVM.
 STOP_SECONDS = 6
-# The earliest and latest time at which an app server may begin to restart a draining slot, in
-# seconds after the drain deadline. The JVM must stop while the load balancers still hold its
-# requests. So the second half of STOP_SECONDS is reserved for the stop and for clock skew.
+# An app server may begin to restart a draining slot only within this window, in seconds after the
+# drain deadline. The load balancers wait only STOP_SECONDS for the slot's port to close. The window
+# ends halfway through that wait, to leave time for the JVM's shutdown and for clock skew.
 EARLIEST_RESTART, LATEST_RESTART = 1, STOP_SECONDS // 2
 # A draining slot is normally stopped once it has no sessions, but not within this time before or
 # after its drain deadline. The load balancers would mistake such a stop for the scheduled restart,

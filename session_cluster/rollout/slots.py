@@ -81,8 +81,8 @@ class SlotController:
     ) -> Problem | None:
         """Run an action on a slot; return a Problem if the action fails.
 
-        `can_drain` means that the rollout has a fallback: the old JVM can keep serving its
-        sessions. The actions "start", "accept" and "stop" then fail rather than lose sessions.
+        With `can_drain`, the actions "start", "accept" and "stop" fail if they would lose sessions.
+        The caller can then keep the sessions on the old release, by draining or restoring it.
 
         `id_lines` lists the IDs of the sessions to move out of Redis.
         """
@@ -194,12 +194,12 @@ class SlotController:
         )
 
     def _restores_old_redis(self, slot: Slot) -> bool:
-        """Return whether a restored revision keeps its sessions outside the configured Redis.
+        """Return whether a restored revision must keep its stored Redis address and password.
 
-        For example, a deploy switches from sessions in Redis to sessions in memory. The same deploy
-        configures a different Redis for the app's caches. The deploy fails, so the previous
-        revision is restored. That revision needs the old address and password, because its sessions
-        are still in the old Redis.
+        A restored revision normally gets the current address and password. This is the exception:
+        1. The running revision has its sessions in Redis A.
+        2. A deploy switches to sessions in memory, and configures Redis B for the app's caches.
+        3. The deploy fails. The restored revision must connect to Redis A to find its sessions.
         """
         if self.how != "restore" or self.decision.profile.in_redis:
             return False

@@ -42,10 +42,11 @@ def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) 
     if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
         return answer
     is_rejected = answer.is_from_app and answer.status != 200
-    # If the app has Actuator, the fallback has two conditions:
-    # 1. The app rejected the request, for example with 401.
-    # 2. Actuator really is at the requested URL. nginx hides only that location from visitors.
-    #    An Actuator at another location could be public, and must therefore fail the check.
+    # If the app has Actuator, use the fallback only when Actuator is at `url` and rejects the
+    # request (with 401, for example).
+    #
+    # An Actuator at an unexpected path must fail the check. Suppose that the kit expects /actuator,
+    # but the app uses /manage. nginx blocks only /actuator, so visitors could reach /manage.
     if app.actuator and not (is_rejected and url.endswith(app.actuator + READINESS_ENDPOINT)):
         return answer
     return READY if app.is_ready else NOT_READY

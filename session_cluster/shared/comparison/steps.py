@@ -106,10 +106,10 @@ def _must_record(run: Run, facts: HostFacts, inventory: Path) -> bool:
     is_renamed = recorded.parent == inventory.parent and not recorded.exists()
     if is_renamed or not facts.site_inventory or run.settings.replace_site:
         return True
-    # The site was last deployed from another inventory. A team may alternate between two, such as
-    # one in a pipeline and one on a laptop. That alone should not count as a change in the plan.
-    # pyinfra calls each step twice: first to build the plan, and then to execute the step.
-    # So return True only in the second call.
+    # The site was last deployed from another inventory, for example a pipeline's inventory. Record
+    # the current inventory's name, but don't count that update as a change in the plan.
+    # pyinfra calls each step twice: to build the plan, and then to execute the step. Returning
+    # False in the first call keeps the update out of the plan.
     return run.stage == StateStage.Execute
 
 

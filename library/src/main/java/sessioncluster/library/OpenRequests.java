@@ -64,9 +64,11 @@ final class OpenRequests {
     }
 
     /**
-     * Runs the work unless a request other than `own` uses the session, and returns whether the work ran. `own` is the
-     * caller's request. A request that has just created the session may go unnoticed, because only `runIfIdle` checks
-     * for that case.
+     * Runs the work unless another request is known to use the session. Returns whether the work ran. `own` is the
+     * caller's request.
+     *
+     * <p>A request's session is recorded when the request arrives. So this method can miss a request that created the
+     * session after arriving. `runIfIdle` detects such requests too.
      */
     <E extends Exception> boolean runIfAlone(Open own, StandardSession session, long deadline, Work<E> work) throws E {
         return runUnless(each -> each != own && each.session == session, session, deadline, work);
