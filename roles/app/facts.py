@@ -116,9 +116,8 @@ class SlotFacts:
     is_shared: bool = flag()
     # The number of sessions that this slot failed to move to the new JVM at the end of a handover.
     staying: int = number(0)
-    # How many of the `staying` sessions would be lost if this slot stopped. The value is 0 if they
-    # are only waiting for open requests to finish. It equals `staying` if either JVM has reported
-    # another cause (see `reason_to_stay`).
+    # Equal to `staying` if the handover has reported a problem, such as a session that the new JVM
+    # can't load. Otherwise 0, because the sessions can still move once their open requests finish.
     unmovable: int = number(0)
     # How many sessions were lost when the supervisor service restarted or stopped the slot: a
     # number or "unknown". The value is cleared when the next revision passes its health checks.
@@ -183,9 +182,9 @@ class AppFacts(SystemFacts):
     # This fact refers to the desired release, or to the running release if none is being deployed.
     wants_archive: bool = flag()
     fingerprint: str | None = text()
-    # `revision` names the revision that last passed the health checks, and `healthy` is that
-    # revision's fingerprint.
+    # The fingerprint of the revision that last passed the health checks.
     healthy: str | None = text()
+    # The name of the revision that last passed the health checks.
     revision: str | None = text()
     previous: str | None = text()
     # Whether a command such as `deploy` has updated this server, but has not finished. The command

@@ -6,10 +6,9 @@ waits until the server responds, with the address in the header X-Backend.
 The query is GET /ID, where ID identifies the visitor's backend. If nginx could not connect to that
 backend, the query is GET /ID/failed.
 
-After a reload, nginx's old workers still map cookies to backends with the old configuration. They
-may therefore send the wrong ID. The kit creates a marker file that makes these workers send the
-visitor's cookies too. choosing.py then finds the right backend from the cookies. Other queries
-contain no data from the visitor's request.
+A query normally contains no data from the visitor's request. After an nginx reload, however, an old
+worker may derive the wrong ID from its outdated configuration. Such a worker adds the visitor's
+Cookie header to the query, so that choosing.py can find the right backend.
 """
 
 import os

@@ -59,9 +59,11 @@ class Layout(NamedTuple):
 
     @property
     def exported_sessions(self) -> str:
-        """The path prefix of the backup files for sessions that are exported from Redis.
+        """The path prefix of the undo files for moving sessions from Redis into memory.
 
-        Append the exporting JVM's ID to get the full path.
+        The old JVM saves the sessions in an undo file when it removes them from Redis. If the new
+        JVM fails to start, the sessions are restored to Redis from that file. The file's path is
+        this prefix plus the old JVM's ID.
         """
         return f"{self.shared_sessions}/exported-"
 

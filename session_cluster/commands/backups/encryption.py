@@ -35,8 +35,8 @@ def written(file: Path, part: Path, public_key: Path | None) -> Iterator[IO[byte
             (file.parent / ".gitignore").write_text("*\n")
         with open(os.open(part, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as output:
             _lock_or_refuse(output, part)
-            # Register an exit handler that deletes the temporary file. The `except` block below
-            # handles errors, but an interrupted command exits without reaching that block.
+            # Delete the temporary file after Ctrl-C too. Ctrl-C raises SystemExit only in the main
+            # greenlet. The backup runs in another greenlet, so the `except` below never catches it.
             remove = partial(part.unlink, missing_ok=True)
             atexit.register(remove)
             try:

@@ -76,9 +76,9 @@ class HostPatch:
             service = archive_service(run, facts.release, run.decision.java(member))
             required(run, member, "background", service)
             self.host.log("makes a new class archive in the background")
-        # Check which updates are still pending. Reuse apt's package lists from before the patch,
-        # because a newly published update would look like a failed installation. But if the earlier
-        # `find_updates` was cut short, the lists may be stale and need a refresh.
+        # Check which updates are still pending. Refresh apt's package lists only if the check
+        # before the patch failed (`complete` is false). A needless refresh could find a newly
+        # published update, which would look like a failed installation.
         after = find_updates(run, member, refreshes=not self.updates.complete)
         after = replace(after, source_errors=after.source_errors or self.updates.source_errors)
         # After an interrupted patch, half-installed packages may have kept apt from listing any

@@ -90,9 +90,10 @@ class FollowedSession:
         # For these journeys, the simulation is skipped and `after_loss` is None too.
         after_loss = returning.cookies_after_loss(visitor, direct, timeout)
         if after_loss is None:
-            # The last step might still pass after a real loss, because a remember-me cookie can log
-            # the visitor in to a new session. So treat a changed session cookie as a loss too. The
-            # cookie check is unnecessary if the step expects content unique to this session.
+            # In a real session loss, unlike in the simulation, the visitor still has cookies. A
+            # remember-me cookie could then log the visitor in to a new session and hide the loss.
+            # To detect that case, require the session cookie to keep its value. A step that expects
+            # content unique to this session detects the loss by itself.
             self._needs_same_cookie = is_stable and not returning.shows_own_content(visitor)
         elif after_loss and is_stable:
             self._needs_same_cookie = True

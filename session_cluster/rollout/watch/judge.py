@@ -62,7 +62,8 @@ class Judge:
         pages, fresh = failing_pages(self._fresh, self.old, untried), self._fresh
         if not pages:
             return None
-        # Restart the count, so that the next call doesn't mistake these errors for a second fault.
+        # Detecting a high error rate twice can trigger a rollback (see `_repeated`). Restart the
+        # count, so that a single burst of errors is detected only once.
         self._fresh = Tally()
         fault = f"{_rate(fresh)} failed; with the previous release, {_rate(self.old)}"
         verdict = WatchVerdict(fault, self._failed_pages(pages))

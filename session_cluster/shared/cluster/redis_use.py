@@ -110,8 +110,9 @@ def data_without_redis(artifact: Artifact, settings: Settings) -> list[str]:
         return []
     needs = _active_needs(artifact, settings)
     users = [need.class_name for need in needs if not need.session_annotation]
-    # Only an external Redis (`redis_address`) could hold this app's caches. The kit's Redis would
-    # reject them, because this app has no `redis_key_prefixes` (the keys that its ACL allows).
+    # Mention the caches only if the site has an external Redis, where the app may have stored them
+    # so far. The kit's Redis accepts caches only under `redis_key_prefixes`. That setting is empty
+    # whenever `uses_redis` is false.
     if settings.redis_address and _caches_in_redis(artifact, Configuration(artifact, settings, {})):
         users += [f"the cache {name}" for name in sorted(artifact.redis_code.caches)]
     if not users:
