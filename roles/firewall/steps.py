@@ -88,8 +88,9 @@ class FirewallAction(StrEnum):
 def _rules(run: FirewallRun, member: Member, services: Sequence[Service]) -> list[str]:
     """Return the app's rules for a host, or an empty list if the host needs none."""
     facts = run.facts(member)
-    # All apps on a host share one firewall. With firewall="auto", the kit enables it only once
-    # every app has installed its rules. So a shared host gets the rules before it has a firewall.
+    # If other apps run on this host, write this app's rules file even if no firewall runs yet.
+    # All apps on a host share one firewall. With firewall="auto", another app's deploy can enable
+    # the firewall only after every app has a rules file.
     others_need_them = run.settings.firewall != "off" and facts.firewall.other_apps
     if not (has_firewall(run.settings, services, facts) or others_need_them):
         return []

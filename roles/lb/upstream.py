@@ -27,8 +27,8 @@ TEMPLATES = (
 )
 # The suffix of upstreams without keepalive connections.
 NO_KEEPALIVE_SUFFIX = "-once"
-# The suffix of the upstream that points to the kit's server block. If the operator supplies server
-# blocks (the setting nginx_site), those blocks proxy to this upstream.
+# With the setting nginx_site, the operator supplies a server block. A request then takes this path:
+#   operator's server block -> upstream <app_name>-inner -> kit's server block -> app
 INNER = "-inner"
 # Appended to INNER for the variant of that upstream with keepalive connections.
 KEEPALIVE_SUFFIX = "-kept"
@@ -41,7 +41,8 @@ class ProxiedApp:
     # The app's context path, without a trailing slash.
     path: str = ""
     cookies: CookieNames = field(default_factory=CookieNames)
-    # Whether the session profile has changed, so that visitors may have both profiles' cookies.
+    # Whether the site has switched between in-memory sessions and Redis sessions. A visitor may
+    # then have two session cookies, one from Tomcat and one from Spring Session.
     has_swapped: bool = False
     # Actuator's paths, which visitors must not reach.
     actuators: Collection[str] = ()
@@ -95,10 +96,11 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     render_part = partial(
         render,
         app_name=settings.app_name,
-        # `pool` names the main upstream. With nginx_site, the operator's server blocks contain
-        # `proxy_pass http://<app_name>`. The kit rewrites those lines to point to its own server
-        # block. If an upstream were named <app_name>, an overlooked line would silently bypass that
-        # block. The suffix makes such a line fail instead.
+        # `pool` is the name of the upstream that lists the app servers.
+        #
+        # With nginx_site, the operator writes `proxy_pass http://<app_name>` as a placeholder,
+        # which completing.py replaces. Avoid naming the upstream <app_name> in that case.
+        # Otherwise, a missed placeholder would silently bypass the kit's server block.
         pool=f"{settings.app_name}-servers" if settings.nginx_site else settings.app_name,
         variable=variable_name(settings),
         v=f"${variable_name(settings)}",

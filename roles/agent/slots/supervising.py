@@ -98,9 +98,10 @@ class Supervisor(NamedTuple):
                 machine, slot.layout.lock_file, slot.record.drained_by
             ):
                 self._move_to_active_revision(slot)
-        # Stop a slot that has no sessions left. Postpone the stop during a run, which may still
-        # reactivate the slot. Also postpone it around the end of the drain time, when the load
-        # balancers expect a restart. They would delay requests for a JVM that never comes back.
+        # Stop a slot that has no sessions left, except at these times:
+        # - Near the drain deadline. The load balancers would mistake the stop for the scheduled
+        #   restart, and delay requests while waiting for the JVM to return.
+        # - During a run, because the run may still make this slot active again.
         elif (
             abs(seconds_overdue) > NO_STOP_SECONDS
             and not is_run_active

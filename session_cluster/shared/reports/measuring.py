@@ -75,8 +75,8 @@ def _facts_now(run: Run) -> dict[Member, HostFacts]:
 
 def _read_log(run: Run, lb: Member, began: float) -> tuple[ClassifiedRequests | None, list[str]]:
     """Return a load balancer's requests during the run, and descriptions of gaps in its log."""
-    # Report the requests as unknown if the load balancer's facts weren't read at the start of the
-    # run. Only those facts record where the run's requests begin in the access log.
+    # `first.log_end` is the position where the access log ended when the run began. Without that
+    # position, the kit can't find the run's requests in the log, and reports them as unknown.
     if not (first := run.first_facts.get(lb)):
         return None, [f"on {lb.name}"]
     settings, log = run.settings, AccessLog(run, lb, first.log_end)
@@ -179,9 +179,9 @@ def _left_in_redis(run: Run, measured: Measured) -> int | None:
 
     def with_latest_count(member: Member) -> HostFacts:
         before, after = measured.before[member], measured.after[member]
-        # Fall back to the count from before the run if there is no new count, or if Redis's
-        # configuration has changed. After such a change, the new count may cover a different Spring
-        # Session namespace, and so miss the sessions that were left behind.
+        # A Redis host counts only the sessions under the key prefix named in its ACL file. If the
+        # run changed Redis's configuration files, that prefix may be new. The final count would
+        # then miss the old sessions, so use the count from before the run.
         if after.sessions_in_redis is None or after.redis_files != before.redis_files:
             return before
         return replace(before, sessions_in_redis=after.sessions_in_redis)

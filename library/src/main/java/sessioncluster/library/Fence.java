@@ -3,10 +3,14 @@ package sessioncluster.library;
 import sessioncluster.library.MoveReceiver.Question;
 
 /**
- * Rejects changes to Redis that arrive out of order. While sessions move into or out of Redis, the JVM with in-memory
- * sessions sends control requests, such as SAVE and DELETE, to this JVM. A request may still arrive after its sender
- * has timed out. A late SAVE would undo a logout, and a late DELETE would end a session that has since moved into
- * Redis.
+ * Rejects changes to Redis that arrive out of order.
+ *
+ * <p>While sessions move into or out of Redis, an app server runs two JVMs. The JVM with in-memory sessions sends
+ * requests such as SAVE (store a session in Redis) and DELETE (undo a SAVE). The JVM that uses Redis executes the
+ * requests through this class.
+ *
+ * <p>A request can still arrive after its sender has timed out. A late SAVE could restore a session after a logout. A
+ * late DELETE could remove a session that a newer SAVE has stored.
  */
 final class Fence {
 
