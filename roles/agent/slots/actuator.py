@@ -3,9 +3,6 @@
 The URLs can change with each deploy, so each slot's environment file records them in comments, such
 as `# Actuator: 127.0.0.1:9090/actuator`.
 
-A recorded URL without a host, such as `:8080/actuator`, means that the endpoint shares the app's
-address and port. The recorded port is then ignored, because each slot runs the app on its own port.
-
 Files from previous kit versions lack these comments, so callers pass the currently configured URL
 as a fallback.
 """
@@ -29,6 +26,8 @@ def own_port(place: str, environment: str, slot_port: int) -> int | None:
     """Return Actuator's separate port in a slot; None if Actuator uses the app's port."""
     host, _, port = place.partition("/")[0].partition(":")
     if not host:
+        # A URL without a host, such as ":8080/actuator", means that Actuator shares the app's port.
+        # Ignore the 8080, because the two slots run the app on different ports.
         return None
     is_first = value_in(environment, "SERVER_PORT") == str(slot_port)
     return int(port) if is_first else second_port_of(int(port))

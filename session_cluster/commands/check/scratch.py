@@ -17,8 +17,9 @@ from session_cluster.shared.cluster.database_urls import (
 from session_cluster.shared.cluster.secrets import read_secrets
 from session_cluster.shared.cluster.settings import Settings
 
-# Groups of properties for URL, user and password. The first group is always overridden, and each
-# other group only if the app configures it.
+# The Spring properties that the check sets to the scratch database's URL, user and password. The
+# first row is always set. The rows for Hikari, Flyway and Liquibase are set only if the app already
+# configures a property in that row.
 LOGINS = (
     (DATASOURCE, "spring.datasource.username", "spring.datasource.password"),
     tuple(f"spring.datasource.hikari.{name}" for name in ("jdbc-url", "username", "password")),

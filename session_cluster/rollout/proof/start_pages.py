@@ -163,14 +163,15 @@ class StartPages:
         return FailedPage(page, difference, is_broken)
 
     def record(self, accepted: Collection[str] = (), accepts_refusals: bool = False) -> list[str]:
-        """Store the pages' latest HTTP statuses on the load balancer; return warnings to print.
+        """Record each page's expected HTTP status on the load balancer; return warnings to print.
 
-        If a page's status is worse than expected, the record normally keeps the expected status.
-        `session-cluster status` then goes on reporting the page. Each failing page gets a warning.
+        A page's latest status becomes its expected status, unless the page has got worse. For
+        example, if / went from 200 to 404, the record keeps 200 and the page gets a warning.
+        `session-cluster status` then reports the page until it recovers.
 
-        In two cases, a worse status is stored and becomes the new expected status:
-        - The page's name is in `accepted`.
-        - The status is a 4xx, and `accepts_refusals` is set.
+        The caller can accept a worse status, which is then recorded without a warning:
+        - `accepted` names the pages for which any status is accepted.
+        - `accepts_refusals` accepts a 4xx status for every page.
         """
         pages, warnings = [], []
         for page in self._pages:
@@ -198,8 +199,9 @@ class StartPages:
         response = self._now.get(page.name)
         is_front_end = bool(self.settings.static_folder) and page.request.path == "/"
         if is_front_end and response and response.status == 500:
-            # A 500 is never normal for static files. If the record is missing or is a 5xx too,
-            # expect 404 instead. The 500 is then worse than expected, and gets reported.
+            # A 500 is never normal for static files, so report it whatever the record says. Only a
+            # status that ranks below the expected status is reported. Therefore expect at least
+            # 404, which ranks just above 500.
             return max(recorded, NOT_FOUND, key=condition_of)
         return recorded
 

@@ -61,9 +61,9 @@ class RunRecord:
     releases: list[tuple[float, str, str]] = field(default_factory=list)
     # The number of sessions lost in each restart, stop or crash; None if the number is unknown.
     lost_sessions: list[int | None] = field(default_factory=list)
-    # The number of sessions that each candidate lost at its start. These losses are provisional
-    # until the candidate passes its health checks. If the candidate fails them, the previous
-    # release restarts and loads the saved sessions again.
+    # The number of sessions lost in the restart that started each candidate. In a restart, the old
+    # JVM saves its sessions on disk, and the candidate loads them. The loss is provisional, because
+    # the old release loads the saved sessions again if the candidate fails its health checks.
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
     # Whether the run has stopped the last slot that used Redis for sessions. If so, the report
     # counts the sessions that remain in Redis as ended.

@@ -45,9 +45,9 @@ print_keepalived() {
         number=$(sed -n 's/^ *virtual_router_id //p' "$file")
         echo "virtual_address $address $number$(apps_with "$address")"
     done
-    # The folder virtual_ip_trial exists while a change to keepalived is unconfirmed, as after an interrupted deploy.
-    # The files then look up to date, but a timer is about to revert them (see virtual_ip.sh). In that case, omit
-    # "keepalived runs". Without this fact, the next deploy configures keepalived again.
+    # A deploy must confirm each change to keepalived, or a timer reverts the change (see virtual_ip.sh). The folder
+    # virtual_ip_trial marks a change that still awaits confirmation, for example after an interrupted deploy. While
+    # the folder exists, report keepalived as not running, so that the next deploy applies the change again.
     if [ ! -e "$virtual_ip_trial" ] && systemctl is-enabled --quiet keepalived 2>/dev/null &&
         systemctl is-active --quiet keepalived; then
         echo "keepalived runs"

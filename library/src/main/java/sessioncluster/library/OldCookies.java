@@ -89,8 +89,9 @@ final class OldCookies implements InvocationHandler {
                 Optional<String> moved = movedIds.stream().filter(id -> !own.contains(id) && sessions.has(id)).findFirst();
                 // If both cookies have a session in Redis, prefer Spring Session's cookie, whose session is newer.
                 boolean isMoved = moved.isPresent() && own.stream().noneMatch(sessions::has);
-                // Never append the Tomcat ID to `own`. If an expired ID came first in the list, Spring Session could
-                // set a new cookie. The comment on OldCookies explains why that is unsafe.
+                // For a moved session, return only that session's ID, because the IDs in `own` are stale. A stale ID
+                // at the start of the list could make Spring Session send a new cookie. A shared cache might then
+                // serve that cookie to other visitors.
                 chosen = isMoved ? List.of(moved.get()) : own;
             }
             return chosen;
