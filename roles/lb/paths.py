@@ -23,10 +23,10 @@ class LbPaths(CertificatePaths):
     # roles/agent/adoption/old_apps.py describes the files.
     adopted = AppPath("/var/lib/session-cluster/{app}/adopted")
     upstream_file = AppPath("/etc/nginx/conf.d/{app}-upstream.conf")
-    # A folder of marker files that tell old nginx workers that their configuration is outdated.
-    # After a reload, an old worker may still get a request whose cookie names a newly started JVM.
-    # The worker's configuration lacks that JVM. If the worker finds its marker, it lets the kit's
-    # hold service (see `hold_unit_file`) choose the JVM.
+    # A folder with one marker file for each outdated routing (nginx's map from cookies to JVMs).
+    # After a reload, old nginx workers still use the old routing, which lacks newly started JVMs.
+    # So on each request, a worker checks whether its routing is marked as outdated. If so, the
+    # worker lets the hold service (see `hold_unit_file`) route requests with unknown cookies.
     outdated_routings = AppPath("/usr/share/{app}/session-cluster-outdated")
     # A copy of the next upstream file, which a deploy writes before any load balancer reloads.
     # Another load balancer may reload first, and send visitors to a new JVM that this host's nginx

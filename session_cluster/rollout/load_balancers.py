@@ -130,8 +130,9 @@ class Router:
         history, new = list(server.history), self.decision.revision
         if self.decision.artifact and server.revision != new:
             history = [*(name for name in history if name != new), new]
-        # Leave out the old revisions that this deploy is about to delete. Otherwise nginx's
-        # configuration could change again in the next deploy, only because they are gone by then.
+        # Leave out the old revisions that this deploy will delete. Otherwise their cookie names and
+        # profiles would remain in nginx's configuration. The next deploy would then have to reload
+        # nginx just to remove these leftovers.
         kept = newest_revisions(history, self.cluster.settings.keep_releases)
         revisions = {each.name: each for each in server.revisions}
         return [revisions[name] for name in reversed(kept) if name in revisions]
@@ -155,9 +156,9 @@ class Router:
         version = self.static_by_revision().get(older[0], "")
         if all(version in facts.static_versions for facts in lbs):
             return version
-        # The older revision's files are missing on a load balancer. Keep the current version if
-        # every load balancer has one. If not, use the new version, because nginx can't load the
-        # operator's server blocks (the setting `nginx_site`) without static files.
+        # A load balancer lacks the older revision's files, so leave the served files unchanged.
+        # But if a load balancer serves no static files yet, switch to the new release's files.
+        # nginx needs static files to load the operator's server blocks (the setting `nginx_site`).
         return "" if all(facts.static for facts in lbs) else decision.static
 
 

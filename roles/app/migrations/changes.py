@@ -107,9 +107,8 @@ def as_sql(change: Node) -> str:
             delimiter = change["endDelimiter"].replace("\\n", "").replace("\\", "").strip()
             if delimiter in ("", "$$"):
                 return script
-            # Replace the custom endDelimiter with a semicolon. Keep the script's existing
-            # semicolons, because they may separate several statements between two custom
-            # delimiters.
+            # Replace the custom endDelimiter, such as GO, with a semicolon. Existing semicolons
+            # still separate statements, so "A; B GO" is rated as the two statements A and B.
             return re.sub(rf"(?m)(?<!\*){re.escape(delimiter)}[ \t]*$", ";", script)
         case "addColumn":
             return _fill_template(ALTER, change) + ", ".join(map(_add_column_clause, columns))
@@ -173,9 +172,9 @@ def _add_column_clause(column: Node) -> str:
             r"(?i)serial|\b(DEFAULT(?!\s+NULL)|GENERATED|AUTO_INCREMENT)\b", column["type"]
         )
     )
-    # The column's real type depends on the database, so use json as a placeholder. If a later
-    # migration changes the type, the kit never rates a change from json as a harmless widening. A
-    # placeholder such as varchar could make a risky change look harmless.
+    # The column's real SQL type depends on the database, so json is a placeholder. With json, the
+    # kit rates a later change of the column's type as risky. With int as the placeholder, a change
+    # to bigint would look harmless, even if the column really held text.
     parts = [f"ADD COLUMN {_names(column['name'])} json"]
     if _is_required(column):
         parts.append("NOT NULL")

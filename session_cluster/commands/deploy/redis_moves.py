@@ -173,10 +173,9 @@ def _steps_to_drain(cluster: Cluster, facts: HostFacts, store: SessionStore) -> 
     if has_left_redis:
         steps = [drain, "Repeat this run."]
     elif cluster.settings.redis_key_prefixes and _reconfigures(cluster, store):
-        # `deploy` is the command that switches the site to in-memory sessions. That command
-        # normally leaves Redis unchanged. But redis_key_prefixes means that the app still needs
-        # Redis for other data, so the command would apply the new Redis settings. The draining slot
-        # would then lose access to its sessions.
+        # The operator must restore the old Redis settings before switching to in-memory sessions.
+        # This app also uses Redis for caches or locks (redis_key_prefixes), so every deploy
+        # configures Redis. The new settings would cut the draining slot off from its sessions.
         steps = [
             f"Undo the change of Redis's settings, and run {deploy}.",
             drain,

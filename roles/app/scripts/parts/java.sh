@@ -55,7 +55,9 @@ libjvm_path() { # libjvm_path COMMAND
 }
 
 wants_archive() { # wants_archive COMMAND RELEASE_FOLDER: succeeds if the class archive is yet to be made, or stale
+    # Every installed release has a java.options file.
     [ -e "$2/java.options" ] || return 1
+    # The file is empty until archive.sh has tried to create the archive.
     [ -s "$2/java.options" ] || return 0
     library=$(libjvm_path "$1")
     [ -e "$library" ] && [ -e "$2/app.jsa" ] &&
