@@ -53,8 +53,8 @@ NOT_COMPARED = (EXCLUDE, "spring.profiles.active")
 # The properties that `init --adopt` converts into settings of the kit. That command takes over a
 # hand-made site, and reads the values from the app that already runs on the server.
 ADOPTED = (
-    # The port is an exception: its value isn't kept. `init --adopt` chooses a free port, because
-    # the old app is still running when the new JVM starts.
+    # `init --adopt` chooses a free port for the new JVM, because the old app's port is still in
+    # use.
     "server.port",
     *TIMEOUTS,
     *NAMESPACES,
@@ -129,10 +129,9 @@ def overrides(
     names |= configured_names([settings.spring_properties]).intersection(map(canonical, COPIED))
     names -= set(map(canonical, NOT_COMPARED))
     if settings.app_user:
-        # A value for app_user indicates that `init --adopt` took the app over. That command copied
-        # the values that the running app used, which may differ from the JAR's values. For example,
-        # the JAR sets a session timeout of 30m, but a file on the server set 2h. The kit keeps 2h,
-        # so the app sees no change and a warning would be wrong.
+        # For an adopted app (`init --adopt` sets app_user), skip the properties that were copied
+        # from the running app. For example, the JAR sets a session timeout of 30m, but the old app
+        # ran with 2h. The kit's 2h then changes nothing, so a warning would be wrong.
         names -= {*map(canonical, ADOPTED), *configured_names([settings.spring_properties])}
     documents = artifact.documents + settings.file_documents
     packaged = active_properties(documents, settings.active_profiles, *settings.given_properties)

@@ -45,12 +45,13 @@ class Observer:
         self.run.inspect_sessions(map(self.cluster.member, servers), self.run.decision.profile)
 
     def learn(self, obstacles: Mapping[str, str]) -> bool:
-        """Override the restart method of servers on which the first method has failed.
+        """Record how to retry the servers whose update has failed.
 
-        `obstacles` has an entry for each such server. A reason, such as a lack of memory, makes the
-        retry restart the existing JVM. An empty string makes the retry start a second JVM.
+        `obstacles` maps each server's name to the reason why that server can't run a second JVM.
+        With a reason, such as a lack of memory, the retry restarts the existing JVM. With "", the
+        retry starts a second JVM.
 
-        Return whether the values were recorded, which requires the setting restarts = "auto".
+        Return True if the setting `restarts` is "auto". Otherwise, record nothing and return False.
         """
         if self.cluster.settings.restarts != "auto":
             return False
@@ -130,9 +131,9 @@ class Observer:
 
 def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:
     """Return a slot as the planner sees it."""
-    # At the deadline `until`, the host restarts a draining slot with the active release. `is_past`
-    # means that the host has handled this deadline. A host can miss the deadline, for example
-    # during a reboot. The planner then gets until=0, and sets a new deadline.
+    # Detect a drain deadline (`until`) that the host has missed, for example during a reboot. A
+    # host that notices the deadline in time sets `is_past`. Report a missed deadline as 0, so that
+    # the planner sets a new deadline.
     has_missed_linger = found.until < now and not found.is_past
     # A JVM that isn't listening yet, as in a crash loop, reports no session count. Treat the count
     # as 0 rather than as unknown.

@@ -95,6 +95,7 @@ def runs_healthy_revision(files: Files, layout: Layout) -> bool:
     """
     installed = installed_fingerprint(files, layout, layout.unit_file)
     is_unchanged = installed == files.line(f"{layout.healthy}/fingerprint")
-    # The file `starting` means that a deploy was interrupted while it started a second JVM. The
-    # installed files may then be new, but the main JVM still runs the healthy release.
+    # Changed files don't always mean that the app was restarted. A previous kit version also
+    # installed new files to start a second JVM beside the main JVM. The marker file `starting`
+    # shows that such a deploy was interrupted. The main JVM then still runs the healthy release.
     return is_unchanged or files.exists(f"{layout.state}/starting")

@@ -62,10 +62,10 @@ class LoginSearch:
         return None
 
     def page_without_form(self) -> httpx.URL | None:
-        """Return the likely login page after `page_with_form` has found no form, or else None.
+        """Guess the URL of the login page. Call this after `page_with_form` has found no form.
 
-        The result is a URL that ends in /login and returned a 2xx during the search. Such a page
-        may render its login form with JavaScript, which the search doesn't execute.
+        The search misses a form that JavaScript renders. So return a /login URL that responded with
+        a 2xx during the search. Return None if there is no such URL.
         """
         found = [url for url in self._guessed_login_urls() if url in self.seen]
         return next((url for url in reversed(found) if self.seen[url].is_success), None)

@@ -63,9 +63,9 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             slot.testOrders.springSessionFilter = bean;
             // Read the cookie's name first, because MoveReceiver replaces the filter's resolver of session IDs.
             recordFrameworkCookie(() -> SessionCookies.ofSpringSession(bean));
-            // When a site switches from in-memory sessions to Redis, MoveReceiver saves the old JVM's sessions through
-            // Spring Session. Skip MoveReceiver if the kit has configured this JVM for in-memory sessions (`slot.id()`
-            // is set). Spring Session then comes from the app's own configuration, and may use a different store.
+            // MoveReceiver moves sessions between Redis and the memory of the server's other JVM. Skip MoveReceiver in
+            // the kit's `sticky` profile (in-memory sessions), the only profile that sets `slot.id()`. A sticky JVM
+            // reaches this line if the app enables Spring Session by itself, possibly with its own session store.
             if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
                 Tasks.attempt("hook into this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
             }
