@@ -233,15 +233,18 @@ def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
 
 
 def announce(run: LbRun, member: Member, routing: Routing | None) -> ScriptResult:
-    """Store a copy of the next upstream file on a load balancer, before any nginx reloads.
+    """Let a load balancer route sessions to a new JVM before its nginx has reloaded.
 
-    Load balancers don't reload at the same moment, so this can happen:
+    Load balancers don't reload at the same moment. Without this step, a visitor could be misrouted:
 
-    1. Load balancer A reloads, and sends a visitor to a new JVM, which creates a session.
-    2. The visitor's next request reaches load balancer B, whose nginx doesn't know that JVM yet.
-    3. B's nginx queries the kit's helper service on the same host, which finds the JVM in the copy.
+    1. Load balancer A reloads, and sends the visitor to a new JVM, which creates a session.
+    2. The visitor's next request reaches load balancer B, which doesn't know the new JVM yet.
+    3. B sends the request to a JVM that lacks the session.
 
-    If `routing` is None, the copy is deleted instead.
+    This step stores a copy of the new upstream file on the host. nginx then passes requests with an
+    unknown session cookie to the kit's helper service, which finds the right JVM in the copy.
+
+    Pass None as `routing` to undo this step.
     """
     upstream = render_upstream(run.settings, routing.backends, routing.app) if routing else ""
     timeout = BUSY_TIMEOUT + LOAD_TIMEOUT

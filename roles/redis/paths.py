@@ -63,8 +63,8 @@ class RedisPaths(SitePaths):
     sentinel_unit_options_file = "/etc/systemd/system/redis-sentinel.service.d/session-cluster.conf"
     # After a failover, Sentinel runs this script to make the former primary a replica at once.
     sentinel_script_file = "/etc/redis/demoted.sh"
-    # While this host is cut off from most Redis hosts, this script makes the local Sentinel reject
-    # the apps.
+    # If a network partition isolates this host, its Sentinel may report an outdated primary. This
+    # script then disables the apps' logins to that Sentinel, so that the apps query another host.
     alone_script_file = "/etc/redis/alone.sh"
     # systemd runs this script before stopping the primary, to make another host the primary.
     handover_script_file = "/etc/redis/hand-over.sh"

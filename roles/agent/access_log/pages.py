@@ -90,9 +90,9 @@ class RequestGroup:
 class PageHistory:
     """The statistics of one page's responses.
 
-    This class counts only the seconds in which the site had traffic. For example, `served_at` is 60
-    if the page last succeeded in the 60th such second. `streak_began` and `now` use the same count.
-    An hour without visitors therefore doesn't count as an hour of failure.
+    Time is measured with a counter that advances by 1 for each second in which the site had
+    traffic. An hour without visitors therefore doesn't count as an hour of failure. `served_at`,
+    `streak_began` and the argument `now` are values of this counter.
     """
 
     served: int = 0

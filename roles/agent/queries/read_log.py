@@ -25,22 +25,16 @@ MOST_PATHS = 500
 
 
 class Part(NamedTuple):
-    """The part of the log to read.
-
-    `position` is a place in the log, in the form "INODE OFFSET". `back` is a number of bytes.
-    `since` and `until` are Unix times. A number is 0 if it isn't set. The part is:
-
-    - by default, everything after `position`;
-    - with `back`, the last `back` bytes before `position`;
-    - with `back` and `until`, the last `back` bytes that were logged before `until`.
-
-    In each case, requests that were logged at or before `since` are skipped.
-    """
+    """The part of the log to read. By default, the part is everything after `position`."""
 
     access_log: str
+    # The log file's inode and a byte offset in that file, in the form "INODE OFFSET".
     position: str
+    # If above 0, read this many bytes before `position`, instead of the bytes after `position`.
     back: int
+    # Skip the requests that were logged at or before this Unix time.
     since: int
+    # If above 0, ignore `position`, and read the last `back` bytes logged before this Unix time.
     until: int
 
 

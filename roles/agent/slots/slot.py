@@ -34,12 +34,6 @@ class SlotRecord(NamedTuple):
 
     nginx routes a session to the slot whose `id` is in the visitor's cookie. A slot can also serve
     sessions that it didn't create. nginx routes those sessions by `families` and `prefixes`.
-
-    `families` identifies the earlier slots whose sessions this slot has taken over. It is a
-    comma-separated list with the first six characters of each earlier slot's ID.
-
-    `prefixes` is this slot's share of the sessions that move from Redis into memory. For example,
-    "048c" means every session whose session ID begins with 0, 4, 8 or c.
     """
 
     revision: str = ""
@@ -50,7 +44,12 @@ class SlotRecord(NamedTuple):
     until: int = 0
     is_past: bool = False
     drained_by: str = ""
+    # The earlier slots whose sessions this slot has taken over. The value is a comma-separated list
+    # with the first six characters of each earlier slot's ID.
     families: str = ""
+    # When a site switches from Redis to in-memory sessions, the kit divides the existing sessions
+    # among the app servers. For example, the slot with the prefixes "048c" gets every session whose
+    # ID begins with 0, 4, 8 or c.
     prefixes: str = ""
 
     @property

@@ -110,11 +110,12 @@ class ClassPath:
         return text.replace("\r\n", "\n").replace("\r", "\n")
 
     def opaque(self, place: str) -> Migration:
-        """Return one placeholder for the database migrations at `place`, which the kit can't parse.
+        """Return a placeholder for database migrations that the kit can't read.
 
-        For example, `place` may be a malformed Liquibase changelog, or the Flyway location
-        db/{vendor}. The kit assumes that a migration is pending whenever the placeholder's checksum
-        changes between releases.
+        `place` is the file or folder of these migrations, such as a malformed Liquibase changelog.
+        Another example is the Flyway location db/{vendor}, if the database vendor is unknown.
+
+        If the placeholder's checksum changes between releases, the kit assumes a pending migration.
         """
         folder = place.partition("{")[0]
         # The kit doesn't know which files hold the migrations. So checksum the files under

@@ -19,9 +19,9 @@ SESSION = re.compile(r"[0-9A-Za-z._-]+")
 # and the ID of the slot (the blue or green JVM). The visitor keeps this cookie after the session
 # moves into Redis.
 SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
-# How long a test session remains in Redis after the kit has ended it. This delay applies only to
-# Spring Session's indexed repository, which indexes sessions by user name. When a session ends, the
-# app reads the user name from that session to remove the index entry.
+# With Spring Session's indexed repository, the kit ends a test session by giving it this TTL. The
+# app needs that time to read the session's user name and update the index of sessions by user.
+# Deleting the session at once would leave a stale index entry.
 ENDED_SESSION_TTL_SECONDS = 2
 
 

@@ -17,9 +17,9 @@ from session_cluster.shared.visits.visitor import Visitor
 class VisitsThroughNginx(Visits):
     """Simulates visitors who reach the app through the load balancer `lb`.
 
-    Each visitor follows a journey, which is a scripted series of requests. Journeys can differ
-    between deploys, so each revision (a release plus its settings) has its own journeys. The
-    arguments `server` and `revision` select the journeys, but don't affect nginx's routing.
+    Each visitor follows a journey, which is a scripted series of requests. The app servers store a
+    journey with each revision (a release plus its settings). The arguments `server` and `revision`
+    specify which stored journey to look up. They don't affect where nginx sends the requests.
 
     All simulated visitors share an IP address, so ip_hash would send them all to the same server.
     To target one slot (a server's blue or green JVM), pass `slot_id`. New visitors then start with
