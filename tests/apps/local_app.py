@@ -18,11 +18,21 @@ STARTED = re.compile(r"(?:Tomcat|Jetty|Undertow) started on port\D+(\d+)")
 
 @contextmanager
 def local_app(
-    folder: Path, jar: str, *options: str, environment: Mapping[str, str] | None = None
+    folder: Path,
+    jar: str,
+    *options: str,
+    environment: Mapping[str, str] | None = None,
+    port: int = 0,
 ) -> Iterator[str]:
-    """Start the app on a free port and return its URL; `folder` gets its log."""
+    """Start the app, by default on a free port, and return its URL; `folder` gets its log."""
     log = folder / "app.log"
-    command = ["java", "-XX:TieredStopAtLevel=1", "-jar", str(PROJECT / jar), "--server.port=0"]
+    command = [
+        "java",
+        "-XX:TieredStopAtLevel=1",
+        "-jar",
+        str(PROJECT / jar),
+        f"--server.port={port}",
+    ]
     with log.open("wb") as output:
         app = subprocess.Popen(
             [*command, *options],

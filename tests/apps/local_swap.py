@@ -30,7 +30,7 @@ class LocalSwap:
             (folder / name).mkdir()
 
     @contextmanager
-    def running(self, profile, slot_id, jar=None, options=()):
+    def running(self, profile, slot_id, jar=None, options=(), port=0):
         """Start a slot, and return its URL."""
         jar, runtime = jar or self.jar, self.folder / slot_id
         runtime.mkdir(exist_ok=True)
@@ -54,7 +54,9 @@ class LocalSwap:
                 "SLOT_HANDOVER": str(self.folder / "handover"),
                 "SERVER_SERVLET_SESSION_STOREDIR": str(self.folder / "sessions"),
             }
-        with local_app(runtime, jar, *self.options, *options, environment=variables) as url:
+        with local_app(
+            runtime, jar, *self.options, *options, environment=variables, port=port
+        ) as url:
             yield url.replace("localhost", HERE.address)
 
     def start_both(self, stack):

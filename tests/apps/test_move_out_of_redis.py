@@ -161,6 +161,28 @@ def test_new_and_changed_ids_have_one_of_the_servers_prefixes(swap):
     assert len(ids) == 10 and {each[0] for each in ids} <= {"3", "c"}
 
 
+@pytest.mark.parametrize(("phase", "boot"), [("follow", "4"), ("move", "2.7")])
+def test_forwarded_requests_wait_while_the_jvm_with_redis_restarts(phase, boot, tmp_path):
+    counts = {}
+
+    def count(visitor):
+        response = client.post("/count", headers={"Cookie": visitor.cookie})
+        counts[visitor] += 1
+        assert (response.status_code, response.text) == (200, f"{counts[visitor]} first")
+
+    with local_swap(tmp_path, counter_jar(boot)) as (swap, stack), VisitorThreads() as threads:
+        sticky = stack.enter_context(swap.running(Profile.STICKY, OLD_ID))
+        # A shared client is fast enough to have requests in flight at the moment of the stop.
+        client = stack.enter_context(httpx.Client(base_url=sticky, timeout=120))
+        with swap.running(Profile.CLUSTERED, NEW_ID) as swap.new:
+            counts.update({Visitor(swap.new, f"user{number}"): 0 for number in range(12)})
+            swap.give(phase)
+            for visitor in counts:
+                threads.repeat(partial(count, visitor), visits_at_end=True)
+            eventually(lambda: min(counts.values()) > 3)
+        stack.enter_context(swap.running(Profile.CLUSTERED, NEW_ID, port=httpx.URL(swap.new).port))
+
+
 def test_exported_sessions_load_in_memory_or_return_to_redis(tmp_path):
     with local_swap(tmp_path, counter_jar("4")) as (swap, _):
         swap.order.with_suffix(".prefixes").write_text("0123456789abcdef\n")

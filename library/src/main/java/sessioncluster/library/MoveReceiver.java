@@ -36,7 +36,8 @@ final class MoveReceiver {
     //   TRY      checks that a session could be stored in Redis, without saving the session
     //   SAVE     saves a session in Redis
     //   DELETE   undoes a SAVE whose result is unknown
-    //   FIND     checks whether Redis has a session for the request's cookies
+    //   FIND     checks whether Redis has a session for the request's cookies. The other slot sends FIND before it
+    //            forwards a request to this JVM, and waits if this JVM is shutting down
     //   EXPORT   returns a session from Redis, for the other slot to keep in memory
     //   RELEASE  deletes an exported session from Redis
     enum Question { PING, TRY, SAVE, DELETE, FIND, EXPORT, RELEASE }
@@ -48,6 +49,7 @@ final class MoveReceiver {
     // The name of the file that lists the sessions copied from disk into Redis, so that the copies can be deleted if
     // the move fails. The first line is the ID of the slot that made the copies, and each further line is a session ID.
     private static final String COPIES = "copies";
+    final ForwardingGate gate = new ForwardingGate();
     private final Slot slot;
     private final RedisSessions sessions;
     private final OldCookies cookies;
@@ -123,7 +125,8 @@ final class MoveReceiver {
                     slot.singletons.update();
                     return DONE;
                 case FIND:
-                    return cookies.hasSession(request) ? DONE : NO;
+                    String found = cookies.hasSession(request) ? DONE : NO;
+                    return gate.admit() ? found : OtherSlot.NO_ANSWER;
                 case DELETE:
                     String id = idIn(request);
                     return changeRedis(question, request, () -> sessions.remove(id));

@@ -77,9 +77,16 @@ final class OtherSlot {
      */
     String findSession(Request request, MoveOrder order, BooleanSupplier mayWait) {
         String cookies = SessionIds.cookiesOf(request);
-        if (cookies.isEmpty()) {
-            return NO;
-        }
+        return cookies.isEmpty() ? NO : sendFind(request, order, cookies, mayWait);
+    }
+
+    /** Waits while the other slot shuts down or restarts, with the same limits as `findSession`. */
+    void awaitAdmission(Request request, MoveOrder order, BooleanSupplier mayWait) {
+        // Without cookies, the query costs no lookup in Redis.
+        sendFind(request, order, "", mayWait);
+    }
+
+    private String sendFind(Request request, MoveOrder order, String cookies, BooleanSupplier mayWait) {
         long end = System.nanoTime() + RESTART_WAIT_TIMEOUT.toNanos();
         ExtraThread extra = ExtraThread.addFor(request);
         try {

@@ -119,6 +119,7 @@ final class Swap {
             return inMemory == doubtful ? Place.UNKNOWN : Place.HERE;
         }
         if (current.phase.equals("move")) {
+            otherSlot.awaitAdmission(open.request, current, () -> order != null);
             return Place.IN_REDIS;
         }
         if (importer.hasTaken(open.request)) {

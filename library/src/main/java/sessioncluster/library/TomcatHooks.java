@@ -41,6 +41,9 @@ final class TomcatHooks implements LifecycleListener {
 
     void beginShutdown() {
         Tasks.attempt(EventStreams.TASK, streams::beginShutdown);
+        if (slot.receiver != null) {
+            Tasks.attempt("wait for forwarded requests", slot.receiver.gate::close);
+        }
         if (slot.sessionFolder().isPresent()) {
             Tasks.attempt("note the singletons", slot.singletons::update);
         }
