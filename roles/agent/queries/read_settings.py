@@ -10,8 +10,8 @@ from roles.agent.slots.layout import Layout
 class SettingsQuery(NamedTuple):
     """Selects the settings to print.
 
-    `revision` names a stored revision (a release plus its settings). If `revision` is empty, the
-    currently installed files are printed, including any manual edits.
+    `revision` names a stored revision (a release plus its settings). An empty `revision` selects
+    the last revision that passed its health checks.
     """
 
     revision: str
@@ -21,6 +21,8 @@ def main(machine: Machine, layout: Layout, asked: SettingsQuery) -> None:
     folder = f"{layout.revisions}/{asked.revision}" if asked.revision else layout.healthy
     paths = {name: f"{folder}/{name}" for name in ("environment", "properties", "unit")}
     if not asked.revision:
+        # Read the installed versions of these two files, so that manual edits are included. The
+        # unit and the contents of files/ still come from the stored revision.
         paths |= {"environment": layout.environment_file, "properties": layout.properties_file}
     found = {name: machine.files.read(path) or b"" for name, path in paths.items()}
     for name, content in machine.files.tree(f"{folder}/files").items():

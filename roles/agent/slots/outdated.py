@@ -1,10 +1,10 @@
-"""Updates the files of an old revision (a release plus its settings) for a rollback.
+"""Adapts an old revision (a release plus its settings) to the current host before a rollback.
 
-The host may have changed since the revision was deployed. For example, the host may now have a
-different address or Java installation.
+A rollback reuses the environment file and systemd unit that were stored with the old revision.
+These files may be outdated. For example, the unit may name a Java that has since been uninstalled.
 
-The parameters `environment` and `unit` hold the text of the old revision's environment file and
-systemd unit. `running` holds the text of the corresponding file of the current revision.
+The functions take file contents, not paths. `environment` and `unit` come from the old revision.
+`running` is the environment file or unit of the revision that is running now.
 """
 
 import re

@@ -73,8 +73,8 @@ class SlotOrder(NamedTuple):
     port: int
     until: int
     process: int
-    # True if the rollout can let the old JVM drain (keep serving its sessions) as a fallback. The
-    # action then fails rather than lose sessions.
+    # True if the actions `start`, `accept` and `stop` must fail rather than lose sessions. The flag
+    # itself drains nothing. The caller decides what to do after such a failure.
     can_drain: bool
     # True if the slot restarts to switch from in-memory sessions to Redis. The previous JVM saves
     # its sessions to disk, and the new JVM moves them into Redis.

@@ -8,10 +8,12 @@ wait_for_other_runs "$state" "$busy_timeout"
 unpacked=$(dirname "$release_folder")/.unpacking
 scratch=$unpacked.scratch
 
-# Filters the list of pieces from which the JAR is reassembled, replacing checksums with file paths. There are two kinds
-# of line:
-# - `sent SIZE` stands for the next SIZE bytes of the upload. The line is left unchanged.
-# - `kept CHECKSUM` stands for a dependency that the running release already has. The line becomes `kept PATH`.
+# The upload omits the dependencies that the running release already has, so this script must reassemble the JAR.
+# The variable `pieces` lists the parts of the JAR in order, one per line:
+#   sent SIZE       the next SIZE bytes of the upload
+#   kept CHECKSUM   the file of the running release that has this checksum
+#
+# with_paths reads that list from standard input, and replaces each checksum with the file's path.
 with_paths() {
     awk -v sums="$current/SHA256SUMS" '
         BEGIN { while ((getline line <sums) > 0) path[substr(line, 1, 64)] = substr(line, 67) }

@@ -37,7 +37,8 @@ others_speak_tls() {
 
 all_speak_tls() {
     [ "$protocols" = tls ] || return 1
-    # With several Redis hosts, all apps use the same protocol.
+    # With replication, skip the check of the other apps. Sentinel announces only one Redis port, so the kit requires
+    # the same redis_tls setting for all apps.
     [ -z "$replicates" ] || return 0
     for app in $(other_apps); do
         [ "$(cat "$apps/$app" 2>/dev/null)" = tls ] || return 1
@@ -80,8 +81,8 @@ mkdir -p "$apps"
 # Mark this app's change as unfinished until the end of the script. Other apps' deploys close neither port while they
 # see this mark. If the script is interrupted, the mark makes this app's next deploy repeat the change.
 echo changing >"$apps/$app_name"
-# `settings` holds the tls-* directives for Redis, and is empty when this app turns TLS off. Other clients may still use
-# TLS, so an empty value leaves the current directives in place. The end of this script closes an unneeded TLS port.
+# If this app is configured for TLS, install the certificate and open the TLS port. The variable `settings` then holds
+# the tls-* directives for Redis. Otherwise leave the TLS port as it is for now, because clients may still be using it.
 if [ -n "$settings" ]; then
     if [ -n "$supplied_certificate" ]; then
         install_supplied_certificate

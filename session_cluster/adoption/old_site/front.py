@@ -267,14 +267,14 @@ class OldNginx:
         logs = (
             log for s in self._servers(file) if s not in others for log in s.below("access_log")
         )
-        # If the file also contains other sites, normally only the app's server blocks move.
-        #
-        # The exception is a file that sets a map_hash_* size, or defines a log_format for the app's
-        # server blocks. nginx must read these directives before their first use, but it might read
-        # the kit's files before the old file. So the whole old file moves.
+        # nginx must read a log_format before any access_log that uses the format, and a map_hash_*
+        # size before any map block. Splitting this file could break that order, because nginx may
+        # read the moved part first.
         depends_on_order = any(formats.intersection(each.values) for each in logs) or any(
             each.name in BEFORE_ALL_MAPS for each in shared
         )
+        # Split the file only if it contains other sites and the order doesn't matter. Otherwise
+        # return [], so that the whole file moves into nginx_site.
         return [*others, *shared] if others and not depends_on_order else []
 
     def _moving_servers(self, file: str, routes: Sequence[ProxyRoute]) -> list[Directive]:

@@ -164,9 +164,10 @@ def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Cha
 
 
 def _of_first_deploy(run: Run) -> Changes:
-    """On a first deploy, return only the warnings about migrations that the kit can't find.
+    """Return a `Changes` that holds only the warnings for a site's first deploy.
 
-    The migrations' risks aren't rated, because there is no running release that they could break.
+    For example, the kit warns if the app uses Flyway but no migration files were found. A first
+    deploy needs no compatibility check, because no old release is running.
     """
     if any(run.facts(server).revision for server in run.cluster.app):
         return Changes()

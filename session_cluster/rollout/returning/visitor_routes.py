@@ -85,18 +85,18 @@ class Routes:
         return max(active, key=lambda each: each.server == slot.server, default=slot)
 
     def slots_with_sessions_of(self, slot: Slot) -> list[Slot]:
-        """Return the running slots on which a session that began on `slot` must be logged out.
+        """Return the running slots that may know a test session that was created on `slot`.
 
-        These slots may have the session itself, or an entry for it in Spring Security's
-        SessionRegistry.
+        The test visitor logs out on each of these slots. A leftover login would count towards the
+        app's limit of sessions per user.
         """
         running = [each for each in self._slots.values() if each.runs]
         if slot.profile.in_redis:
             return [each for each in running if each.profile.in_redis or each.prefixes]
-        # An in-memory session normally stays on its server. But a deploy may have moved the session
-        # into Redis, and a rollback from Redis into another server's memory. So also include the
-        # slots that take over sessions from Redis. These slots have `prefixes`, the first
-        # characters of the session IDs that they take over.
+        # An in-memory session normally stays on its server, but can reach another server:
+        # 1. A deploy moves the session from app1's memory into Redis.
+        # 2. A rollback divides the sessions in Redis among the servers, and app2 gets this session.
+        # The slots that receive sessions in step 2 have a non-empty `prefixes`.
         return [each for each in running if each.server == slot.server or each.prefixes]
 
     def known_process(self, slot: Slot) -> int:
@@ -111,7 +111,11 @@ class Routes:
         return Visits(self.run, self._server(slot), slot.port, revision=slot.revision)
 
     def for_new_visitors(self, slot: Slot) -> Visits:
-        """Return a client that creates sessions in the store of `slot`, via nginx if possible."""
+        """Return a client for a test visitor who has no session yet.
+
+        The visitor's session is created where `slot` keeps its sessions: in Redis, or in the slot's
+        memory.
+        """
         if slot.profile.in_redis and not self.servers_in_round_robin:
             # Bypass nginx, which currently sends no new visitors to any slot that uses Redis.
             return self.direct(slot)

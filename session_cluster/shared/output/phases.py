@@ -112,9 +112,9 @@ class Phases(RunCallbacks):
         if failed and self._running <= self._ended.keys():
             title = self._part or on_hosts(step_name(state, op_hash), failed)
             if self._part or not self._has_failed:
-                # A failed step can end with a recovery. For example, `announce` prints a health
-                # check as failed and sets `_has_failed`, and then a rollback runs. `title` now
-                # names the rollback, so it gets a ✓ although the step as a whole has failed.
+                # If an earlier part was already printed as failed, the current part is the recovery
+                # from that failure and gets a ✓. For example, a failed deploy prints ✗ for the
+                # health checks and then ✓ for the rollback.
                 self._print(title, succeeded=self._has_failed)
 
     def operation_end(self, state: State, op_hash: str) -> None:

@@ -61,9 +61,9 @@ class RunRecord:
     releases: list[tuple[float, str, str]] = field(default_factory=list)
     # The number of sessions lost in each restart, stop or crash; None if the number is unknown.
     lost_sessions: list[int | None] = field(default_factory=list)
-    # The number of sessions lost in the restart that started each candidate. In a restart, the old
-    # JVM saves its sessions on disk, and the candidate loads them. The loss is provisional, because
-    # the old release loads the saved sessions again if the candidate fails its health checks.
+    # The number of sessions that each candidate failed to take over from the old JVM in a restart.
+    # The number goes into `lost_sessions` only once the candidate passes its health checks. Until
+    # then, a rollback can still restore these sessions from disk.
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
     # Whether the run has stopped the last slot that used Redis for sessions. If so, the report
     # counts the sessions that remain in Redis as ended.
@@ -88,9 +88,11 @@ class RunRecord:
     # the health checks, but `cookies` is filled only afterwards.
     candidate_cookies: set[str] = field(default_factory=set)
     returning: ReturningResults = field(default_factory=ReturningResults)
-    # The findings of the watch (error monitoring after the cutover): whether a JVM crashed, and the
-    # pages that began to reject requests.
+    # Whether a JVM crashed while importing sessions from Redis, or during the error monitoring
+    # after the cutover.
     has_crashed: bool = False
+    # The pages that began to return a 4xx status or a login redirect after the cutover. The report
+    # counts these responses as failed requests.
     refusing: list[str] = field(default_factory=list)
     # Whether the run has tried to start a JVM. Even a failed start may have migrated the database.
     started: bool = False

@@ -132,9 +132,9 @@ def lb_client(
     trusts `certificate` and its chain.
     """
     context = trusting(certificate)
-    # With a custom nginx file and a certificate that the operator has installed on the hosts, skip
-    # the host name check. The certificate may not cover the host name in this client's URL. The
-    # `verify` command reports a name mismatch separately.
+    # Skip the host name check if the operator manages both the server blocks (nginx_site) and the
+    # certificate files on the hosts. Such a site may have no host name. The URL then contains the
+    # load balancer's address, which the certificate is unlikely to cover.
     context.check_hostname = not (settings.nginx_site and settings.has_certificate_on_hosts)
     return httpx.Client(
         base_url=site_url(settings, address),

@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 
-/** Distinguishes the app's classes from third-party classes, which usually handle their own serialization. */
+/** Decides whether a class is the app's own code, rather than part of the JDK or of a third-party dependency. */
 final class AppCode {
 
     private static final Pattern NOT_KIT_OR_BOOT = Pattern.compile("^(?!sessioncluster\\.|org\\.springframework\\.boot\\.)");

@@ -27,10 +27,10 @@ final class SharedRequest {
     }
 
     /**
-     * Makes this JVM keep the session's turn until the request ends. Several requests in one JVM can share a turn.
+     * Takes the session's file lock until this request ends. Does nothing if the other JVM has the lock.
      *
-     * <p>This method never waits for the other JVM. SharedSessions.admit does the waiting when a request arrives. A
-     * session ID created during the request needs no wait, because the other JVM doesn't know that ID yet.
+     * <p>There is no need to wait for the lock. For an existing session, SharedSessions.admit has already taken the
+     * lock, which all requests in this JVM share. A new session ID is still unknown to the other JVM.
      */
     synchronized void hold(String id) {
         if (!hasEnded && SessionFolder.isUsableId(id) && !turns.contains(id) && sessions.turns.tryToBegin(id)) {
