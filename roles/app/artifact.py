@@ -8,7 +8,7 @@ from pathlib import Path
 from zipfile import ZipFile
 
 from roles.app.archive import UNREADABLE, open_archive, read_entry
-from roles.app.built_jars import BY_PRODUCT, matching_jars
+from roles.app.built_jars import NON_EXECUTABLE_SUFFIX, matching_jars
 from roles.app.classes import RedisCode, read_code
 from roles.app.documents import Document, read_documents
 from roles.app.limits import CLASS_SIZE, JAR_SIZE, MB, UNPACKED_SIZE, LimitError
@@ -146,7 +146,7 @@ def _check_size(what: str, size: int, limit: int) -> None:
 
 def _advice(path: Path) -> str:
     """Return advice on which file to deploy instead of a JAR that is not executable."""
-    executable = path.with_name(BY_PRODUCT.sub("", path.name))
+    executable = path.with_name(NON_EXECUTABLE_SUFFIX.sub("", path.name))
     if executable != path and executable.is_file():
         return f"Deploy {executable} instead, which the same build has created."
     return (

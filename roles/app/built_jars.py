@@ -7,7 +7,9 @@ from glob import escape, glob
 from pathlib import Path
 
 # Matches the non-executable archives that Maven and Gradle create next to the app's JAR.
-BY_PRODUCT = re.compile(r"-(plain|sources|javadoc|tests)(?=\.[jw]ar$)|(?<=ar)\.original$")
+NON_EXECUTABLE_SUFFIX = re.compile(
+    r"-(plain|sources|javadoc|tests)(?=\.[jw]ar$)|(?<=ar)\.original$"
+)
 # Matches a file name from the start of its version up to the extension:
 #   shop-1.2-SNAPSHOT.jar   matches 1.2-SNAPSHOT
 #   shop-3f9c2ab-dirty.jar  matches 3f9c2ab-dirty (a commit hash counts as a version)
@@ -36,7 +38,7 @@ DEEPEST_MODULE = 6
 def matching_jars(path: Path) -> list[Path]:
     """Expand the * wildcards in `path`, and leave out by-products such as shop-sources.jar."""
     found = glob("*".join(map(escape, str(path).split("*"))))
-    return [Path(each) for each in sorted(found) if not BY_PRODUCT.search(each)]
+    return [Path(each) for each in sorted(found) if not NON_EXECUTABLE_SUFFIX.search(each)]
 
 
 def only_match(path: Path) -> Path:

@@ -211,7 +211,7 @@ class Visitors:
         # the restart, would delay visitors' requests for longer.
         self.journeys.read(visits.member, slot.revision)
         if self.facts(visits.member).profile.in_redis and slot.profile.in_redis:
-            visits.write_probe()
+            visits.create_test_session()
 
     def forget(self) -> None:
         while self._prepared:
@@ -221,7 +221,7 @@ class Visitors:
         is_new = slot in self._prepared
         visits = self._prepared.pop(slot, None) or self._visits(slot)
         in_redis = slot.profile.in_redis and self.run.decision.profile.in_redis
-        failure = visits.failed_check(in_redis, warms_up=is_new and not is_urgent)
+        failure = visits.find_health_check_error(in_redis, warms_up=is_new and not is_urgent)
         self._has_check_timed_out |= visits.has_timed_out
         self.progress.say(slot.server, visits.said)
         return failure
@@ -245,17 +245,17 @@ class Visitors:
             del failures[slot]
         return failures
 
-    def failed_journey(self, slot: Slot) -> str | None:
+    def find_journey_error(self, slot: Slot) -> str | None:
         """Run the journey on a live slot; return the error if two attempts fail.
 
         There is no third attempt, because real visitors may be getting errors in the meantime.
         """
-        if not self._visits(slot).failed_attempt():
+        if not self._visits(slot).find_journey_error_once():
             return None
         # The slot may run the previous release, which may be unable to read cache entries that the
         # new release has written. So clear the caches before the retry.
         clear_caches(self.run)
-        return self._visits(slot).failed_attempt()
+        return self._visits(slot).find_journey_error_once()
 
     def try_before_migration(self, slot: Slot, is_breaking: bool) -> None:
         """Record whether the previous revision fails the journey even before the migration.
@@ -271,7 +271,10 @@ class Visitors:
             return
         journeys.use_configured_journey(revision)
         # Retry once, so that a transient failure doesn't disable the check after the migration.
-        error = self._visits(slot).failed_attempt() and self._visits(slot).failed_attempt()
+        error = (
+            self._visits(slot).find_journey_error_once()
+            and self._visits(slot).find_journey_error_once()
+        )
         if not error:
             return
         self._failed_before_migration.add(revision)
@@ -292,7 +295,9 @@ class Visitors:
 
         A revision that already failed the journey before the migration is not tested.
         """
-        return None if slot.revision in self._failed_before_migration else self.failed_journey(slot)
+        if slot.revision in self._failed_before_migration:
+            return None
+        return self.find_journey_error(slot)
 
     @contextmanager
     def session_on(self, slot: Slot) -> Iterator[Visitor | None]:

@@ -127,7 +127,7 @@ class Recovery:
         self.observer.read_again()
         runner, releases = self.runner_for(recovery_goal(failed, {})), self.observer.releases()
         active = [s for s in runner.site.slots if s.state == "active"]
-        errors = {s.server: runner.checks.visitors.failed_journey(s) for s in active}
+        errors = {s.server: runner.checks.visitors.find_journey_error(s) for s in active}
         caveat = (
             "" if proves_sessions(self.settings.journey) else ", which may not use the database"
         )

@@ -423,7 +423,7 @@ class Runner:
         because it passed the journey before the cutover. nginx can't be the cause, because the
         journey bypasses nginx.
         """
-        errors = Group().map(self.checks.visitors.failed_journey, self.final_slots(self.plan))
+        errors = Group().map(self.checks.visitors.find_journey_error, self.final_slots(self.plan))
         if not errors or not all(errors):
             return None
         return f"the journey fails now too, as in an outage of the database or Redis ({errors[0]})"

@@ -49,7 +49,7 @@ def smoke_error(monkeypatch, tmp_path_factory):
             swap.running(Profile.CLUSTERED, NEW_ID) as url,
         ):
             visits = health_checks.Visits(run, run.cluster.app[0], httpx.URL(url).port)
-            return visits.failed_check(keeps_in_redis=True, warms_up=False)
+            return visits.find_health_check_error(keeps_in_redis=True, warms_up=False)
 
     return check
 

@@ -11,7 +11,7 @@ WIDER = (
     ("VARCHAR", "TEXT", "MEDIUMTEXT", "LONGTEXT"),
     ("BLOB", "MEDIUMBLOB", "LONGBLOB"),
 )
-COMPARABLE = {"CHAR", "DATE", "DATETIME", "DECIMAL", "DOUBLE", "TINYINT", "BOOLEAN"}
+EXACT_MATCH_TYPES = {"CHAR", "DATE", "DATETIME", "DECIMAL", "DOUBLE", "TINYINT", "BOOLEAN"}
 
 
 def is_wider_column(old_definition: str, new: exp.ColumnDef) -> bool:
@@ -42,7 +42,7 @@ def _is_wider(old: exp.DataType, new: exp.DataType) -> bool:
     if before == after == "VARCHAR":
         sizes = [int(e.name) for e in (*old.expressions, *new.expressions) if e.name.isdecimal()]
         return len(sizes) == 2 and sizes[0] <= sizes[1]
-    if before in COMPARABLE:
+    if before in EXACT_MATCH_TYPES:
         return old == new
     return any(after in types[types.index(before) :] for types in WIDER if before in types)
 

@@ -27,16 +27,16 @@ jar=app.jar
 awk '/^MemAvailable:/ { exit $2 < 512 * 1024 }' /proc/meminfo ||
     give_up "the host has less than 512 MB of memory available"
 # The archive's maximum size in bytes: twice the size of the release, plus 150 MB for the JDK's classes.
-# The function `take`, called below, reads this variable.
+# The function `confined_output`, called below, reads this variable.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))
 
-# Create the archive. `take` (parts/confinement.sh) runs two commands in the sandbox:
+# Create the archive. `confined_output` (parts/confinement.sh) runs two commands in the sandbox:
 # 1. java starts the app, and writes the archive on exit. The archive records JAR paths, so use the JAR's final path.
 # 2. dd prints the archive to standard output, which this script saves outside the sandbox.
 # The app could replace the archive with a symlink or a named pipe. dd's flags nofollow and nonblock guard against that.
 made=$release_folder/.app.jsa
 began=$(cut -d. -f1 /proc/uptime)
-if take "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \
+if confined_output "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \
     -Dspring.context.exit=onRefresh -jar $release_folder/$jar >/dev/null &&
     dd if=$scratch/app.jsa iflag=nofollow,nonblock bs=1M status=none" >"$made" &&
     confined_command_succeeded && [ -s "$made" ]; then

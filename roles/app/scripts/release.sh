@@ -57,13 +57,13 @@ holds_files_only() { # holds_files_only FOLDER
         [ "$(du -s --apparent-size -B1 "$1" | cut -f1)" -le "$most" ]
 }
 
-# Extract the JAR. This executes code from the JAR, so the function `take` (confinement.sh) runs the command in a
-# sandbox. The files leave the sandbox as a tar stream of limited size. `tar -x` makes root their owner, and drops
+# Extract the JAR. This executes code from the JAR, so the function `confined_output` (confinement.sh) runs the command
+# in a sandbox. The files leave the sandbox as a tar stream of limited size. `tar -x` makes root their owner, and drops
 # setuid and setgid bits so that no file grants root's permissions.
 #
 # If the extraction fails, the release keeps the unextracted JAR. Extraction always fails before Spring Boot 3.3.
 if [ "$jar" = app.jar ] &&
-    take "$java $confined_java -Djarmode=tools -jar $unpacked/app.jar extract \
+    confined_output "$java $confined_java -Djarmode=tools -jar $unpacked/app.jar extract \
     --destination $scratch/layers >/dev/null && tar -c -C $scratch/layers ." |
     tar -x --no-same-owner --no-same-permissions -C "$layers" 2>/dev/null &&
     confined_command_succeeded && holds_files_only "$layers" && [ -f "$layers/app.jar" ]; then

@@ -18,7 +18,7 @@ request_certificate() { # waits while certbot's timer or another app's deploy ru
         if ! grep -q 'Another instance of Certbot' "$work/said" || [ "$(now)" -ge "$limit" ]; then
             return 1
         fi
-        rest
+        poll_sleep
     done
 }
 

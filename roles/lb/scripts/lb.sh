@@ -86,7 +86,7 @@ reload_nginx() {
             give_up "nginx still runs its old workers $reload_timeout s after the reload" \
                 "see also the end of /var/log/nginx/error.log"
         fi
-        rest
+        poll_sleep
     done
 }
 
@@ -111,7 +111,7 @@ wait_for_requests() {
             say "gave up waiting for requests under way in nginx after $drain_timeout s (drain_timeout)"
             return
         fi
-        rest
+        poll_sleep
     done
 }
 

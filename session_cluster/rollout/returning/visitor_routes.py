@@ -70,7 +70,7 @@ class Routes:
             for each in self._backends
         )
 
-    def holds_visitors_of(self, slot: Slot) -> bool:
+    def may_delay_requests_for(self, slot: Slot) -> bool:
         """Return whether a request with a session from this slot may have to wait for a restart."""
         held = [each for each in self._backends if each.held_by]
         if slot.profile.in_redis:

@@ -167,7 +167,7 @@ class ReturningVisitors:
     def finish(self) -> list[Problem]:
         """Check the sessions a last time and end them; return the losses that fail the run."""
         for session in self._sessions:
-            if self._routes.holds_visitors_of(session.slot):
+            if self._routes.may_delay_requests_for(session.slot):
                 self._give_up(session, ENDED_EARLY)
         losses = self._losses + self._losses_of(self._sessions, is_last=True)
         self._results.survived |= {each.place for each in self._sessions}
@@ -275,7 +275,7 @@ class ReturningVisitors:
 
     def _check(self, sessions: Iterable[FollowedSession], can_undo: bool = False) -> None:
         routes, command = self._routes, self._run.command
-        losses = self._losses_of(e for e in sessions if not routes.holds_visitors_of(e.slot))
+        losses = self._losses_of(e for e in sessions if not routes.may_delay_requests_for(e.slot))
         if not losses:
             return
         if command.rolls_back:

@@ -27,7 +27,7 @@ class Judge:
     def __init__(self, witness: ReleaseProbes, old: Tally) -> None:
         self.witness, self.old = witness, old
         # `new` counts all requests to the new release. `_fresh` counts only the requests since
-        # `of_errors` last detected a high error rate.
+        # `verdict_on_error_rate` last detected a high error rate.
         self.new, self._fresh = Tally(), Tally()
         # Maps a page (a group of similar URL paths) to one URL path for which a GET has failed. To
         # test the page, `witness` sends a request to that path.
@@ -46,18 +46,18 @@ class Judge:
         failed = (each for each in requests if each.has_failed and each.method == "GET")
         self._examples |= {each.page: each.example for each in failed if each.page != UNKNOWN_PAGE}
 
-    def of_crash(self, fault: str) -> WatchVerdict | None:
+    def verdict_on_crash(self, fault: str) -> WatchVerdict | None:
         return (
             None
             if self._is_explained_by_outage(WatchVerdict(fault))
             else WatchVerdict(fault, self._failed_pages())
         )
 
-    def of_journey(self, fault: str) -> WatchVerdict | None:
+    def verdict_on_failed_journey(self, fault: str) -> WatchVerdict | None:
         verdict = WatchVerdict(fault, self._failed_pages())
         return None if self._is_explained_by_outage(verdict) else self._repeated(verdict)
 
-    def of_errors(self) -> WatchVerdict | None:
+    def verdict_on_error_rate(self) -> WatchVerdict | None:
         untried = self._examples.keys() - self._tried - self.old.requests.keys()
         pages, fresh = failing_pages(self._fresh, self.old, untried), self._fresh
         if not pages:

@@ -63,7 +63,7 @@ class TrafficComparison:
         self.hangs.add(new)
 
     def verdict(self) -> WatchVerdict | None:
-        return self.judge.of_errors() or self.refusals.verdict() or self.hangs.verdict()
+        return self.judge.verdict_on_error_rate() or self.refusals.verdict() or self.hangs.verdict()
 
 
 class Watch:
@@ -145,10 +145,10 @@ class Watch:
             record_of(self.run).lost_sessions.append(before.sessions)
             record_of(self.run).has_crashed = True
 
-    def _failed_journey(self, wait: float) -> str | None:
+    def _find_journey_error(self, wait: float) -> str | None:
         gevent.sleep(wait)
         for instance in self.new:
-            if error := instance.visits(self.run).failed_journey():
+            if error := instance.visits(self.run).find_journey_error():
                 self.suspect = instance
                 return f"the journey fails on {instance}: {error}"
         return None
@@ -158,7 +158,7 @@ class Watch:
             return None
         if self.slots.at_first.crashes >= MANY_CRASHES:
             return WatchVerdict(self._crash, stays="the previous release has kept crashing too")
-        return self.judge.of_crash(self._crash)
+        return self.judge.verdict_on_crash(self._crash)
 
     def _prefer_crash_verdict(self, found: WatchVerdict) -> WatchVerdict:
         """Check for a crash once more, and return the crash's verdict or else `found`.
@@ -173,7 +173,7 @@ class Watch:
     def verdict(self, seconds: int) -> WatchVerdict | None:
         """Watch for `seconds`, or until the release is clearly worse; None if nothing is wrong."""
         end = monotonic() + seconds
-        journey = gevent.spawn(self._failed_journey, min(JOURNEY_SECONDS, seconds))
+        journey = gevent.spawn(self._find_journey_error, min(JOURNEY_SECONDS, seconds))
         try:
             while not self.run.lease.lost_on:
                 gevent.wait([journey], WATCH_POLL_SECONDS)
@@ -185,7 +185,7 @@ class Watch:
                 if not journey.ready():
                     continue
                 error, left = journey.get(), end - monotonic()
-                if error and (found := self.judge.of_journey(error)):
+                if error and (found := self.judge.verdict_on_failed_journey(error)):
                     return self._prefer_crash_verdict(found)
                 if left <= 0 and not error and self._may_hang(seconds, -left):
                     left = JOURNEY_SECONDS
@@ -195,7 +195,7 @@ class Watch:
                 if left <= 0 and (not error or self.judge.excused):
                     return self._final_verdict(error)
                 wait = 0 if error else min(JOURNEY_SECONDS, left)
-                journey = gevent.spawn(self._failed_journey, wait)
+                journey = gevent.spawn(self._find_journey_error, wait)
         finally:
             journey.kill()
         return None

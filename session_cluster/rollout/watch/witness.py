@@ -89,7 +89,7 @@ class SlotWitness:
         self.at_first = look_at(run, self.old or new[0], is_thorough=True)
 
     def outage(self) -> str | None:
-        if self.old and (error := self.old.visits(self.run).failed_attempt()):
+        if self.old and (error := self.old.visits(self.run).find_journey_error_once()):
             return f"the previous release fails its journey too ({error})"
         instance = self.old or self.new[0]
         health = look_at(self.run, instance, is_thorough=True).health

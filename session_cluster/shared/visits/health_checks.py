@@ -141,7 +141,7 @@ class Visits:
         named = {name: value for name, value in cookies.items() if name in reported}
         return named | session_cookies(self.settings, cookies)
 
-    def write_probe(self) -> None:
+    def create_test_session(self) -> None:
         """Create a test session on the running release, which the new release must later read."""
         facts, seconds = self.run.facts(self.member), self.settings.session_gate_timeout
         if not facts.active or not may_have_session(self.journeys[0]):
@@ -158,7 +158,7 @@ class Visits:
         if self.expects_session(probe):
             self._probe, self._probe_cookies = probe, session_cookies(self.settings, probe.cookies)
 
-    def failed_check(self, keeps_in_redis: bool, warms_up: bool = True) -> str | None:
+    def find_health_check_error(self, keeps_in_redis: bool, warms_up: bool = True) -> str | None:
         """Run the health checks; return the failed check's name and error, or None if all pass.
 
         The "sessions" check comes first. Its visitor logs out before the smoke check logs in,
@@ -391,14 +391,14 @@ class Visits:
         )
         return passed[0] if passed else None, tried
 
-    def failed_journey(self) -> str | None:
+    def find_journey_error(self) -> str | None:
         """Run the journey with retries; return the error, or None on success."""
         try:
             return self.new_session()[1].failed
         finally:
             self.forget()
 
-    def failed_attempt(self) -> str | None:
+    def find_journey_error_once(self) -> str | None:
         """Run the journey without retries; return the error, or None on success."""
         try:
             self.attempt(Visitor.arrive_and_reject_error_pages, self.settings.smoke_timeout)

@@ -43,7 +43,7 @@ confined() ( # confined COMMAND
 
 # Runs COMMAND in the sandbox, and prints its output. The caller must set the variable `most` to the output limit in
 # bytes.
-take() { # take COMMAND
+confined_output() { # confined_output COMMAND
     rm -rf "$scratch" "$work/all"
     install -d -m 0700 -o "$app_name" "$scratch" "$scratch/state" "$scratch/logs" \
         "$scratch/cache" "$scratch/tmp"
@@ -52,6 +52,6 @@ take() { # take COMMAND
     { confined "$1" && : >"$work/all"; } | timeout -k 5 150 head -c "$most" 2>/dev/null
 }
 
-# Succeeds if the command of the last `take` succeeded. A marker file is needed because a pipeline returns only the exit
-# code of its last command.
+# Succeeds if the command of the last `confined_output` succeeded. A marker file is needed because a pipeline returns
+# only the exit code of its last command.
 confined_command_succeeded() { [ -e "$work/all" ]; }

@@ -2,7 +2,7 @@
 # Prints the facts about the certificate on disk and the certificate that nginx serves, but never a private key.
 
 # Prints the certificate that nginx serves. It differs from the file on disk if nginx has not loaded a new certificate.
-print_shown() {
+print_served_certificate() {
     # Python code fetches the certificate by connecting to nginx at 127.0.0.1. That code has to run on this host, so
     # print nothing if the host has no Python.
     if [ -n "$shown_at" ] && has_python; then call_agent queries.shown_certificate; fi

@@ -28,9 +28,9 @@ refuse_without_lock() { # refuse_without_lock ID
     }
 }
 
-# The function `rest` sleeps between two checks of a polling loop, normally for `interval` seconds. On a slow host,
-# frequent checks would take CPU time from the process that the loop is waiting for. So after a check of 0.1 s or more,
-# `rest` also sleeps for three times the duration of that check.
+# The function `poll_sleep` sleeps between two checks of a polling loop, normally for `interval` seconds. On a slow
+# host, frequent checks would take CPU time from the process that the loop is waiting for. So after a check of 0.1 s or
+# more, `poll_sleep` also sleeps for three times the duration of that check.
 
 interval=0.2
 
@@ -39,11 +39,11 @@ clock() { # sets centiseconds to the host's uptime, without starting a process
     centiseconds=${centiseconds%.*}${centiseconds#*.}
 }
 
-rest() {
+poll_sleep() {
     clock
-    took=$((centiseconds - ${rested:-$centiseconds}))
+    took=$((centiseconds - ${last_wakeup:-$centiseconds}))
     sleep "$interval"
     [ "$took" -lt 10 ] || sleep "$((3 * took / 100)).$((3 * took / 10 % 10))"
     clock
-    rested=$centiseconds
+    last_wakeup=$centiseconds
 }

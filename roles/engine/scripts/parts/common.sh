@@ -16,7 +16,7 @@ await() { # await SECONDS COMMAND...: retries COMMAND until it succeeds, and fai
     shift
     until "$@"; do
         [ "$(now)" -lt "$limit" ] || return 1
-        rest
+        poll_sleep
     done
 }
 

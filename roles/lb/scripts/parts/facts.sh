@@ -12,8 +12,8 @@ print_nginx() {
         version=$(nginx -v 2>&1)
         version=${version##*nginx version: nginx/}
         echo "nginx_version ${version%%[!0-9.]*}"
-        connections=$(number_of worker_connections "$nginx_conf")
-        open_files=$(number_of worker_rlimit_nofile "$nginx_conf")
+        connections=$(directive_value worker_connections "$nginx_conf")
+        open_files=$(directive_value worker_rlimit_nofile "$nginx_conf")
         echo "worker_connections $connections"
         echo "worker_rlimit_nofile $open_files"
         ! is_debians_site "$default_site_link" || echo "debians_site yes"

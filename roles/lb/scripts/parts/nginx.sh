@@ -65,13 +65,13 @@ install_site() {
 # commented-out directives don't match.
 before_directive='([^#]*[[:space:];{}])?'
 
-number_of() { # number_of DIRECTIVE FILE: prints its value, or nothing if it is not set
+directive_value() { # directive_value DIRECTIVE FILE: prints its value, or nothing if it is not set
     sed -E -n "s/^$before_directive$1[[:space:]]+([0-9]+)[[:space:]]*;.*/\2/p; T; q" "$2"
 }
 
 # Sets DIRECTIVE to NUMBER in FILE. If FILE lacks the directive, the sed command SED_INSERT is run to insert it.
 set_number() { # set_number DIRECTIVE NUMBER FILE SED_INSERT
-    if [ -n "$(number_of "$1" "$3")" ]; then
+    if [ -n "$(directive_value "$1" "$3")" ]; then
         sed -E -i "s/^($before_directive$1[[:space:]]+)[0-9]+/\1$2/" "$3"
     else
         sed -E -z -i "$4" "$3"
@@ -85,7 +85,7 @@ size_workers() { # size_workers FILE CONNECTIONS OPEN_FILES: sets worker_connect
         "s/(^|[;}\n])([[:space:]]*events[[:space:]]*\{)/&\n\tworker_connections $2;/"
     set_number worker_rlimit_nofile "$3" "$sized.new" \
         "s/(^|[;}\n])([[:space:]]*)(events[[:space:]]*\{)/\1\2worker_rlimit_nofile $3;\n\3/"
-    if [ "$(number_of worker_connections "$sized.new")" != "$2" ]; then
+    if [ "$(directive_value worker_connections "$sized.new")" != "$2" ]; then
         rm "$sized.new"
         say "$1 itself has no events block: add one there."
         exit 1

@@ -65,7 +65,7 @@ write_append_only_file() {
             say "Redis did not write its append-only file within $rewrite_timeout s: see its log"
             return 1
         fi
-        rest
+        poll_sleep
     done
 }
 

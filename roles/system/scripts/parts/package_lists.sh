@@ -53,6 +53,6 @@ refresh_package_lists() { # refresh_package_lists SECONDS
             say "held $found"
             return 3
         fi
-        rest
+        poll_sleep
     done
 }

@@ -46,8 +46,9 @@ if [ "$((available * 1024))" -gt "$(($(redis_info_field memory used_memory) * 5 
     ln -s /dev/fd/7 "$folder/sessions.rdb"
     taken=$(now)
     load
-    echo "sessions $(ask_second keys "${sessions}sessions:*" | grep -v ':expirations$' | grep -c ':sessions:[^:]*$')"
-    ask_second shutdown nosave >/dev/null
+    echo "sessions $(ask_temporary_redis keys "${sessions}sessions:*" |
+        grep -v ':expirations$' | grep -c ':sessions:[^:]*$')"
+    ask_temporary_redis shutdown nosave >/dev/null
     second=
 elif ! "$redis_check" /dev/fd/7 >"$work/report"; then
     give_up "the snapshot is damaged: $(tail -n 3 "$work/report")"

@@ -27,19 +27,20 @@ wait_for_other_runs "$redis_state" "$busy_timeout"
     give_up "Redis is not the primary here or does not answer: see session-cluster status, then run the restore again"
 load
 evicted=$(redis_info_field stats evicted_keys)
-came=0 were=0 left=1
+restored_count=0 existing_count=0 left=1
 tls_port=$(redis_tls_value tls-port)
 while [ "$left" != 0 ]; do
-    said=$(ask_second -x eval "$move" 0 "${tls_port:-$port}" "$at_once" <"$redis_admin_password_file")
+    said=$(ask_temporary_redis -x eval "$move" 0 "${tls_port:-$port}" "$at_once" <"$redis_admin_password_file")
     case "$said" in
     [0-9]*) ;;
-    *) give_up "Redis stopped accepting sessions after $came: $said. Run the restore again to continue" ;;
+    *) give_up "Redis stopped accepting sessions after $restored_count: $said. Run the restore again to continue" ;;
     esac
     # shellcheck disable=SC2086
     set -- $said
-    came=$((came + $1)) were=$((were + $2)) left=$3
-    until [ "$(behind)" -lt "$at_once" ]; do rest; done
+    restored_count=$((restored_count + $1)) existing_count=$((existing_count + $2)) left=$3
+    until [ "$(behind)" -lt "$at_once" ]; do poll_sleep; done
 done
-say "$came sessions restored$([ "$were" = 0 ] || echo "; $were others already existed and did not change")"
+say "$restored_count sessions restored$([ "$existing_count" = 0 ] ||
+    echo "; $existing_count others already existed and did not change")"
 evicted=$(($(redis_info_field stats evicted_keys) - evicted))
 [ "$evicted" = 0 ] || say "Redis is full (redis_memory_percent): evicted the $evicted keys closest to expiry"

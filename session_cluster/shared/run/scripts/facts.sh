@@ -95,7 +95,7 @@ print_line adoption "$adopted/state"
 [ -z "$old_ports" ] || ask_agent queries.old_apps
 print_keepalived
 print_certificate
-print_shown
+print_served_certificate
 print_metrics_facts
 [ ! -e "$needrestart_file" ] || print_sum needrestart "$needrestart_file"
 [ ! -e "$state/backups" ] || cat "$state/backups"

@@ -104,7 +104,7 @@ def test_comments_and_other_directives_are_not_read_as_limit(
     file: Path, name: str, line: str, number: str
 ) -> None:
     file.write_text(line.replace("NAME", name) + "\n")
-    assert run(f'number_of {name} "$1"', file).stdout == number
+    assert run(f'directive_value {name} "$1"', file).stdout == number
 
 
 def test_link_and_file_mode_are_kept(file: Path) -> None:

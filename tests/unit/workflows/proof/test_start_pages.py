@@ -126,7 +126,7 @@ class Site:
         runner = runner_for(goal, model.site, start_pages=check, progress=self.progress)
         runner.slots.act.side_effect = lambda action, *_, **__: self.done.append(action.__name__)
         runner.checks.watch.side_effect = lambda *_: self.done.append("watch") or []
-        runner.checks.visitors.failed_journey.return_value = journey_error
+        runner.checks.visitors.find_journey_error.return_value = journey_error
         runner.roll_out()
 
     @property

@@ -80,9 +80,9 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
 
 def test_healthy_release_passes_and_keeps_no_test_sessions(site: Site) -> None:
     visitors = site.visits()
-    visitors.write_probe()
+    visitors.create_test_session()
     site.play("r2")
-    assert visitors.failed_check(keeps_in_redis=True) is None
+    assert visitors.find_health_check_error(keeps_in_redis=True) is None
     assert visitors.said == []
     created = {f"spring:session:sessions:{session}" for session in site.release.sessions}
     assert site.forgotten == created and len(created) == 2
@@ -97,25 +97,25 @@ def test_probe_leaves_no_open_connection_that_would_delay_the_drain(
     # With HTTP/1.1 the server keeps connections open.
     monkeypatch.setattr(ReleaseHandler, "protocol_version", "HTTP/1.1")
     site.play("r1", behaviour)
-    site.visits().write_probe()
+    site.visits().create_test_session()
     assert site.transport.channels and all(each.closed for each in site.transport.channels)
 
 
 @pytest.mark.parametrize("behaviour", FAILURES)
 def test_failing_release_reports_the_failed_check_and_its_error(site: Site, behaviour: str) -> None:
     visitors = site.visits()
-    visitors.write_probe()
+    visitors.create_test_session()
     site.play("r2", behaviour)
-    gate = visitors.failed_check(keeps_in_redis=True)
+    gate = visitors.find_health_check_error(keeps_in_redis=True)
     assert gate and NUMBER.sub("#", gate) == FAILURES[behaviour]
     assert site.forgotten == {f"spring:session:sessions:{each}" for each in site.release.sessions}
 
 
 def test_checks_are_repeated_if_a_release_is_slow_at_first(site: Site) -> None:
     visitors = site.visits(smoke_timeout=20, session_gate_timeout=20)
-    visitors.write_probe()
+    visitors.create_test_session()
     site.play("r2", "slow at first")
-    assert visitors.failed_check(keeps_in_redis=True) is None
+    assert visitors.find_health_check_error(keeps_in_redis=True) is None
     error = "expected status 200, found status 500"
     assert visitors.said == [
         f"passed on attempt 3; last error: {UNREAD}: {error}",
@@ -138,11 +138,11 @@ def test_first_requests_that_use_up_the_timeout_are_repeated(monkeypatch):
 
 def test_smoke_check_fails_if_redis_lacks_the_session(site: Site) -> None:
     site.kept_in_redis = False
-    assert site.visits().failed_check(keeps_in_redis=False) is None
-    gate = site.visits().failed_check(keeps_in_redis=True)
+    assert site.visits().find_health_check_error(keeps_in_redis=False) is None
+    gate = site.visits().find_health_check_error(keeps_in_redis=True)
     assert gate and gate.startswith("smoke: the test visitor has no session in the kit's Redis")
     journey = [{"get": "/image"}]
-    assert site.visits(journey=journey).failed_check(keeps_in_redis=True) is None
+    assert site.visits(journey=journey).find_health_check_error(keeps_in_redis=True) is None
 
 
 def test_failed_query_of_redis_is_not_reported_as_a_missing_session(
@@ -152,7 +152,7 @@ def test_failed_query_of_redis_is_not_reported_as_a_missing_session(
     monkeypatch.setattr(visits, "forget", forget)
     site.hosts.answers["redis_forget"] = ["the connection to redis1 was lost: timed out"]
     site.hosts.failing = {"redis_forget"}
-    assert visitors.failed_check(keeps_in_redis=True) == (
+    assert visitors.find_health_check_error(keeps_in_redis=True) == (
         "smoke: can't query Redis from redis1 (the connection to redis1 was lost: timed out)"
     )
     site.hosts.failing = set()
@@ -163,11 +163,11 @@ def test_failed_query_of_redis_is_not_reported_as_a_missing_session(
 def test_old_session_is_not_checked_if_the_old_release_created_none(site: Site) -> None:
     site.play("r1", "answers 500")
     visitors = site.visits()
-    visitors.write_probe()
+    visitors.create_test_session()
     (message,) = visitors.said
     assert message.startswith("no test session from the running release: step 2 (POST /image)")
     site.play("r2", "forgets")
-    assert visitors.failed_check(keeps_in_redis=True) is None
+    assert visitors.find_health_check_error(keeps_in_redis=True) is None
 
 
 @pytest.mark.parametrize(
@@ -183,10 +183,10 @@ def test_start_page_must_keep_its_session(
     site: Site, behaviour: str, keeps_in_redis: bool, message: str | None
 ) -> None:
     visitors = site.visits(journey=[])
-    visitors.write_probe()
+    visitors.create_test_session()
     site.play("r2", behaviour)
     site.kept_in_redis = keeps_in_redis
-    gate = visitors.failed_check(keeps_in_redis=True)
+    gate = visitors.find_health_check_error(keeps_in_redis=True)
     assert (gate is None) if message is None else (gate and message in gate)
     assert site.forgotten == {f"spring:session:sessions:{each}" for each in site.release.sessions}
 
@@ -194,15 +194,15 @@ def test_start_page_must_keep_its_session(
 def test_start_page_without_a_session_is_enough(site: Site) -> None:
     site.play("r1", "has no sessions")
     visitors = site.visits(journey=[])
-    visitors.write_probe()
+    visitors.create_test_session()
     site.play("r2", "has no sessions")
-    assert visitors.failed_check(keeps_in_redis=True) is None
+    assert visitors.find_health_check_error(keeps_in_redis=True) is None
     assert visitors.said == [] and site.forgotten == set()
 
 
 def test_ssh_server_without_tcp_forwarding_is_reported(site: Site) -> None:
     site.transport.prohibited = True
-    gate = site.visits().failed_check(keeps_in_redis=True)
+    gate = site.visits().find_health_check_error(keeps_in_redis=True)
     assert gate and "AllowTcpForwarding" in gate
 
 
@@ -229,21 +229,27 @@ def test_wrong_answer_is_retried_only_if_a_page_stands_in_for_actuator(
 ):
     monkeypatch.setattr("session_cluster.shared.visits.retrying.STARTING_RETRY_SECONDS", 0.1)
     site.play("r1", "refuses")
-    failure = site.visits(readiness_path=path, smoke_timeout=3).failed_check(keeps_in_redis=False)
+    failure = site.visits(readiness_path=path, smoke_timeout=3).find_health_check_error(
+        keeps_in_redis=False
+    )
     assert "found status 403" in failure and ("; tried" in failure) == is_retried
 
 
 def test_every_check_fails_on_an_error_page_with_status_200(site, monkeypatch):
     monkeypatch.setattr(ReleaseHandler, "do_GET", answer_with(b"<nav>reader</nav><h1>Error</h1>"))
     visitors = site.visits(journey=[{"get": "/loans", "shows": "reader"}])
-    failures = visitors.failed_check(False), visitors.failed_journey(), visitors.failed_attempt()
+    failures = (
+        visitors.find_health_check_error(False),
+        visitors.find_journey_error(),
+        visitors.find_journey_error_once(),
+    )
     assert all("found the app's error page" in failure for failure in failures)
 
 
 def test_journey_that_proves_little_is_reported(site, monkeypatch):
     monkeypatch.setattr(ReleaseHandler, "do_GET", answer_with(b"<nav>reader</nav>"))
     visitors = site.visits(journey=[{"get": "/loans", "shows": "reader"}])
-    assert visitors.failed_check(keeps_in_redis=False) is None
+    assert visitors.find_health_check_error(keeps_in_redis=False) is None
     assert visitors.said[0].startswith("the journey may miss errors")
 
 
@@ -263,5 +269,5 @@ def test_only_a_rollback_empties_the_caches_until_its_target_passes(site, monkey
     site.play("r1", "answers 500")
     visitors = site.visits()
     visitors.run.command = command_for(work)
-    passes = visitors.failed_check(keeps_in_redis=False) is None
+    passes = visitors.find_health_check_error(keeps_in_redis=False) is None
     assert passes == ("Emptied" in visitors.said) == (work == "rollback")

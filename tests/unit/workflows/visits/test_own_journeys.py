@@ -110,21 +110,21 @@ def site(monkeypatch):
 def test_only_another_revision_is_read_from_the_host(site):
     visitors = site.visitors(CART)
     desired = replace(site.new, revision=site.run.decision.revision)
-    assert visitors.failed_journey(desired) is None and "read_journey" not in site.hosts.given
-    assert visitors.failed_journey(site.old) is None and site.said == []
+    assert visitors.find_journey_error(desired) is None and "read_journey" not in site.hosts.given
+    assert visitors.find_journey_error(site.old) is None and site.said == []
     assert site.hosts.given["read_journey"]["revision"] == "0ld.1"
 
 
 def test_witness_takes_its_own_journey(site):
     site.visitors(CART)
     witness = Watched(site.run.cluster.app[0], "blue", site.old.port, site.old.revision)
-    assert witness.visits(site.run).failed_attempt() is None
+    assert witness.visits(site.run).find_journey_error_once() is None
 
 
 @pytest.mark.parametrize(("status", "passes"), [(403, True), (500, False)])
 def test_todays_journey_decides_unless_the_own_gets_a_server_error(site, status, passes):
     site.old_app.pages |= {"/cart": [status], "/basket": [200]}
-    assert (site.visitors(CART).failed_journey(site.old) is None) == passes
+    assert (site.visitors(CART).find_journey_error(site.old) is None) == passes
     assert (
         any("passes the configured journey, but not its stored" in line for line in site.said)
         == passes
@@ -133,7 +133,7 @@ def test_todays_journey_decides_unless_the_own_gets_a_server_error(site, status,
 
 def test_host_gets_no_variable_that_todays_journey_does_not_use(site, monkeypatch):
     monkeypatch.setenv("OTHER", "private")
-    error = site.visitors([{"get": "/cart?a={env:OTHER}"}]).failed_journey(site.old)
+    error = site.visitors([{"get": "/cart?a={env:OTHER}"}]).find_journey_error(site.old)
     assert "GET /basket" in error and "variable OTHER" in site.said[0]
 
 
@@ -141,12 +141,12 @@ def test_host_gets_no_variable_that_todays_journey_does_not_use(site, monkeypatc
 def test_journey_that_has_failed_before_a_migration_is_no_sign_of_harm(site, own):
     assert site.recheck(own, {}) == []
     assert "0ld.1 fails the configured journey before the migration" in site.said[0]
-    assert site.checks.visitors.failed_journey(site.old) is None
+    assert site.checks.visitors.find_journey_error(site.old) is None
 
 
 def test_start_page_is_not_enough_after_a_breaking_migration(site):
     site.recheck(None, {}, "breaking")
-    assert site.checks.visitors.failed_journey(site.old)
+    assert site.checks.visitors.find_journey_error(site.old)
 
 
 @pytest.mark.parametrize("own", [None, [{"get": "/"}], CART])

@@ -55,7 +55,7 @@ class Site:
         for self.second in range(1, 61):
             count = int(self.per_second + self.random.random())
             self.judge.add(self._visits(self.new, count))
-            if verdict := self.judge.of_errors():
+            if verdict := self.judge.verdict_on_error_rate():
                 return verdict
         return None
 

@@ -38,7 +38,9 @@ def rollbacks(old, new, earlier=5000, per_second=50, tried=(False, False)):
         before = Tally()
         before.add(visits(old, earlier))
         judge = Judge(SimpleNamespace(outage=lambda: None, fails=lambda path: tried), before)
-        return any(judge.add(visits(new, per_second)) or judge.of_errors() for _ in range(60))
+        return any(
+            judge.add(visits(new, per_second)) or judge.verdict_on_error_rate() for _ in range(60)
+        )
 
     return sum(is_rolled_back(Random(seed)) for seed in range(WATCHES))
 

@@ -81,10 +81,13 @@ def test_outage_that_has_ended_before_anyone_looked_is_no_verdict():
 def test_crash_decides_at_once_and_a_failed_journey_the_second_time():
     site = Site(HEALTHY, HEALTHY)
     judge = Judge(site, Tally())
-    assert judge.of_crash("a crash").fault == "a crash"
-    assert judge.of_journey("a step") is None and judge.of_journey("a step").fault == "a step"
+    assert judge.verdict_on_crash("a crash").fault == "a crash"
+    assert (
+        judge.verdict_on_failed_journey("a step") is None
+        and judge.verdict_on_failed_journey("a step").fault == "a step"
+    )
     site.old = always(1)
-    assert judge.of_crash("a crash") is None and judge.excused.stays == "both fail"
+    assert judge.verdict_on_crash("a crash") is None and judge.excused.stays == "both fail"
 
 
 def test_summary_says_if_there_was_too_little_traffic():

@@ -42,7 +42,7 @@ class FailingRelease:
         return [requests(9, 502, client=each, time=time(), to=NEW.address) for each in "abc"]
 
     def visits(self, run):
-        return SimpleNamespace(failed_journey=lambda: "refused" * (self.symptom == "journey"))
+        return SimpleNamespace(find_journey_error=lambda: "refused" * (self.symptom == "journey"))
 
     def outage(self):
         self.suspicions += 1

@@ -29,7 +29,7 @@ tls_options() {
 # symlink in the folder to make root access any file.
 as_redis() { setpriv --reuid "$redis_account" --regid "$redis_account" --clear-groups "$@"; }
 
-ask_second() { as_redis "$redis_cli" -s "$folder/socket" "$@" 2>&1; }
+ask_temporary_redis() { as_redis "$redis_cli" -s "$folder/socket" "$@" 2>&1; }
 
 # Starts the temporary Redis, and waits until it has loaded the backup.
 #
@@ -51,9 +51,9 @@ load() {
         $(tls_options) --save "" --appendonly yes --appendfsync no --auto-aof-rewrite-percentage 0 \
         --oom-score-adj absolute --oom-score-adj-values 1000 1000 1000 9>&- &
     second=$!
-    until [ "$(ask_second ping)" = PONG ]; do
+    until [ "$(ask_temporary_redis ping)" = PONG ]; do
         kill -0 "$second" 2>/dev/null ||
             give_up "Redis can't load the backup: $(as_redis tail -n 5 "$folder/log")"
-        rest
+        poll_sleep
     done
 }

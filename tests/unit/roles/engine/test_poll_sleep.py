@@ -14,14 +14,14 @@ sleep() { echo "$1"; }
 . "$0"
 interval=0.25
 clock() { :; }
-rest
+poll_sleep
 centiseconds=$((centiseconds + $1))
-rest
+poll_sleep
 """
 
 
 @pytest.mark.parametrize(("duration", "extra_sleeps"), [(5, []), (15, ["0.4"]), (200, ["6.0"])])
-def test_rest_also_sleeps_three_times_the_duration_of_a_slow_check(
+def test_poll_sleep_also_sleeps_three_times_the_duration_of_a_slow_check(
     duration: int, extra_sleeps: list[str]
 ) -> None:
     command = ["sh", "-c", SCRIPT, str(BASICS), str(duration)]
