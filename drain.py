@@ -1,7 +1,7 @@
-"""Move the visitors of draining slots to the active release now, with their sessions.
+"""Move the visitors who still use an old JVM to the active release now, with their sessions.
 
 pyinfra -y INVENTORY drain.py
-pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop these slots instead
+pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop the old JVMs instead
 """
 
 from roles.engine.steps import locking

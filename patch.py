@@ -1,4 +1,4 @@
-"""Update the packages of all hosts, and restart or reboot what needs it, one host at a time.
+"""Update packages on one host at a time, and restart services or reboot the host if needed.
 
 pyinfra -y INVENTORY patch.py [--data patch_updates=security] [--data patch_window=02:00-04:00]
 """

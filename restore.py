@@ -1,4 +1,4 @@
-"""Restore missing sessions and certificates from a backup; sessions keep their remaining time.
+"""Restore missing sessions and certificates from a backup. Sessions keep their time to live.
 
 pyinfra -y INVENTORY restore.py --data backup=FILE [--data backup_private_key=FILE]
 """

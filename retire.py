@@ -1,4 +1,4 @@
-"""Clean up hosts that have left the inventory: stop the app, delete its secrets, keep its data.
+"""Clean up a host removed from the inventory: stop the app, delete its secrets, keep its data.
 
 pyinfra -y HOST retire.py --data app_name=NAME [--ssh-user USER --sudo]
 """

@@ -1,7 +1,7 @@
-"""Restore the previous release and settings on every app server, with the visitors' sessions.
+"""Restore the previous release and settings on every app server, keeping visitors' sessions.
 
 pyinfra -y INVENTORY rollback.py [--data release=ID]
-pyinfra -y INVENTORY rollback.py --data release=original   # the site from before its adoption
+pyinfra -y INVENTORY rollback.py --data release=original   # restore the hand-made site
 """
 
 from roles.app import copying

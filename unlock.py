@@ -1,4 +1,4 @@
-"""Release the deploy lock by hand if the machine that holds it has failed.
+"""Release the deploy lock by hand if the machine that holds the lock has failed.
 
 pyinfra -y INVENTORY unlock.py
 """

@@ -48,7 +48,7 @@ def lab() -> None:
     default="verification.xml",
     show_default=True,
     type=click.Path(path_type=Path),
-    help="Results of the verification (--junitxml); the page is written next to this file.",
+    help="The results of `verify --junitxml`. The report is written next to this file.",
 )
 def report(inventory: str, data: tuple[str, ...], verification: Path) -> None:
     """Report on a deployment from its logs and last verification, without sending requests."""

@@ -21,13 +21,14 @@ from session_cluster.shared.startup.refusals import showing_refusals
 
 CHANGES = """
 -y                 don't ask for confirmation
---dry, --diff      show the plan, and the changes in files, without changing anything"""
+--dry              show the plan without changing anything
+--dry --diff       also show the planned changes to files"""
 OPTIONS = """
 --data KEY=VALUE   override a setting
 -v                 show every step
 
 `session-cluster pyinfra --help` lists pyinfra's other options, which work too."""
-CHECK = "\n--check            one line, and an exit code for monitoring"
+CHECK = "\n--check            print one line, and exit with a Nagios status code"
 # pytest's options for `verify`. -W hides Python warnings, which only concern the kit's developers.
 # -c selects the kit's pytest configuration. Without -c, pytest could pick up another project's
 # configuration when the user passes a folder of extra tests.
@@ -117,7 +118,10 @@ for _command in COMMANDS:
 @click.argument("inventory")
 @click.argument("time", metavar="HH:MM|off")
 def schedule(inventory: str, time: str) -> None:
-    """Make a backup every day at a local time, from this machine and this folder."""
+    """Add a daily backup at HH:MM local time to your crontab on this machine; `off` removes it.
+
+    The backup runs in the current folder.
+    """
     clock = re.fullmatch(r"([01]?[0-9]|2[0-3]):([0-5][0-9])", time.strip())
     if not clock and time.strip().lower() != "off":
         raise click.ClickException(f"The time is {time!r}: expected one such as 02:17, or off.")
@@ -135,7 +139,7 @@ cli.add_command(
     PassThroughCommand(
         "exec",
         "INVENTORY [OPTIONS] -- COMMAND",
-        "Run a shell command on the hosts. --limit app chooses a group or a host.",
+        "Run a shell command on the hosts. Select a group or host with --limit, as in --limit app.",
         run_command,
     )
 )
@@ -157,7 +161,7 @@ cli.add_command(logs)
 def verify(arguments: Sequence[str], data: Sequence[str]) -> None:
     """Check a deployed site from outside and on its hosts.
 
-    OPTIONS are pytest's, such as --junitxml=report.xml, or a folder with your own checks.
+    Other arguments go to pytest, such as --junitxml=report.xml or a folder with your own tests.
     """
     import pytest
 
@@ -180,7 +184,7 @@ cli.add_command(docs)
 @cli.command("host-keys", add_help_option=False, context_settings={"ignore_unknown_options": True})
 @click.argument("arguments", nargs=-1, type=click.UNPROCESSED)
 def host_keys(arguments: Sequence[str]) -> None:
-    """Compare the hosts' SSH keys with known_hosts, and add new ones."""
+    """Show the SSH host keys, and add new keys to known_hosts."""
     with showing_refusals():
         from session_cluster.verify.host_keys import main as compare
 

@@ -112,16 +112,21 @@ def run_command(arguments: Sequence[str]) -> None:
     _run_shell(_checked("exec", before), command)
 
 
-@click.command()
+@click.command(short_help="Show the app's log from all app servers.")
 @click.argument("inventory")
 @click.option("--data", multiple=True, metavar="KEY=VALUE", help="Override a setting.")
 @click.option("--follow", "-f", is_flag=True, help="Show new lines until you press Ctrl-C.")
-@click.option("--lines", "-n", type=click.IntRange(0, 10**9), help="The last lines of each server.")
-@click.option("--since", help="Only newer lines, such as '10 minutes ago'.")
+@click.option(
+    "--lines",
+    "-n",
+    type=click.IntRange(0, 10**9),
+    help="How many of the latest lines to show per server.",
+)
+@click.option("--since", help="Show the lines logged since this time, such as '10 minutes ago'.")
 def logs(
     inventory: str, data: Sequence[str], follow: bool, lines: int | None, since: str | None
 ) -> None:
-    """Show the app's log on all app servers: the last 100 lines, or all since a time."""
+    """Show the app's log from all app servers, by default the last 100 lines of each server."""
     arguments = _checked("logs", ["--limit=app", *(f"--data={item}" for item in data), inventory])
     with showing_refusals():
         from roles.engine.inventory_file import read_inventory

@@ -19,7 +19,7 @@ COMMANDS = (
     ROLLBACK := Command(
         "rollback", "Return to the previous release and settings.", revision="earlier"
     ),
-    DRAIN := Command("drain", "End draining now, without waiting for linger."),
+    DRAIN := Command("drain", "Move visitors from old JVMs to the active release now."),
     Command("backup", "Back up the sessions and certificates.", changes_hosts=False, hosts="all"),
     Command("restore", "Restore a backup.", hosts="all"),
     PATCH := Command("patch", "Update packages and reboot, one host at a time."),
@@ -32,7 +32,10 @@ COMMANDS = (
         noun="rotation",
     ),
     Command(
-        "retire", "Clean up a host that has left the inventory.", hosts="retired", needs_ssh=False
+        "retire",
+        "Clean up a host that you removed from the inventory.",
+        hosts="retired",
+        needs_ssh=False,
     ),
     Command("unlock", "Release the deploy lock by hand.", hosts="any", needs_ssh=False),
 )

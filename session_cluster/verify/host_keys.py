@@ -136,9 +136,14 @@ def compare(inventory: str, adds_keys: bool, is_quiet_if_known: bool = False) ->
 
 @click.command(context_settings={"help_option_names": ["-h", "--help"]})
 @click.argument("inventory")
-@click.option("--add", "adds_keys", is_flag=True, help="Add the new keys, which you have compared.")
+@click.option(
+    "--add",
+    "adds_keys",
+    is_flag=True,
+    help="Add new keys without asking. First run without --add, and verify the fingerprints.",
+)
 def main(inventory: str, adds_keys: bool) -> None:
-    """Show the host keys of the hosts in INVENTORY, and add new ones to known_hosts."""
+    """Show the SSH keys of the hosts in INVENTORY, and offer to add new keys to known_hosts."""
     try:
         sys.exit(not compare(inventory, adds_keys))
     except RefusedError as error:

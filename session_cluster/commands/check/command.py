@@ -16,14 +16,17 @@ NOT_CHECKED = 2
 @click.argument("jar", required=False)
 @click.option(
     "--inventory",
-    help='Use these settings instead of those in this folder; "": none.',
+    help="The inventory whose settings to use. Defaults to the inventory in the current folder. "
+    'Pass "" to use no inventory.',
 )
 @click.option(
-    "--previous", metavar="JAR", help="Test if this older JAR works after the new migrations."
+    "--previous",
+    metavar="JAR",
+    help="Test whether this older JAR still works after the new JAR's database migrations.",
 )
 @click.option("--data", multiple=True, metavar="KEY=VALUE", help="Override a setting.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
-@click.option("--strict", is_flag=True, help="Fail for warnings too.")
+@click.option("--strict", is_flag=True, help="Treat warnings as failures.")
 @click.option(
     "--allow-database", is_flag=True, help="Let the app use and migrate the configured database."
 )
@@ -36,10 +39,12 @@ def check(
     strict: bool,
     allow_database: bool,
 ) -> None:
-    """Run the journey on two local servers, in sticky and clustered, and explain what breaks.
+    """Test the app on two local JVMs, with sessions in memory and in Redis, and explain failures.
 
-    Needs a JDK, nginx and Redis on this machine. Exits with 0 if nothing breaks, with 1 if
-    something does, and with 2 if the check could not run.
+    The test runs the journey (the scripted requests of a test visitor).
+
+    Needs a JDK, nginx and Redis on this machine. Exits with 0 if the check passes, with 1 if
+    it fails, and with 2 if the check could not run.
     """
     try:
         with showing_refusals():
