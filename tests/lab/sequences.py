@@ -33,6 +33,10 @@ def play(event, model, rig, store, folder):
         outcome = rig.deploy(STICKY, bad, "smoke_timeout=3", PATIENT)
         assert "health check failed: smoke" in outcome.output
     elif event == "linger":
+        # The model's linger lasts a whole session timeout, so a draining slot without visitors
+        # would stop. Add enough sessions that nginx routes some to each server by their IDs.
+        for _ in range(4):
+            model.arrive()
         model.lingers = True
         label = model.deploy("sticky")
         model.lingers = False
@@ -62,9 +66,13 @@ def assert_sessions_survive_and_slots_match(settled, store, events, folder):
             play(event, model, rig, model.history[-1][1], folder)
             visitors.assert_unharmed()
             visitors.join()
-            assert {
+            in_lab = {
                 (name, state, label_of(slot["revision"]), slot["store"])
                 for name in model.hosts
                 for state, slot in rig.slots(name).items()
-            } == {(s.server, s.state, s.revision, s.profile) for s in model.slots() if s.revision}
+            }
+            in_model = {
+                (s.server, s.state, s.revision, s.profile) for s in model.slots() if s.revision
+            }
+            assert in_lab == in_model, f"after {event}: {sorted(in_lab)} != {sorted(in_model)}"
     rig.verify_well(f"session_profile={model.history[-1][1]}", only="not test_hosts")
