@@ -1,4 +1,9 @@
-"""Compares the kit's deploys with an Ansible playbook that produces the same hosts."""
+"""Compares the kit's deploys with an Ansible playbook that produces the same hosts.
+
+The playbook has some advantages: it copies finished files, Python is already installed, and its
+connections stay open between runs. It also has no lock, preflight checks, test visitors or
+rollback. The kit's advantage is that it builds the class archive after the first deploy has ended.
+"""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace

@@ -14,7 +14,7 @@ DATA_LOCATION_DIRECTIVES = {"dir", "appenddirname", "appendfilename"}
 MEGABYTE = 2**20
 # Values for estimating the downtime. START_SECONDS is the startup time of an empty Redis. The two
 # rates are the slowest measured speeds at which Redis loads small keys and large values from disk
-# (see docs/benchmarks.md).
+# (Redis 7.0 on two busy processors, with 300,000 sessions of 0.5 KB and 400 sessions of 1 MB).
 START_SECONDS = 1
 KEYS_A_SECOND = 60_000
 MEGABYTES_A_SECOND = 130
