@@ -60,8 +60,8 @@ def _host_errors(run: Run, member: Member) -> list[str]:
     if member == run.members[0] and (error := destruction_error(run)):
         return [error]
     if not run.command.revision:
-        # This command installs nothing new and doesn't start the app. It does rewrite files of the
-        # app and of nginx, so check only that the kit is allowed to overwrite them.
+        # The command being run installs no release or settings. It does rewrite files of the app
+        # and of nginx, so check only that the kit is allowed to overwrite them.
         return [*ownership_errors(cluster, member, facts), *adoption_errors(run, member)]
     upload = None if run.decision.release in facts.whole else run.decision.artifact
     reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
