@@ -8,6 +8,7 @@ import pytest
 from tests.apps.test_check import FAULTS, NOTES
 from tests.lab import releases
 from tests.lab.regulars import regulars
+from tests.lab.removal import ADMIN
 from tests.lab.rig import APP, wait_until
 
 STICKY = "session_profile=sticky"
@@ -42,6 +43,8 @@ def test_sessions_begun_with_401_survive_with_only_the_session_cookie(settled):
 )
 def test_sessions_that_a_restart_would_end_are_drained_or_counted(settled, fault, tmp_path):
     app = faults_with("unsaved" if fault == "unloadable" else fault)
+    # The swap to `sticky` would bring along the sessions of earlier tests, and they would count.
+    settled.after_a_deploy().run("redis1", f"{ADMIN} flushall")
     sticky = settled.after_a_deploy(*app)
     new = releases.with_renamed_class(tmp_path / "new.jar", FAULTS, "faults/Pad", "Pod")
     with regulars(sticky, *app, lost=4) as visitors:
