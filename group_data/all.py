@@ -8,12 +8,12 @@ A time may be written with units (30min, 1h30m, PT30M), and a path with ~: see d
 
 from roles.engine.ssh.transport import nodelay_transport
 
-# session_profile chooses where sessions are stored. "clustered" keeps them in Redis, and balances
-# requests by round robin. "sticky" keeps them in each server's memory, and uses nginx's ip_hash.
+# Where sessions are stored. "clustered" keeps them in Redis, and balances requests by round robin.
+# "sticky" keeps them in each server's memory, and pins each visitor to a server (see sticky_by).
 # "local" combines in-memory sessions with round robin, so it loses sessions and exists only for
 # comparison. allow_session_loss = True permits three things: (1) You may choose "local". (2) The
 # `drain` command may stop JVMs that still have sessions. (3) A command continues after a test
-# visitor has lost its session.
+# visitor has lost a session from before the change.
 session_profile = "clustered"
 allow_session_loss = False
 
@@ -24,8 +24,7 @@ app_name = "image-studio"
 # The oldest kit version that may use these settings; "" allows every version.
 minimum_version = ""
 
-# Prefix of the session keys in Redis, and how long an idle session lives (a time with its unit;
-# 365d at most).
+# Prefix of the session keys in Redis, and how long an idle session lives (a time with its unit).
 session_namespace = "spring:session"
 session_timeout = "30m"
 
@@ -51,8 +50,8 @@ redis_tls = False
 redis_tls_port = 6380
 
 # Your own certificate and key for Redis, instead of generated ones: PEM files on this machine. The
-# certificate must be valid for the host's address and include its chain up to the CA, which the app
-# will trust.
+# certificate must be valid for every Redis host's address and include its chain up to the CA, which
+# the app will trust.
 redis_tls_certificate = ""
 redis_tls_key = ""
 
@@ -104,13 +103,12 @@ scratch_database_password_from = ""
 # example, a new VM installs updates at its first boot.
 apt_lock_timeout = 300
 
-# How long a command waits for another command to release the deploy lock, in seconds (3600 at
-# most). Useful if CI pipelines may overlap. With 0, the command fails at once. `restore` and
-# `retire` never wait.
+# How long a command waits for another command to release the deploy lock, in seconds. Useful if CI
+# pipelines may overlap. With 0, the command fails at once. `restore` and `retire` never wait.
 lock_wait = 0
 
-# Hosts to skip because they are down. Name them on the command line: --data without=app3, or --data
-# without=app3,lb2. The next deploy without this option brings the skipped hosts up to date.
+# Hosts to skip because they are down. Name them on the command line: --data without=app3,lb2. The
+# next deploy without this option brings the skipped hosts up to date.
 without = ""
 
 # Command-line overrides for a deploy that was refused as destructive. allow_empty names the
@@ -125,11 +123,11 @@ replace_site = False
 # accept_differences=c41f07.
 accept_differences = ""
 
-# Shell commands (hooks) that run on this machine; "" runs nothing. before_roll runs just before the
-# first app server changes, for example to migrate the database. If before_roll fails, the deploy
-# stops. after_deploy runs at the end of a kit command that has changed something or has failed, for
-# example to send a notification. Both hooks get the release, profile, hosts and outcome as
-# SESSION_CLUSTER_* variables, and time out after hook_timeout seconds each. See docs/commands.md.
+# Shell commands (hooks) that run on this machine; "" runs nothing. before_roll runs before a
+# deploy, rollback or password rotation restarts the first app server, for example to migrate the
+# database. If before_roll fails, the run stops. after_deploy can send a notification after a run
+# that has changed something or has failed. Each hook times out after hook_timeout seconds. See
+# docs/commands.md for the commands that run hooks.
 before_roll = ""
 after_deploy = ""
 hook_timeout = 600
@@ -167,7 +165,7 @@ reboot_timeout = 600
 # minute: "/var/lib/prometheus/node-exporter" on Debian; "" writes none. See docs/monitoring.md.
 metrics_folder = ""
 
-# The folder on this machine for the report of each run, as HTML and JSON; "" writes none.
+# The folder on this machine for HTML and JSON reports of runs (docs/monitoring.md); "" writes none.
 report_folder = "reports"
 
 # `session-cluster drill` causes failures on purpose, so it is meant for test sites. A test site has
@@ -177,8 +175,9 @@ staging = False
 drill_confirm = ""
 
 # Whether each host gets a firewall that allows only what the cluster needs (docs/firewall.md). "on"
-# adds it to every host, "off" to none. "auto" skips hosts that have another firewall, or an unknown
-# service that listens for other machines. The deploy's plan lists those hosts and the reasons.
+# adds it to every host, "off" to none. "auto" doesn't add it to a host with a conflict, such as
+# another firewall or an unknown network service. The deploy's plan lists those hosts and the
+# reasons.
 firewall = "auto"
 
 # Further ports to open, such as for monitoring, with the networks that may connect: {"9100":
@@ -190,8 +189,8 @@ firewall_open: dict[str, list[str]] = {}
 # must include this machine as the hosts see it: behind a bastion, the bastion's address.
 ssh_allow: list[str] = []
 
-# SSH host keys must be known in advance. Run `session-cluster host-keys INVENTORY` once. That
-# command shows each key's fingerprint for you to verify, and adds the keys to ssh_known_hosts_file.
+# SSH host keys must be known in advance. Run `session-cluster host-keys INVENTORY` once to verify
+# each key's fingerprint and add the keys to ssh_known_hosts_file.
 # In a clone of the kit's repository, the default file is inventory/known_hosts. Other projects use
 # that file if it exists, and otherwise "known_hosts".
 ssh_strict_host_key_checking = "yes"
