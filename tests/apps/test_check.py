@@ -3,6 +3,7 @@
 import fnmatch
 import json
 import os
+import re
 import subprocess
 from pathlib import Path
 from zipfile import ZipFile
@@ -16,6 +17,7 @@ from session_cluster.commands.check.processes import wait_until
 from tests.apps.old_boot import notes
 from tests.lab.guides import Reader
 from tests.lab.installed import InstalledKit
+from tests.lab.redis_logins import REFUSED_LOGIN
 from tests.lab.rig import JAR_BOOT4
 from tests.lab.stranger import journey
 from tests.lab.test_guestbook import GUESTBOOK
@@ -194,4 +196,4 @@ def test_own_connection_factory_and_all_caches_are_named(tmp_path):
     text = " ".join(f"{each['problem']} {each['fix']}" for each in report["findings"])
     assert "kit.notes.RedisConfig creates its own" in text and "setUsername" in text
     assert 'redis_key_prefixes = ["prices::", "rates::", "taxes::"]' in text
-    assert report["stages"]["clustered"] == "failed" and "WRONGPASS" in text
+    assert report["stages"]["clustered"] == "failed" and re.search(REFUSED_LOGIN, text)

@@ -8,6 +8,9 @@ FILES = {
     APP: f"/etc/redis/{APP}.password",
     Paths.sentinel_user: Paths.sentinel_password_file,
 }
+# Matches what an app logs when Redis refuses its login. Lettuce reports the second error if the
+# connection has closed before Lettuce begins to wait for the result of the login.
+REFUSED_LOGIN = "(WRONGPASS|RedisHandshakeHandler not registered)"
 Passwords = dict[tuple[str, str], str]
 
 

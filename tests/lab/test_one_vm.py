@@ -15,6 +15,7 @@ from tests.apps.old_boot import JOURNEY, notes
 from tests.lab import releases
 from tests.lab.guides import Reader
 from tests.lab.installed import InstalledKit, add_lab_settings, init, install
+from tests.lab.redis_logins import REFUSED_LOGIN
 from tests.lab.regulars import regulars
 from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, WORKER, Rig, wait_until
 
@@ -156,7 +157,7 @@ def test_older_spring_boot_works_in_both_profiles(kit, tmp_path, boot):
 def test_failed_health_check_shows_its_root_cause(kit, tmp_path):
     jar = notes(tmp_path, "3.1", "redis", "factory")
     output = run(kit, "deploy -y", f"app_jar={jar}", NOTES, exit_code=1)
-    assert re.search("root cause: .*WRONGPASS", output)
+    assert re.search(f"root cause: .*{REFUSED_LOGIN}", output)
     assert "kit.notes.RedisConfig creates its own" in output
 
 
