@@ -31,7 +31,7 @@ groups:
       for: 5m
       labels: {severity: warning}
       annotations:
-        summary: "{{ $labels.instance }} needs attention, for example for a full disk. Run session-cluster status."
+        summary: "{{ $labels.instance }} needs attention, for example for a full disk. Run session-cluster status --check."
     - alert: SessionClusterServiceDown
       expr: session_cluster_up == 0
       for: 5m
