@@ -33,6 +33,7 @@ from session_cluster.commands.backups.stored import (
     BackupHosts,
     certificate_paths,
     hosts_to_back_up,
+    lbs_to_back_up,
     second_redis,
 )
 from session_cluster.shared.cluster.cluster import Cluster
@@ -108,8 +109,8 @@ def backup_error(cluster: Cluster) -> str | None:
     key = cluster.settings.backup_public_key
     if not hosts_to_back_up(cluster):
         return (
-            "There is nothing to back up: the load balancers have no certificates, and the "
-            "sessions are in the app servers' memory or in an external Redis."
+            "There is nothing to back up: the kit knows no certificate files on the load "
+            "balancers, and the sessions are in the app servers' memory or in an external Redis."
         )
     if key and not isfile(key):
         return f"backup_public_key is {key!r}, but this machine has no such file."
@@ -117,18 +118,21 @@ def backup_error(cluster: Cluster) -> str | None:
 
 
 def plan(stored: BackupHosts) -> str:
-    """Describe the planned backup in one sentence; raises RefusedError if it is impossible."""
+    """Describe the planned backup; raises RefusedError if it is impossible."""
     if error := backup_error(stored.cluster):
         raise RefusedError(error)
     settings, key = stored.settings, stored.settings.backup_public_key
     parts = [f"the sessions from {stored.session_source().name}"] if stored.keeps_sessions else []
-    if settings.uses_tls:
-        names = " and ".join(lb.name for lb in stored.cluster.lb)
+    if lbs := lbs_to_back_up(stored.cluster):
+        names = " and ".join(lb.name for lb in lbs)
         parts.append(f"the certificates of {names}")
-    return (
+    description = (
         f"Copies {' and '.join(parts)} to {settings.backup_folder}, "
         f"{f'encrypted for {key}' if key else 'not encrypted (backup_public_key)'}."
     )
+    if settings.uses_tls and not lbs:
+        description += " The certificate is left out, because nginx_site doesn't name its files."
+    return description
 
 
 @once
@@ -169,9 +173,7 @@ def _write(stored: BackupHosts) -> tuple[Path, datetime, Snapshot | None]:
     logger.info(f"    {plan(stored)}")
     settings = stored.settings
     copying = {
-        lb.name: Once(partial(_certificates, stored, lb))
-        for lb in stored.cluster.lb
-        if settings.uses_tls
+        lb.name: Once(partial(_certificates, stored, lb)) for lb in lbs_to_back_up(stored.cluster)
     }
     certificates = {name: copy.get() for name, copy in copying.items()}
     sums = {name: sha256(copy).hexdigest() for name, copy in certificates.items()}

@@ -65,6 +65,13 @@ def certificate_paths(settings: Settings, paths: Paths) -> list[str]:
     return [*filter(None, dict.fromkeys(own)), *(certbot_paths if settings.tls == "acme" else ())]
 
 
+def lbs_to_back_up(cluster: Cluster) -> list[Member]:
+    """Return the load balancers, if they have a certificate whose path the kit knows."""
+    settings = cluster.settings
+    has_paths = settings.uses_tls and certificate_paths(settings, settings.paths)
+    return list(cluster.lb) if has_paths else []
+
+
 def second_redis(settings: Settings, purpose: str) -> dict[str, str]:
     """Return the variables for parts/second_redis.sh, which loads a backup in a temporary Redis."""
     return {
@@ -78,4 +85,4 @@ def second_redis(settings: Settings, purpose: str) -> dict[str, str]:
 def hosts_to_back_up(cluster: Cluster) -> list[Member]:
     """Return the hosts with data that belongs in a backup."""
     redis = cluster.redis if cluster.settings.session_profile.in_redis else ()
-    return list(dict.fromkeys([*redis, *(cluster.lb if cluster.settings.uses_tls else ())]))
+    return list(dict.fromkeys([*redis, *lbs_to_back_up(cluster)]))

@@ -4,11 +4,16 @@ set -eu
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 for path in $paths; do
-    [ ! -e "$path" ] || printf '%s\n' "${path#/}" >>"$work/there"
+    if [ -L "$path" ] && [ -f "$path" ]; then
+        # Save the link's target as a private file, because only its folder may have kept a key private.
+        tar -r -C / -f "$work/copy" --dereference --mode=go= "${path#/}"
+    elif [ -e "$path" ]; then
+        # Links inside a folder stay links, because certbot needs them.
+        tar -r -C / -f "$work/copy" "${path#/}"
+    fi
 done
-[ -e "$work/there" ] || {
+[ -e "$work/copy" ] || {
     echo "found no certificate in $paths"
     exit 1
 }
-tar -c -C / -T "$work/there" -f "$work/copy"
 base64 -w 65536 "$work/copy"

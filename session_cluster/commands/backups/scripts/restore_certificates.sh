@@ -16,5 +16,6 @@ done
     exit 0
 }
 [ -d "$nginx_secrets" ] || install -d -m 0700 "$nginx_secrets"
-tar -x -p -C / -T "$work/lacking" -f "$work/copy"
+# A dangling symlink counts as missing. --backup keeps that link under another name.
+tar -x -p --backup=numbered -C / -T "$work/lacking" -f "$work/copy"
 sed 's|^|restored /|' "$work/lacking"

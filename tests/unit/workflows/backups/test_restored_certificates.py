@@ -70,6 +70,21 @@ def test_restore_adds_only_missing_certificates(lb: LoadBalancer) -> None:
     assert (lb.live / "cert.pem").read_text() == "a newer one"
 
 
+@pytest.mark.parametrize("link_is_left", [False, True])
+def test_key_behind_a_symlink_is_restored_as_a_private_file(lb, link_is_left):
+    target = lb.kit_key.rename(lb.folder / "privkey1.pem")
+    target.chmod(0o644)
+    lb.kit_key.symlink_to(target)
+    copy = lb.run("give_certificates").stdout
+    target.unlink()
+    if not link_is_left:
+        lb.kit_key.unlink()
+    assert lb.restore(copy) == f"restored {lb.kit_key}\n"
+    assert (lb.kit_key.read_text(), lb.kit_key.stat().st_mode & 0o777) == ("key", 0o600)
+    links = [each.readlink() for each in lb.secrets.iterdir() if each.is_symlink()]
+    assert links == [target] * link_is_left
+
+
 def test_backup_fails_without_certificates(lb: LoadBalancer) -> None:
     subprocess.run(["rm", "-r", lb.secrets, lb.live, lb.archive], check=True)
     result = lb.run("give_certificates")

@@ -61,6 +61,20 @@ def test_backup_plan_names_its_sources_or_refuses_if_there_are_none(hosts: Answe
         plan(BackupHosts(inventory()))
 
 
+def test_backup_leaves_out_a_certificate_whose_path_only_nginx_knows(hosts, tmp_path):
+    site = tmp_path / "site.conf"
+    site.write_text(
+        "server { listen 443 ssl; server_name shop.example; include snippets/ssl.conf;"
+        " location / { proxy_pass http://image-studio; } }"
+    )
+    hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "redis_replication master"]
+    planned = plan(BackupHosts(inventory(nginx_site=str(site))))
+    assert planned.startswith("Copies the sessions from redis1 to backups")
+    assert "The certificate is left out" in planned
+    with pytest.raises(RefusedError, match="There is nothing to back up: "):
+        plan(BackupHosts(inventory(nginx_site=str(site), session_profile="sticky")))
+
+
 def test_restore_refuses_missing_encrypted_or_foreign_backup(
     hosts: AnsweringHosts, tmp_path: Path
 ) -> None:
