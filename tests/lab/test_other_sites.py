@@ -87,7 +87,7 @@ def test_two_adoptions_the_way_back_and_retire(rig, tmp_path):
 def test_sites_that_version_0_4_has_taken_along(rig, tmp_path, leaving):
     shop, _ = adopt(rig, tmp_path, "shop", PYTHONPATH=str(export("d9b26dd5", tmp_path / "older")))
     if leaving == "retire":
-        assert "(forum.localhost, wiki.localhost) stays" in retire(shop, "shop")
+        assert "(forum.localhost, wiki.localhost) move to" in retire(shop, "shop")
         assert_serves(rig, "the wiki", "forum")
         return
     (tmp_path / "forum").mkdir()
