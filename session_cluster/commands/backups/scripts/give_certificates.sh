@@ -5,10 +5,11 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 for path in $paths; do
     if [ -L "$path" ] && [ -f "$path" ]; then
-        # Save the link's target as a private file, because only its folder may have kept a key private.
+        # Save the file that the symlink points to, with access for its owner only. A world-readable key may have been
+        # protected by the permissions of its folder, which the backup doesn't include.
         tar -r -C / -f "$work/copy" --dereference --mode=go= "${path#/}"
     elif [ -e "$path" ]; then
-        # Links inside a folder stay links, because certbot needs them.
+        # Keep symlinks inside a folder: certbot renews a certificate only if the files in its live/ folder are symlinks.
         tar -r -C / -f "$work/copy" "${path#/}"
     fi
 done

@@ -16,6 +16,6 @@ done
     exit 0
 }
 [ -d "$nginx_secrets" ] || install -d -m 0700 "$nginx_secrets"
-# A dangling symlink counts as missing. --backup keeps that link under another name.
+# A missing path may be a dangling symlink. tar's option --backup renames that symlink instead of deleting it.
 tar -x -p --backup=numbered -C / -T "$work/lacking" -f "$work/copy"
 sed 's|^|restored /|' "$work/lacking"
