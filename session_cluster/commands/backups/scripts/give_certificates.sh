@@ -9,7 +9,8 @@ for path in $paths; do
         # protected by the permissions of its folder, which the backup doesn't include.
         tar -r -C / -f "$work/copy" --dereference --mode=go= "${path#/}"
     elif [ -e "$path" ]; then
-        # Keep symlinks inside a folder: certbot renews a certificate only if the files in its live/ folder are symlinks.
+        # If the path is a folder, save the symlinks in it as symlinks. certbot renews a certificate only if the files
+        # under /etc/letsencrypt/live are symlinks.
         tar -r -C / -f "$work/copy" "${path#/}"
     fi
 done
