@@ -30,7 +30,7 @@ class LocalSwap:
             (folder / name).mkdir()
 
     @contextmanager
-    def running(self, profile, slot_id, jar=None, options=(), port=0):
+    def running(self, profile, slot_id, jar=None, options=(), port=0, has_library=True):
         """Start a slot, and return its URL."""
         jar, runtime = jar or self.jar, self.folder / slot_id
         runtime.mkdir(exist_ok=True)
@@ -38,7 +38,7 @@ class LocalSwap:
         peers = app_peers(local, self.redis.password, "")
         text = render_environment(local.settings, HERE, peers, {}, read_artifact(jar))
         variables = variables_in(text) | {
-            "JDK_JAVA_OPTIONS": f"{LOADER} -Djava.io.tmpdir={runtime}",
+            "JDK_JAVA_OPTIONS": f"{LOADER if has_library else ''} -Djava.io.tmpdir={runtime}",
             "SPRING_CONFIG_ADDITIONALLOCATION": "",
             "SERVER_SERVLET_SESSION_COOKIE_SECURE": "false",
             "SLOT_RUNTIME": str(runtime),

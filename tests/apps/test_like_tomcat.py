@@ -2,6 +2,7 @@
 
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from threading import Event
 from uuid import uuid4
 
 import httpx
@@ -116,15 +117,58 @@ def test_request_that_only_reads_undoes_no_change(shopper, page):
     assert shopper.ask("show") == "[tea, milk]"
 
 
-def test_page_reads_its_session_once_and_a_change_is_written_once(site, shopper):
-    size = 100_000
-    shopper.client.post("/note", data={"text": "n" * size})
-    for _ in range(20):
-        shopper.ask("add", item="i" * (size // 20))
-    for page, transfers in (("size", 2), ("add", 3)):
+def test_only_a_change_is_written_and_only_once(site, shopper):
+    for page, writes in (("show", 1), ("add", 2)):
         site.redis.ask("config", "resetstat")
         shopper.ask(page, item="milk")
-        assert site.redis.traffic() // size == transfers
+        # Every request also writes its time of access.
+        assert f"cmdstat_hmset:calls={writes}," in site.redis.ask("info", "commandstats")
+
+
+def test_pages_that_fill_a_cache_undo_no_simultaneous_change(site, shopper):
+    """Unlike a paused request, these also hit the moment between a check and its write."""
+    items, is_done = [f"item{number}" for number in range(60)], Event()
+
+    def run(client, action, name):
+        query = {"name": name, "action": action, "style": "plain", "pauses": False}
+        client.get("/script/run", params=query).raise_for_status()
+
+    def show_until_done():
+        with httpx.Client(base_url=site.url, cookies=shopper.client.cookies, timeout=60) as tab:
+            while not is_done.is_set():
+                run(tab, "show", uuid4().hex)
+
+    with ThreadPoolExecutor() as pool:
+        tabs = [pool.submit(show_until_done) for _ in range(3)]
+        try:
+            for item in items:
+                run(shopper.client, "add", item)
+        finally:
+            is_done.set()
+        for tab in tabs:
+            tab.result()
+    assert shopper.client.get("/script/state").json()["items"] == items
+
+
+def test_change_in_place_is_saved_if_redis_forbids_transactions(site, shopper):
+    user = site.settings.app_name
+    site.redis.ask("acl", "setuser", user, "-@transaction")
+    try:
+        with shopper.paused_in("add-in-callable", item="outdated") as tab:
+            tab.get("/cart/add?item=milk")
+    finally:
+        site.redis.ask("acl", "setuser", user, "+@transaction")
+    assert shopper.ask("show") == "[tea, milk]"
+    assert "lacks +@transaction" in (site.folder / NEW_ID / "app.log").read_text()
+
+
+def test_index_follows_a_user_who_is_changed_in_place(site, shopper):
+    if not site.is_indexed:
+        pytest.skip("The default repository has no index.")
+    old, new = uuid4().hex, uuid4().hex
+    shopper.log_in(old)
+    shopper.ask("become", user=new)
+    assert [shopper.ask("sessions", user=each) for each in (old, new)] == ["0", "1"]
 
 
 @pytest.mark.parametrize("item", ["unwritable", "unreadable"])

@@ -79,7 +79,9 @@ def site(hosts: dict, tmp_path: Path) -> Iterator[Site]:
 @pytest.mark.parametrize(
     ("commit", "hosts", "profile"),
     [
-        pytest.param("d9b26dd5", ONE_VM, STICKY, marks=pytest.mark.core, id="d9b26dd5-sticky"),
+        pytest.param("e99301da", ONE_VM, STICKY, marks=pytest.mark.core, id="e99301da-sticky"),
+        pytest.param("e99301da", LIGHT, CLUSTERED, id="e99301da-clustered"),
+        pytest.param("d9b26dd5", ONE_VM, STICKY, id="d9b26dd5-sticky"),
         pytest.param("d9b26dd5", LIGHT, CLUSTERED, id="d9b26dd5-clustered"),
         pytest.param("c077cf9f", ONE_VM, STICKY, id="c077cf9f-sticky"),
         pytest.param("c077cf9f", LIGHT, CLUSTERED, id="c077cf9f-clustered"),

@@ -32,8 +32,13 @@ class Store {
      * Session yet, the result is true, because the kit will wrap the repository once it exists.
      */
     boolean savesChanges() {
-        return filter == null || Libraries.field(filter, "sessionRepository") instanceof Proxy proxy
-            && Libraries.field(Proxy.getInvocationHandler(proxy), "serializer") != null;
+        return filter == null || Boolean.TRUE.equals(Libraries.field(libraryStore(), "detectsChanges"));
+    }
+
+    /** Returns the library's SessionStore, or null if the library hasn't wrapped the repository. */
+    private Object libraryStore() {
+        return Libraries.field(filter, "sessionRepository") instanceof Proxy proxy
+            ? Libraries.field(Proxy.getInvocationHandler(proxy), "store") : null;
     }
 
     /**
@@ -43,7 +48,10 @@ class Store {
     boolean skipsUnchanged(Object value) {
         boolean isPlain = value instanceof String || value instanceof Enum
             || ClassUtils.isPrimitiveWrapper(value.getClass());
-        return savesChanges() && !isPlain && !"IMMEDIATE".equals(String.valueOf(Libraries.field(repository, "flushMode")));
+        boolean isRepeatable = filter == null
+            || Boolean.FALSE.equals(Libraries.field(Libraries.field(libraryStore(), "serializer"), "hasVaried"));
+        return savesChanges() && isRepeatable && !isPlain
+            && !"IMMEDIATE".equals(String.valueOf(Libraries.field(repository, "flushMode")));
     }
 
     boolean savesWhatIsRead() {

@@ -70,12 +70,12 @@ final class AroundRequest extends ValveBase {
         }
         slot.visitors.openRequests.increment();
         try {
-            RepositoryProxy.beginRequest(request.getHeader(Visitors.TEST_HEADER));
+            CurrentRequest.begin(request.getHeader(Visitors.TEST_HEADER), response::isAppCommitted);
             getNext().invoke(request, response);
         } catch (Exception failure) {
             AroundRequest.<RuntimeException>rethrow(failure);
         } finally {
-            RepositoryProxy.endRequest();
+            CurrentRequest.end();
             Tasks.attempt("watch an asynchronous request", () -> AsyncSaves.addTo(request));
             Tasks.attempt("look at a request", () -> observer.accept(request, response));
             if (open != null) {

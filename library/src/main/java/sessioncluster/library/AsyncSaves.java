@@ -13,8 +13,7 @@ import org.springframework.util.ReflectionUtils;
  * that request, so the last changes to the session would be lost.
  */
 final class AsyncSaves implements InvocationHandler {
-    // The name of Spring Session's repository interface. Spring Session's filter stores the repository in a request
-    // attribute with this name. It stores the session in the attribute with this name plus ".CURRENT_SESSION".
+    // The request attribute in which Spring Session's filter stores its repository.
     private static final String REPOSITORY = "org.springframework.session.SessionRepository";
     // AsyncContext.addListener, found by reflection because AsyncListener's package differs between Boot 2 and 3.
     private static final Method ADD_LISTENER = Arrays.stream(AsyncContextImpl.class.getMethods())
@@ -42,9 +41,6 @@ final class AsyncSaves implements InvocationHandler {
     }
 
     private void save() {
-        Object session = Types.call(request.getAttribute(REPOSITORY + ".CURRENT_SESSION"), "getSession");
-        if (SessionProxy.isAround(session)) {
-            ReflectionUtils.invokeMethod(Types.method(REPOSITORY, "save"), request.getAttribute(REPOSITORY), session);
-        }
+        SessionProxy.ofRequest(request).ifPresent(session -> session.saves.saveRemaining());
     }
 }

@@ -1,7 +1,7 @@
 package sessioncluster.library;
 
 import java.io.NotSerializableException;
-import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.ConcurrentModificationException;
 import java.util.HashMap;
 import java.util.Map;
@@ -13,118 +13,165 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Finds the session attributes that one request has changed in place, without calling setAttribute. It compares
- * checksums of their serialized form.
+ * Saves the changes to one request's session attributes that Spring Session would lose.
+ *
+ * <p>A change in place shows in the checksum of the attribute's serialized form. But a different checksum is only a
+ * guess, because a page that shows a cart may also fill the cart's cache. So this class never replaces a value that
+ * another request has written or removed since this request read it. Spring Session saves whatever the app has passed
+ * to setAttribute as usual, without that condition.
  */
 final class AttributeChanges {
-    static final String TASK = "find changed attributes with this version of Spring Session";
-    private static final String FIELD_PREFIX = "sessionAttr:";
+    private static final String TRACK = "track the changes to a session";
+    private static final Method GET_ATTRIBUTE = Types.method(SessionProxy.SESSION, "getAttribute");
     // The failures that have been logged, identified by the value's class and the reason. The attribute's name is left
     // out, because an app that generates names would make this set grow without limit.
     private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
 
     private final Object session;
-    private final AttributeSerializer serializer;
-    private final Map<String, Watched> watched = new ConcurrentHashMap<>();
+    private final SessionStore store;
+    private final PendingWrites pending;
+    private final AttributeVersions read;
+    private final Map<String, Attribute> used = new ConcurrentHashMap<>();
 
-    AttributeChanges(Object session, AttributeSerializer serializer) {
+    /** `read` has the versions with which the repository has loaded the session. */
+    AttributeChanges(Object session, SessionStore store, AttributeVersions read) {
         this.session = session;
-        this.serializer = serializer;
+        this.store = store;
+        this.read = read;
+        pending = new PendingWrites(session);
     }
 
-    /** Starts tracking a value that the app has just read or set. `value` is null if the attribute is gone. */
-    void watch(String name, Object value) {
-        if (name == null) {
-            return;
+    /** Starts tracking an attribute that the app is about to read, set or remove. */
+    void track(String name) {
+        if (!used.containsKey(name)) {
+            Tasks.attempt(TRACK, () -> used.putIfAbsent(name, new Attribute(name)));
         }
-        Watched known = watched.get(name);
-        if (value == null || value instanceof String || value instanceof Enum || ClassUtils.isPrimitiveWrapper(value.getClass())) {
-            watched.remove(name);
-        } else if (known == null || known.value != value) {
-            watched.put(name, new Watched(name, value));
-        }
+    }
+
+    /** Runs the session's setAttribute or removeAttribute. For a removal, `value` is null. */
+    void set(String name, Object value, Supplier<?> call) {
+        track(name);
+        AttributeVersions written = new AttributeVersions();
+        written.recordDuring(call);
+        Tasks.attempt(TRACK, () -> used.get(name).afterSet(value, written));
+    }
+
+    /** Runs the repository's save, and then saves the changes in place. */
+    void saveWith(Supplier<?> repositorySave) {
+        Map<Attribute, Content> set = new HashMap<>();
+        Map<Attribute, Content> changedInPlace = new HashMap<>();
+        Tasks.attempt(TRACK, () -> findChanges(set, changedInPlace));
+        AttributeVersions written = new AttributeVersions();
+        written.recordDuring(repositorySave);
+        set.forEach((attribute, content) -> attribute.markStored(content, written.of(content.value)));
+        changedInPlace.forEach(Attribute::writeUnlessOutdated);
     }
 
     /**
-     * Tracks a value that the app has just set.
-     *
-     * <p>With `flush-mode=immediate`, setAttribute writes to Redis at once and leaves no pending write. The old
-     * checksum then no longer matches the value in Redis, so this method computes a new checksum.
+     * Saves all changes after Spring Session's last save. The app may have called setAttribute hours ago, so those
+     * values must not replace newer ones either.
      */
-    void watchAfterSet(String name, Object value) {
-        if (name != null && !delta().containsKey(FIELD_PREFIX + name)) {
-            watched.remove(name);
+    void saveRemaining() {
+        Map<Attribute, Content> changed = new HashMap<>();
+        findChanges(changed, changed);
+        changed.forEach(Attribute::writeUnlessOutdated);
+    }
+
+    private void findChanges(Map<Attribute, Content> set, Map<Attribute, Content> changedInPlace) {
+        for (Attribute attribute : used.values()) {
+            Content current = attribute.content();
+            boolean isUnchanged = current.checksum != null && current.checksum.equals(attribute.storedChecksum);
+            if (!pending.has(attribute.name)) {
+                if (current.checksum != null && !isUnchanged) {
+                    changedInPlace.put(attribute, current);
+                }
+            } else if (isUnchanged && attribute.hasAppChecksums) {
+                // Spring calls setAttribute for a session-scoped bean even if the request has only read the bean.
+                // Writing the unchanged bean could undo a concurrent request's change.
+                pending.cancel(attribute.name);
+            } else {
+                set.put(attribute, current);
+            }
         }
-        watch(name, value);
     }
 
-    /** Runs the repository's save so that it writes a watched attribute only if the attribute has changed. */
-    void saveWith(Runnable save) {
-        Map<Watched, Long> written = new HashMap<>();
-        Tasks.attempt(TASK, () -> watched.values().forEach(each -> written.put(each, each.prepareSave())));
-        save.run();
-        written.forEach((each, checksum) -> each.stored = checksum);
+    private static boolean canChangeInPlace(Object value) {
+        return value != null && !(value instanceof String || value instanceof Enum || ClassUtils.isPrimitiveWrapper(value.getClass()));
     }
 
-    /**
-     * Returns Spring Session's map of pending writes, keyed by Redis hash field. The result must not be cached, because
-     * RedisIndexedSessionRepository replaces the map after each save.
-     */
-    @SuppressWarnings("unchecked")
-    private Map<String, Object> delta() {
-        Field delta = ReflectionUtils.findField(session.getClass(), "delta");
-        ReflectionUtils.makeAccessible(delta);
-        return (Map<String, Object>) ReflectionUtils.getField(delta, session);
-    }
-
-    private final class Watched {
+    /** An attribute's value at one moment. The checksum is null if no change in place can be detected. */
+    private static final class Content {
         final Object value;
-        private final String name;
-        private final String field;
-        // The checksum of the value when it was read or last written; null if it is unknown.
-        private volatile Long stored;
+        final Long checksum;
 
-        Watched(String name, Object value) {
-            this.name = name;
+        Content(Object value, Long checksum) {
             this.value = value;
-            field = FIELD_PREFIX + name;
-            stored = delta().containsKey(field) ? null : attempt(() -> serializer.checksumOf(value));
+            this.checksum = checksum;
+        }
+    }
+
+    private final class Attribute {
+        final String name;
+        // Only checksums by the app's own serializer prove that a write would change nothing in Redis.
+        final boolean hasAppChecksums = store.detectsChanges && store.serializer.isRepeatable();
+        // The checksum of the value when this request read it or last wrote it; null if it is unknown.
+        volatile Long storedChecksum;
+        // The version that Redis had at that time; null if Redis had no such attribute.
+        private volatile Long storedVersion;
+        private volatile Object value;
+
+        Attribute(String name) {
+            this.name = name;
+            value = ReflectionUtils.invokeMethod(GET_ATTRIBUTE, session, name);
+            markStored(content(), read.of(value));
         }
 
-        /**
-         * Includes the attribute in the next save only if it has changed. Returns the checksum of the value that Redis
-         * will then have.
-         */
-        Long prepareSave() {
-            Long current = attempt(() -> serializer.checksumOf(value));
-            if (current == null) {
-                return stored;
+        Content content() {
+            Object current = value;
+            if (!store.detectsChanges || !canChangeInPlace(current)) {
+                return new Content(current, null);
             }
-            if (current.equals(stored)) {
-                // Cancel any pending write, because the value is unchanged. Spring calls setAttribute for a
-                // session-scoped bean even if the request has only read the bean. Writing the unchanged bean to Redis
-                // could overwrite a concurrent request's change.
-                delta().remove(field);
-                return stored;
-            }
-            return delta().get(field) == value || addCopy() ? current : stored;
+            AttributeSerializer serializer = store.serializer;
+            return new Content(current, attempt(current,
+                    () -> hasAppChecksums ? serializer.checksumOf(current) : serializer.repeatableChecksumOf(current)));
         }
 
-        /**
-         * Adds a copy of the value to the next save; returns false if copying fails. The copy is made by serializing
-         * and deserializing the value, which verifies that the next request can read it. A copy is also safe from
-         * changes by other threads during the save.
-         */
-        private boolean addCopy() {
-            Object copy = attempt(() -> serializer.copyOf(value));
-            if (copy != null && watched.get(name) == this) {
-                delta().put(field, copy);
+        void afterSet(Object newValue, AttributeVersions written) {
+            if (newValue != value) {
+                value = newValue;
+                storedChecksum = null;
             }
-            return copy != null;
+            // With `flush-mode=immediate`, setAttribute has already written the value.
+            if (!pending.has(name)) {
+                markStored(content(), written.of(newValue));
+            }
         }
 
-        /** Returns the result of a serializer call, or null if the call fails. */
-        private <T> T attempt(Supplier<T> work) {
+        void markStored(Content stored, Long version) {
+            storedChecksum = stored.checksum;
+            storedVersion = version;
+        }
+
+        void writeUnlessOutdated(Content changed) {
+            byte[] bytes = changed.value == null ? null : attempt(changed.value, () -> readableBytesOf(changed.value));
+            if (changed.value != null && bytes == null) {
+                return;
+            }
+            Tasks.attempt("save a change in place", () -> {
+                if (store.writeAttribute(session, name, storedVersion, bytes)) {
+                    markStored(changed, bytes == null ? null : Checksums.of(bytes));
+                }
+            });
+        }
+
+        /** Serializes a value, and verifies that the next request can read the result. */
+        private byte[] readableBytesOf(Object changed) {
+            byte[] bytes = store.serializer.serialize(changed);
+            return store.serializer.deserialize(bytes) == null ? null : bytes;
+        }
+
+        /** Returns the result of a serializer call for `subject`, or null if the call fails. */
+        private <T> T attempt(Object subject, Supplier<T> work) {
             try {
                 return work.get();
             } catch (RuntimeException | LinkageError | StackOverflowError failure) {
@@ -132,16 +179,15 @@ final class AttributeChanges {
                 // A ConcurrentModificationException isn't logged. It means that another thread of an asynchronous
                 // request is changing the value, and a later save will pick up that change.
                 if (!(cause instanceof ConcurrentModificationException)) {
-                    log(cause);
+                    log(subject.getClass().getName(), cause);
                 }
                 return null;
             }
         }
 
-        private void log(Throwable cause) {
+        private void log(String type, Throwable cause) {
             // Log the message only for a NotSerializableException. Other messages may quote the session's content.
             String reason = cause instanceof NotSerializableException ? cause.toString() : cause.getClass().getName();
-            String type = value.getClass().getName();
             if (LOGGED.add(type + reason)) {
                 Tasks.say("cannot save changes to " + SessionFolder.withoutIds(Packing.describe(name)) + " (" + type + "): " + reason
                         + ". Redis keeps its previous value. Make sure that the session serializer can write and read all that it contains");

@@ -1,13 +1,10 @@
 package sessioncluster.library;
 
-import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
-import java.util.zip.CRC32;
-import java.util.zip.CRC32C;
-import java.util.zip.CheckedOutputStream;
+import java.util.Arrays;
 import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.core.serializer.DefaultSerializer;
 import org.springframework.core.serializer.Serializer;
 import org.springframework.core.serializer.support.SerializingConverter;
 import org.springframework.util.ReflectionUtils;
@@ -16,32 +13,60 @@ import org.springframework.util.ReflectionUtils;
 final class AttributeSerializer {
     private static final String TYPE = "org.springframework.data.redis.serializer.RedisSerializer";
     private static final String JDK_SERIALIZER = "org.springframework.data.redis.serializer.JdkSerializationRedisSerializer";
+    static final Method WRITE = Types.method(TYPE, "serialize");
+    static final Method READ = Types.method(TYPE, "deserialize");
+    // Every session serializer can write a Long, because Spring Session stores its timestamps that way.
+    private static final Long SAMPLE = 0L;
 
-    private final Method write = Types.method(TYPE, "serialize");
-    private final Method read = Types.method(TYPE, "deserialize");
     private final Object serializer;
     private final Serializer<Object> toStream;
+    private final byte[] firstSample;
+    private volatile boolean hasVaried;
 
     AttributeSerializer(Object repository) {
-        serializer = Types.call(Types.call(repository, "getSessionRedisOperations"), "getHashValueSerializer");
+        serializer = AttributeVersions.appSerializerOf(Types.call(repository, "getSessionRedisOperations"));
         toStream = streamingSerializer();
+        firstSample = serialize(SAMPLE);
     }
 
-    /** Returns a 64-bit checksum of the serialized value, made of two different hardware-accelerated CRCs. */
-    long checksumOf(Object value) {
-        CRC32 high = new CRC32();
-        CRC32C low = new CRC32C();
-        try {
-            toStream.serialize(value, new CheckedOutputStream(new CheckedOutputStream(OutputStream.nullOutputStream(), low), high));
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
+    /**
+     * Returns whether the serializer still writes the same bytes for the same value as at the app's start. A serializer
+     * that encrypts, or that writes the time, does not.
+     */
+    boolean isRepeatable() {
+        if (!hasVaried && !Arrays.equals(firstSample, serialize(SAMPLE))) {
+            hasVaried = true;
         }
-        return high.getValue() << Integer.SIZE | low.getValue();
+        return !hasVaried;
+    }
+
+    long checksumOf(Object value) {
+        return Checksums.of(value, toStream);
+    }
+
+    /**
+     * Returns a checksum by Java's serialization, for apps whose serializer isn't repeatable. A value that Java can't
+     * serialize gets the app's checksum, and so always seems to have changed.
+     */
+    long repeatableChecksumOf(Object value) {
+        try {
+            return Checksums.of(value, new DefaultSerializer());
+        } catch (UncheckedIOException | IllegalArgumentException notSerializable) {
+            return checksumOf(value);
+        }
     }
 
     /** Serializes and deserializes a value. The result is what the next request would read from Redis. */
     Object copyOf(Object value) {
-        return ReflectionUtils.invokeMethod(read, serializer, (Object) serialize(value));
+        return deserialize(serialize(value));
+    }
+
+    byte[] serialize(Object value) {
+        return (byte[]) ReflectionUtils.invokeMethod(WRITE, serializer, value);
+    }
+
+    Object deserialize(byte[] bytes) {
+        return ReflectionUtils.invokeMethod(READ, serializer, (Object) bytes);
     }
 
     /**
@@ -61,9 +86,5 @@ final class AttributeSerializer {
     private static Object delegateOf(Object owner) {
         DirectFieldAccessor fields = new DirectFieldAccessor(owner);
         return fields.isReadableProperty("serializer") ? fields.getPropertyValue("serializer") : null;
-    }
-
-    private byte[] serialize(Object value) {
-        return (byte[]) ReflectionUtils.invokeMethod(write, serializer, value);
     }
 }

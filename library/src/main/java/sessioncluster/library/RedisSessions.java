@@ -27,7 +27,7 @@ final class RedisSessions {
 
     RedisSessions(Object repository, AppCode code) {
         this.repository = repository;
-        Object serializer = Types.call(Types.call(repository, "getSessionRedisOperations"), "getHashValueSerializer");
+        Object serializer = AttributeVersions.appSerializerOf(Types.call(repository, "getSessionRedisOperations"));
         boolean usesJdkSerializer = Types.isA(SERIALIZER + "JdkSerializationRedisSerializer").test(serializer);
         roundTrip = new RoundTrip(code, new AttributeSerializer(repository)::copyOf,
                 usesJdkSerializer ? Obstacle.FOR_JAVA
@@ -35,8 +35,11 @@ final class RedisSessions {
     }
 
     static boolean supports(Object repository) {
-        return Types.isA(SPRING + "data.redis.RedisSessionRepository")
-                .or(Types.isA(INDEXED)).test(repository);
+        return Types.isA(SPRING + "data.redis.RedisSessionRepository").test(repository) || isIndexed(repository);
+    }
+
+    static boolean isIndexed(Object repository) {
+        return Types.isA(INDEXED).test(repository);
     }
 
     boolean has(String id) {
@@ -65,7 +68,7 @@ final class RedisSessions {
      * the session has ended.
      */
     boolean remove(String id) {
-        boolean isIndexed = Types.isA(INDEXED).test(repository);
+        boolean isIndexed = isIndexed(repository);
         Object indexed = isIndexed ? findReadable(id) : null;
         boolean hasExisted = deleteKey(Types.call(repository, "getSessionKey", id));
         if (isIndexed) {

@@ -4,10 +4,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
+import java.util.Optional;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
@@ -22,41 +19,38 @@ final class SessionProxy implements InvocationHandler {
     static final Duration NEVER = Duration.ofSeconds(Integer.MAX_VALUE);
     private static final Duration NEVER_FOR_APP = Duration.ofSeconds(-1);
     private static final String DEFAULT_TIMEOUT = "defaultMaxInactiveInterval";
-    private static final String SESSION = "org.springframework.session.Session";
+    static final String SESSION = "org.springframework.session.Session";
+    // The request attribute in which Spring Session's filter stores the request's HttpSession.
+    private static final String CURRENT_SESSION = "org.springframework.session.SessionRepository.CURRENT_SESSION";
     private static final Method GET_TIMEOUT = Types.method(SESSION, "getMaxInactiveInterval");
     private static final Method SET_TIMEOUT = Types.method(SESSION, "setMaxInactiveInterval");
 
+    final SessionSaves saves;
     private final Object session;
     private final IdPrefixes prefixes;
-    // Detects attributes that change without setAttribute; null if the app has set Spring Session's `save-mode` itself.
     private final AttributeChanges changes;
-    // Keeps two threads of an asynchronous request from saving at the same time. Each save clears the session's list of
-    // unsaved changes, so one thread could clear changes that the other thread has not written yet.
-    private final Lock saving = new ReentrantLock();
 
-    private SessionProxy(Object session, AttributeSerializer serializer, IdPrefixes prefixes) {
+    private SessionProxy(Object session, String foundId, AttributeVersions read, SessionStore store, IdPrefixes prefixes) {
         this.prefixes = prefixes;
         this.session = session;
-        changes = serializer == null ? null : new AttributeChanges(session, serializer);
+        changes = new AttributeChanges(session, store, read);
+        saves = new SessionSaves(session, foundId, store, changes);
     }
 
-    /** Returns a proxy for the session. If `serializer` is null, the proxy doesn't track changed attributes. */
-    static Object around(Object session, AttributeSerializer serializer, IdPrefixes prefixes) {
+    /** Returns a proxy for a session. For a new session, `foundId` is null and `read` is empty. */
+    static Object around(Object session, String foundId, AttributeVersions read, SessionStore store, IdPrefixes prefixes) {
         Class<?> type = GET_TIMEOUT.getDeclaringClass();
-        return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, new SessionProxy(session, serializer, prefixes));
+        return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, new SessionProxy(session, foundId, read, store, prefixes));
     }
 
-    static boolean isAround(Object session) {
-        return session instanceof Proxy && Proxy.getInvocationHandler(session) instanceof SessionProxy;
+    /** Returns the handler of a session that `around` has returned, and nothing for any other object. */
+    static Optional<SessionProxy> behind(Object session) {
+        Object handler = session instanceof Proxy ? Proxy.getInvocationHandler(session) : null;
+        return handler instanceof SessionProxy ? Optional.of((SessionProxy) handler) : Optional.empty();
     }
 
-    /** Saves the session through `repository`, and unwraps the session first if it is a proxy. */
-    static void save(Object session, Consumer<Object> repository) {
-        if (isAround(session)) {
-            ((SessionProxy) Proxy.getInvocationHandler(session)).saveTo(repository);
-        } else {
-            repository.accept(session);
-        }
+    static Optional<SessionProxy> ofRequest(Object request) {
+        return behind(Types.call(SessionIdHooks.attributeOf(request, CURRENT_SESSION), "getSession"));
     }
 
     /**
@@ -78,52 +72,24 @@ final class SessionProxy implements InvocationHandler {
         if (method.equals(SET_TIMEOUT) && meansNever(arguments[0])) {
             return ReflectionUtils.invokeMethod(method, session, NEVER);
         }
+        String name = method.getName();
+        String attribute = arguments != null && arguments[0] instanceof String ? (String) arguments[0] : null;
+        if (attribute != null && (name.equals("setAttribute") || name.equals("removeAttribute"))) {
+            changes.set(attribute, arguments.length > 1 ? arguments[1] : null, () -> ReflectionUtils.invokeMethod(method, session, arguments));
+            return null;
+        }
+        if (attribute != null && name.equals("getAttribute")) {
+            changes.track(attribute);
+        }
         Object result = ReflectionUtils.invokeMethod(method, session, arguments);
-        if (method.getName().equals("changeSessionId")) {
+        if (name.equals("changeSessionId")) {
             prefixes.applyTo(session);
             return Types.call(session, "getId");
-        }
-        if (changes != null) {
-            Tasks.attempt(AttributeChanges.TASK, () -> watch(method.getName(), arguments, result));
         }
         return method.equals(GET_TIMEOUT) && NEVER.equals(result) ? NEVER_FOR_APP : result;
     }
 
     private static boolean meansNever(Object timeout) {
         return ((Duration) timeout).compareTo(Duration.ZERO) <= 0;
-    }
-
-    private void watch(String method, Object[] arguments, Object result) {
-        if (method.equals("getAttribute") || method.equals("removeAttribute")) {
-            changes.watch((String) arguments[0], result);
-        } else if (method.equals("setAttribute")) {
-            changes.watchAfterSet((String) arguments[0], arguments[1]);
-        }
-    }
-
-    private void saveTo(Consumer<Object> repository) {
-        if (changes == null || !tryLockForSave()) {
-            repository.accept(session);
-            return;
-        }
-        try {
-            changes.saveWith(() -> repository.accept(session));
-        } finally {
-            saving.unlock();
-        }
-    }
-
-    /**
-     * Takes the lock `saving`, or returns false after one second. Without the timeout, two threads could deadlock. One
-     * would hold an attribute object's monitor and wait for `saving`. The other would hold `saving` and wait for the
-     * monitor.
-     */
-    private boolean tryLockForSave() {
-        try {
-            return saving.tryLock() || saving.tryLock(1, TimeUnit.SECONDS);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
     }
 }

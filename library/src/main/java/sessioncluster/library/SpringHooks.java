@@ -61,7 +61,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         } else if (isSpringSession.test(bean)) {
             slot.report.hide("Spring Session keeps the sessions");
             slot.testOrders.springSessionFilter = bean;
-            // Read the cookie's name first, because MoveReceiver replaces the filter's resolver of session IDs.
+            // Read the cookie's name first, because the hooks below hide the cookie's serializer behind a proxy.
             recordFrameworkCookie(() -> SessionCookies.ofSpringSession(bean));
             // MoveReceiver moves sessions between Redis and the memory of the server's other JVM. Skip MoveReceiver in
             // the kit's `sticky` profile (in-memory sessions), the only profile that sets `slot.id()`. A sticky JVM

@@ -2,6 +2,7 @@ package sessioncluster.library;
 
 import java.lang.reflect.Method;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -18,6 +19,7 @@ import org.springframework.util.ReflectionUtils;
  * and the incomplete hash remains until it expires.
  */
 final class StoredSessions {
+    static final String CREATION_TIME_FIELD = "creationTime";
     private static final String SPRING = "org.springframework.session.";
     private static final String MAPPER = "redisSessionMapper";
     private static final Pattern MISSING_FIELD = Pattern.compile("(creationTime|lastAccessedTime|maxInactiveInterval) key must not be null");
@@ -35,7 +37,24 @@ final class StoredSessions {
         // In Spring Session 2, the indexed repository doesn't throw on a half-written session, but fills in the current
         // time as the creation time. So if the session seems to have been created during this call, check the hash.
         boolean isSuspect = session != null && !((Instant) ReflectionUtils.invokeMethod(CREATION_TIME, session)).isBefore(start);
-        return isSuspect && !hasCreationTime(targetOf(repository), id) ? null : session;
+        return isSuspect && lastAccessIfLive(targetOf(repository), id).isEmpty() ? null : session;
+    }
+
+    /**
+     * Returns a session's time of last access, without reading its attributes. Returns nothing if the session has ended
+     * or is half-written. The indexed repository keeps the hash of an ended session for five minutes.
+     */
+    static Optional<Instant> lastAccessIfLive(Object repository, String id) {
+        Object hashes = Types.call(Types.call(repository, "getSessionRedisOperations"), "opsForHash");
+        List<?> values = (List<?>) Types.call(hashes, "multiGet", Types.call(repository, "getSessionKey", id),
+                List.of(CREATION_TIME_FIELD, "lastAccessedTime", "maxInactiveInterval"));
+        if (!values.stream().allMatch(Number.class::isInstance)) {
+            return Optional.empty();
+        }
+        Instant lastAccess = Instant.ofEpochMilli(((Number) values.get(1)).longValue());
+        long timeout = ((Number) values.get(2)).longValue();
+        boolean hasExpired = timeout == 0 || timeout > 0 && lastAccess.plusSeconds(timeout).isBefore(Instant.now());
+        return hasExpired ? Optional.empty() : Optional.of(lastAccess);
     }
 
     /** Deletes a session. The indexed repository reads the session first, so a half-written one must be tolerated. */
@@ -72,10 +91,5 @@ final class StoredSessions {
             }
             throw failure;
         }
-    }
-
-    private static boolean hasCreationTime(Object repository, String id) {
-        Object hashes = Types.call(Types.call(repository, "getSessionRedisOperations"), "opsForHash");
-        return Boolean.TRUE.equals(Types.call(hashes, "hasKey", Types.call(repository, "getSessionKey", id), "creationTime"));
     }
 }

@@ -134,13 +134,12 @@ final class TestOrders {
 
     private String endInSpringSession(Request request) {
         DirectFieldAccessor filter = new DirectFieldAccessor(springSessionFilter);
-        List<?> ids = (List<?>) ReflectionUtils.invokeMethod(Types.method(SPRING + "web.http.HttpSessionIdResolver", "resolveSessionIds"),
-                filter.getPropertyValue("httpSessionIdResolver"), request);
+        List<String> ids = new SessionIdHooks(springSessionFilter).idsOf(request);
         boolean mayBeListedElsewhere = !ids.isEmpty();
-        for (Object id : ids.subList(0, Math.min(ids.size(), MAX_IDS))) {
-            mayBeListedElsewhere &= slot.logins.isUnlisted((String) id);
+        for (String id : ids.subList(0, Math.min(ids.size(), MAX_IDS))) {
+            mayBeListedElsewhere &= slot.logins.isUnlisted(id);
             ReflectionUtils.invokeMethod(Types.method(SPRING + "SessionRepository", "deleteById"), filter.getPropertyValue("sessionRepository"), id);
-            slot.logins.forget((String) id);
+            slot.logins.forget(id);
         }
         // Any JVM can delete the session, but only one JVM has the login in Spring Security's in-memory registry.
         // "unlisted" means that this JVM's registry lacks the login. The test visitor then repeats the order through

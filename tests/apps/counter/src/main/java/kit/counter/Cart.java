@@ -11,6 +11,8 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
+import org.springframework.security.core.context.SecurityContext;
 import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.SaveMode;
 import org.springframework.session.Session;
@@ -136,6 +138,12 @@ class Cart {
         SessionRepository<Session> bean = beans.getBean(SessionRepository.class);
         bean.save(withItem(ofRequest.findById(id), "one"));
         ofRequest.save(withItem(bean.findById(id), "two"));
+    }
+
+    @GetMapping("/become")
+    void become(@RequestParam("user") String user) {
+        var context = (SecurityContext) current().getRequest().getSession().getAttribute("SPRING_SECURITY_CONTEXT");
+        context.setAuthentication(new UsernamePasswordAuthenticationToken(user, null, new ArrayList<>()));
     }
 
     @GetMapping("/sessions")

@@ -1,0 +1,181 @@
+"""The same overlapping requests leave the same session with the library as without it.
+
+The only differences allowed are the improvements that docs/sessions.md names.
+"""
+
+import os
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass, field, replace
+from random import Random
+
+import pytest
+
+from lab.counting import counter_jar
+from roles.profile import Profile
+from tests.apps.histories import Browser, Request, at_once, generate
+from tests.apps.local_swap import NEW_ID, OLD_ID, local_swap
+
+pytestmark = pytest.mark.thorough
+SEED = int(os.environ.get("HISTORY_SEED", "1"))
+HISTORIES = int(os.environ.get("HISTORIES", "40"))
+REDIS = "--spring.session.data.redis"
+INDEXED = f"{REDIS}.repository-type=indexed"
+
+
+def during(slow, *others):
+    """Return a history in which requests or waits (None) happen while a request is paused."""
+    between = [each for other in others for each in (at_once(other) if other else [("wait", None)])]
+    return [*at_once(Request("tea", "add")), ("begin", slow), *between, ("finish", slow)]
+
+
+KEPT_ALIVE = (None, Request("ping", "read"), None)
+# These histories have once been worse with the library, so they don't depend on the seed.
+KNOWN = [
+    during(Request("page", "show"), Request("milk", "add")),
+    during(Request("page", "show"), Request("empty", "clear")),
+    during(Request("page", "read"), Request("milk", "add-in-place")),
+    during(Request("second", "login"), Request("first", "login")),
+    during(Request("page", "read", "dispatched"), Request("ann", "login")),
+    during(Request("milk", "add"), Request("ann", "login")),
+    during(Request("events", "show", "completed"), *KEPT_ALIVE),
+    during(Request("download", "show", "committed"), *KEPT_ALIVE),
+    during(Request("upload", "add"), *KEPT_ALIVE),
+    during(Request("events", "add", "completed"), None, None),
+    during(Request("events", "read", "dispatched"), None, None),
+    [*at_once(Request("late", "late-note", "committed"))],
+]
+
+
+@dataclass
+class Overlap:
+    """What has happened while a request was open."""
+
+    session_id: str | None
+    others: list[Request] = field(default_factory=list)
+    waits: int = 0
+
+
+def is_lost_by_spring_session(request):
+    return request.action == "add-in-place" or request.style == "completed"
+
+
+class Comparison:
+    """Plays a history in two browsers, and compares their sessions after each event."""
+
+    def __init__(self, apps, kit, plain):
+        self.apps, self.kit, self.plain = apps, kit, plain
+        self.overlaps, self.extra_items = {}, set()
+
+    def play(self, history):
+        for kind, request in history:
+            if kind == "wait":
+                self.wait()
+            elif kind == "begin":
+                self.begin(request)
+            elif not self.finish(request):
+                # An improvement has left the two sessions different for good.
+                return
+
+    def wait(self):
+        self.kit.wait()
+        self.plain.wait()
+        for overlap in self.overlaps.values():
+            overlap.waits += 1
+
+    def begin(self, request):
+        if self.apps.in_redis and is_lost_by_spring_session(request):
+            self.extra_items.add(request.name)
+        self.kit.begin(request)
+        # Improvement: setting an unchanged object again is like only reading it.
+        is_skipped = request.action == "read-in-scope" and self.apps.skips_unchanged
+        self.plain.begin(replace(request, action="read") if is_skipped else request)
+        state = self.kit.look()
+        assert self.content(state) == self.content(self.plain.look()), request
+        for overlap in self.overlaps.values():
+            overlap.others.append(request)
+        self.overlaps[request] = Overlap(state.get("id"), list(self.overlaps))
+
+    def finish(self, request):
+        """Return whether the two sessions are still the same."""
+        overlap, before = self.overlaps.pop(request), self.kit.look()
+        assert self.content(before) == self.content(self.plain.look()), request
+        outcome, plain_outcome = self.kit.finish(request), self.plain.finish(request)
+        after, plain_after = self.kit.look(), self.plain.look()
+        is_same = self.content(after) == self.content(plain_after)
+        if self.apps.in_redis and overlap.session_id not in (None, before.get("id")):
+            # Improvement: a request whose session has ended or has a new ID harms nothing. It may
+            # finish without an error, unless that would confirm a change that is lost.
+            assert is_same or after == before, request
+            sets_attribute = request.action in ("add", "note", "clear", "logout-in-session")
+            assert outcome == plain_outcome or (outcome == "done" and not sets_attribute), request
+            return is_same
+        if self.apps.in_redis and overlap.waits > 1 and not overlap.session_id and after == {}:
+            # Improvement: the request's new session has expired, and is not left half-written.
+            assert is_same or request.style != "plain", request
+            return is_same
+        if self.apps.in_redis and overlap.waits and overlap.session_id and not plain_after:
+            # Improvement: a slow request doesn't end a session that other requests have kept alive.
+            assert bool(after) == (request.action != "logout"), request
+            return is_same
+        assert (outcome, self.content(after)) == (plain_outcome, self.content(plain_after)), request
+        if overlap.session_id and request.action.startswith("add") and self.is_alone(overlap):
+            assert request.name in after["items"], request
+        return True
+
+    def is_alone(self, overlap):
+        """Return whether no overlapping request has written the basket."""
+        return all(other.action in ("read", "note", "late-note") for other in overlap.others)
+
+    def content(self, state):
+        """Return a session without its ID, and without the items that only the library saves."""
+        if not state:
+            return state
+        items = state["items"] and [each for each in state["items"] if each not in self.extra_items]
+        return state["user"], state["note"], items
+
+
+@dataclass
+class Apps:
+    kit: str
+    plain: str
+    in_redis: bool
+    skips_unchanged: bool
+
+
+@contextmanager
+def two_apps(folder, profile, boot, options):
+    with ExitStack() as stack:
+        site, _ = stack.enter_context(local_swap(folder, counter_jar(boot), *options))
+        kit = stack.enter_context(site.running(profile, NEW_ID))
+        plain = stack.enter_context(site.running(profile, OLD_ID, has_library=False))
+        writes_each_set = any("sealed" in each or "immediate" in each for each in options)
+        yield Apps(kit, plain, profile.in_redis, profile.in_redis and not writes_each_set)
+
+
+def in_redis(boot, *options, name, marks=()):
+    return pytest.param(Profile.CLUSTERED, boot, options, id=name, marks=marks)
+
+
+@pytest.mark.parametrize(
+    ("profile", "boot", "options"),
+    [
+        in_redis("4", name="Boot 4"),
+        in_redis("4", INDEXED, "--sealed=encrypted", name="Boot 4, indexed, encrypted"),
+        in_redis("2.7", "--json=plain", name="Boot 2.7, indexed, JSON"),
+        in_redis("4", "--sealed=timestamped", name="Boot 4, JSON with a timestamp"),
+        in_redis("4", f"{REDIS}.flush-mode=immediate", name="immediate", marks=pytest.mark.sweep),
+        pytest.param(Profile.STICKY, "4", (), id="Tomcat"),
+    ],
+)
+def test_library_keeps_whatever_the_app_keeps_without_it(tmp_path, profile, boot, options):
+    random = Random(SEED)
+    histories = [*KNOWN, *(generate(random) for _ in range(HISTORIES))]
+    differences = []
+    with two_apps(tmp_path, profile, boot, options) as apps:
+        for number, history in enumerate(histories):
+            with Browser(apps.kit) as kit, Browser(apps.plain) as plain:
+                try:
+                    Comparison(apps, kit, plain).play(history)
+                except AssertionError as difference:
+                    differences.append(f"History {number} of seed {SEED}: {history}\n{difference}")
+    assert not differences, "\n\n".join(differences)
