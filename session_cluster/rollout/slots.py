@@ -9,6 +9,7 @@ from dataclasses import replace
 from typing import Literal
 
 from roles.agent.facts import Found, facts_in
+from roles.agent.health.broken_hooks import ADVICE, loss_of
 from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS
 from roles.agent.slots.candidate import CurrentRedisAccess, NewRevision, file_lines
 from roles.agent.slots.environment import redis_place_in
@@ -94,6 +95,9 @@ class SlotController:
             self.progress.action_succeeded(name, slot, before, output)
             if output["server"] and self.how == "deploy" and slot.state == "active":
                 self._record_app_report(slot, output)
+            self.progress.warn(
+                slot.server, (f"{loss_of(hook)}. {ADVICE}" for hook in output["broken_hook"])
+            )
             if action is Actions.accept:
                 address = self.cluster.member(slot.server).url_address
                 self.progress.serves(f"{address}:{slot.port}", slot.revision)

@@ -123,7 +123,7 @@ def test_guide_shows_what_is_printed_for_an_unserializable_attribute(tmp_path):
 @pytest.mark.parametrize(
     ("mode", "patterns"),
     [
-        ("", ["warning race: POST / overwrites*"]),
+        ("", ["warning race: POST / loses its change*"]),
         ("on-set-attribute", ["error unsaved*POST / changes kit.faults.Pad.lines*"]),
         pytest.param("on-get-attribute", ["warning race*"] * 2, marks=pytest.mark.sweep),
     ],

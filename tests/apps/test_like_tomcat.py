@@ -58,7 +58,7 @@ class Shopper:
             try:
                 yield tab
             finally:
-                tab.get("/cart/resume")
+                httpx.get(f"{self.site.url}/cart/resume", timeout=60)
             request.result()
 
 

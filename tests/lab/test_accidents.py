@@ -54,6 +54,7 @@ def test_replaced_java_is_named_in_the_status_and_the_plan(rig):
     # The light app's "Java".
     rig.run("app1", "cp -p /usr/bin/perl /usr/bin/perl.new && mv /usr/bin/perl.new /usr/bin/perl")
     assert "`session-cluster patch` restarts it" in problems(rig)
+    assert "app1: Java was replaced" in rig.status().output
     assert "On app1, Java was replaced" in rig.deploy_well().output
 
 

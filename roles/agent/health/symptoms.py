@@ -2,6 +2,8 @@
 
 from typing import NamedTuple
 
+from roles.agent.health.broken_hooks import ADVICE, loss_of
+
 # The message for each symptom, by name. A host prints a symptom's name followed by details. {0} is
 # the first word of the details, {1} is the second, and {rest} is all words from the second onwards.
 SENTENCES = {
@@ -60,6 +62,9 @@ WARNINGS = {
 
 def parse_warning(value: str) -> str:
     name, *details = value.split()
+    if name == "broken_hook":
+        slot, hook = details
+        return f"in the JVM of {slot}, {loss_of(hook)}. {ADVICE}"
     return WARNINGS[name].format(*details)
 
 

@@ -20,7 +20,7 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.counts import Counts, count_sessions, is_vacant
-from roles.agent.slots.description import has_flag
+from roles.agent.slots.description import broken_hooks, has_flag
 from roles.agent.slots.environment import (
     CONFIGURE_ACTIONS,
     comment_in,
@@ -98,6 +98,8 @@ def _slots(machine: Machine, layout: Layout, asked: AppFactsQuery) -> Facts:
 def _warnings(machine: Machine, slot: HostSlot, process: int) -> Facts:
     if machine.processes.has_replaced_program(process):
         yield "warning", f"old_java {slot.name}"
+    for hook in broken_hooks(machine.files, slot):
+        yield "warning", f"broken_hook {slot.name} {hook}"
     hung = machine.files.status(slot.runtime(".hung"))
     if hung and (seconds := int(machine.clock.now() - hung.modified)) < HUNG_SECONDS:
         cause = machine.files.line(slot.runtime(".hung"))

@@ -36,9 +36,21 @@ class Description(NamedTuple):
     locations: list[str]
 
 
+def _text(files: Files, slot: HostSlot) -> str:
+    return as_text(files.read_untrusted(slot.runtime("/app"), MOST_BYTES))
+
+
 def _lines(files: Files, slot: HostSlot) -> list[tuple[str, str]]:
-    text = as_text(files.read_untrusted(slot.runtime("/app"), MOST_BYTES))
-    return re.findall(r"^([a-z]+) ([\w -~]+)\n", text, re.MULTILINE)
+    return re.findall(r"^([a-z]+) ([\w -~]+)\n", _text(files, slot), re.MULTILINE)
+
+
+def broken_hooks_in(description: str) -> list[str]:
+    """Return the codes of the library's hooks that don't work with the app."""
+    return re.findall(r"^broken ([a-z_]{1,40})\n", description, re.MULTILINE)
+
+
+def broken_hooks(files: Files, slot: HostSlot) -> list[str]:
+    return broken_hooks_in(_text(files, slot))
 
 
 def has_flag(files: Files, slot: HostSlot, flag: Flag) -> bool:

@@ -19,7 +19,7 @@ from roles.agent.slots.candidate import (
     write_new_revision,
 )
 from roles.agent.slots.counts import count_sessions
-from roles.agent.slots.description import read_description, reported_cookie
+from roles.agent.slots.description import broken_hooks, read_description, reported_cookie
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
 from roles.agent.slots.readiness import Readiness, await_readiness, probe
@@ -356,6 +356,8 @@ class Actions:
                 machine.say(f"cookie {cookie}")
             for location in app.locations:
                 machine.say(f"location {location}")
+            for hook in broken_hooks(machine.files, candidate):
+                machine.say(f"broken_hook {hook}")
         if not self._order.takes_saved:
             self._say_sessions()
 

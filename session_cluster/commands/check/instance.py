@@ -9,6 +9,7 @@ from contextlib import ExitStack, chdir, contextmanager, suppress
 from pathlib import Path
 from select import select
 
+from roles.agent.slots.description import broken_hooks_in
 from roles.app.artifact import read_artifact
 from roles.app.dependencies import has_library
 from roles.app.environment import app_environment
@@ -74,6 +75,8 @@ class LocalApp:
         self.disk, self._log = folder / "disk", folder / "output"
         for name in ("state", "cache", "tmp", "home", "logs"):
             (self.disk / name).mkdir(parents=True)
+        self._runtime = folder / "runtime"
+        self._runtime.mkdir()
         self._listener = stack.enter_context(socket.socket(socket.AF_UNIX))
         # Bind a relative path, because a Unix socket's path is limited to about 100 characters.
         with chdir(folder):
@@ -135,6 +138,7 @@ class LocalApp:
             ),
             **(actuator if settings.actuator.has_own_port else {}),
             "SERVER_PORT": str(self.port),
+            "SLOT_RUNTIME": str(self._runtime),
             "SPRING_CONFIG_ADDITIONALLOCATION": self._write_configuration(),
         }
         return {name: self._with_local_paths(value) for name, value in variables.items()}
@@ -167,6 +171,15 @@ class LocalApp:
                     return rows
                 rows.append(line.removesuffix("\n").split("\t"))
         raise AppError(f"the app has stopped responding: {self.last_error()}")
+
+    def broken_hooks(self) -> list[str]:
+        description = self._runtime / "app"
+        return broken_hooks_in(description.read_text("utf-8")) if description.exists() else []
+
+    def library_failures(self) -> list[str]:
+        """Return the failures that the library has logged."""
+        log = self._log.read_text("utf-8", errors="replace")
+        return re.findall(r"^session-cluster: (cannot .*)", log, re.MULTILINE)
 
     def last_error(self) -> str:
         """Return the root cause of the last exception in the app's log; "" if there is none."""

@@ -94,10 +94,17 @@ def _finding(held: Use, overtaking: Use) -> Finding:
             "Set the attribute only in requests that change it.",
             held.place,
         )
+    # The library drops a change in place rather than overwrite another request's change.
+    problem = (
+        f"{held.request} loses its change to the {held.subject} if a concurrent "
+        f"{overtaking.request} changes it too."
+        if held.saved_by == "change"
+        else f"{held.request} overwrites the change that a concurrent {overtaking.request} makes "
+        f"to the {held.subject}."
+    )
     return Finding(
         "race",
-        f"{held.request} overwrites the change that a concurrent {overtaking.request} makes to "
-        f"the {held.subject}.",
+        problem,
         "If visitors send both at once (two tabs, scripts), use one attribute for each item, or "
         "keep the data in a database.",
         held.place,

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import click
 
+from roles.agent.health.broken_hooks import REMEDY, loss_of
 from roles.app.artifact import read_artifact
 from roles.app.dependencies import missing_session_starters
 from roles.profile import Profile
@@ -52,6 +53,14 @@ def _start_finding(settings: Settings, profile: Profile, error: AppError) -> Fin
     return Finding("start", problem, error.fix)
 
 
+def _hook_findings(profile: Profile, instance: LocalApp) -> Iterator[Finding]:
+    if losses := ". Also, ".join(map(loss_of, instance.broken_hooks())):
+        problem = (
+            f"In {profile}, {losses}. The app logged: {'; '.join(instance.library_failures())}"
+        )
+        yield Finding("library", problem, f"{REMEDY}.", severity="warning")
+
+
 class Stages:
     """Runs the stages, and keeps the results that later stages need for comparison."""
 
@@ -84,6 +93,7 @@ class Stages:
                 if not profile.in_redis:
                     self._visit_without_nginx(instances[0])
                 self._behind_nginx(profile, browsers, instances)
+                self.report.add(_hook_findings(profile, instances[0]))
         except AppError as error:
             self.report.add([_start_finding(self.settings, profile, error)])
 

@@ -107,6 +107,9 @@ def _page(run: Run, rows: Sequence[StatusRow], found: Found, locks: Iterable[str
         for row in rows:
             for symptom in health_of_row(run.cluster, row, found).symptoms:
                 console.print(f"{row.host}: {symptom.sentence}", markup=False, style="red")
+        for host, facts in found.items():
+            for warning in facts.warnings if isinstance(facts, HostFacts) else ():
+                console.print(f"{host}: {warning}", markup=False, style="yellow")
         if any(row.state == "critical" for row in rows):
             console.print("What to do: session-cluster docs troubleshooting")
         console.print(_versions(rows))

@@ -44,6 +44,7 @@ class App(NamedTuple):
     takes_sessions: bool = True
     suits_redis: bool = True
     cookie: str = "JSESSIONID"
+    broken_hook: str = ""
 
 
 class Redis:
@@ -213,6 +214,8 @@ class Jvm:
         elif self.profile == "sticky":
             lines += "imports 1\n" * self.app.saves_sessions
             lines += "memoryonly 1\n" * (not self.app.takes_sessions)
+        if self.app.broken_hook:
+            lines += f"broken {self.app.broken_hook}\n"
         self._files.write(f"{folder}/app", lines)
         owner = self._files.line(f"{self._copies}").partition(" ")[0]
         if self._takes_sessions and owner not in ("", self._variables["SLOT_OWN_ID"]):

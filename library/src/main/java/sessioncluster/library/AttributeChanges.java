@@ -56,6 +56,10 @@ final class AttributeChanges {
         Tasks.attempt(TRACK, () -> used.get(name).afterSet(value, written));
     }
 
+    boolean isUnsaved(String name) {
+        return used.containsKey(name) && pending.has(name);
+    }
+
     /** Runs the repository's save, and then saves the changes in place. */
     void saveWith(Supplier<?> repositorySave) {
         Map<Attribute, Content> set = new HashMap<>();
@@ -124,6 +128,9 @@ final class AttributeChanges {
             this.name = name;
             value = ReflectionUtils.invokeMethod(GET_ATTRIBUTE, session, name);
             markStored(content(), read.of(value));
+            if (storedChecksum != null && storedVersion == null) {
+                store.reportUnknownVersion();
+            }
         }
 
         Content content() {

@@ -1,6 +1,7 @@
 package sessioncluster.library;
 
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -16,6 +17,7 @@ final class Description {
     private final Optional<Path> file;
     private final Set<String> locations = new LinkedHashSet<>();
     private final Set<String> flags = new LinkedHashSet<>();
+    private final Set<Hook> broken = EnumSet.noneOf(Hook.class);
     private String server = "";
     private String store = "";
     private String containerCookie = "";
@@ -63,6 +65,21 @@ final class Description {
         write();
     }
 
+    synchronized void addBroken(Hook hook) {
+        if (broken.add(hook)) {
+            write();
+        }
+    }
+
+    synchronized boolean works(Hook hook) {
+        return !broken.contains(hook);
+    }
+
+    /** Returns whether the app has one of Spring Session's Redis repositories for servlets, known or not. */
+    synchronized boolean hasRedisRepository() {
+        return store.matches("Redis([A-Z]\\w*)?SessionRepository");
+    }
+
     synchronized void setActuator(String portAndPath) {
         actuator = portAndPath;
         write();
@@ -84,6 +101,7 @@ final class Description {
         add(lines, "sessions", store.isEmpty() ? "memory" : store);
         add(lines, "cookie", frameworkCookie.orElse(containerCookie));
         flags.forEach(name -> add(lines, name, "1"));
+        broken.forEach(hook -> add(lines, "broken", hook.code()));
         add(lines, "actuator", actuator);
         locations.forEach(location -> add(lines, "migrations", location));
         file.ifPresent(path -> Tasks.attempt(TASK, () -> Report.replace(path, lines.toString())));

@@ -38,6 +38,12 @@ final class Handover {
         this.streams = streams;
     }
 
+    /** Throws if this version of Tomcat lacks a field that a handover uses. */
+    static void requireSupport() {
+        BeforeResponse.requireSupport();
+        Replica.accessTimeFields();
+    }
+
     /**
      * Starts polling for orders. If this JVM has restarted in the middle of a handover, an order already exists. In
      * that case the JVM joins the handover immediately, before Tomcat accepts any request.
@@ -178,7 +184,7 @@ final class Handover {
             close();
         }
         if (sharing == null && Files.isDirectory(folder)) {
-            BeforeResponse.requireSupport();
+            requireSupport();
             sharing = new Sharing(manager, slot, folder);
         }
         if (sharing != null) {

@@ -17,7 +17,6 @@ import java.util.stream.Stream;
 import org.apache.catalina.Manager;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
@@ -58,17 +57,10 @@ final class MoveReceiver {
     private volatile RedisExport export;
     private String answered = "";
 
-    private MoveReceiver(Slot slot, Object filter, Object repository) {
+    MoveReceiver(Slot slot, Object filter, Object repository) {
         this.slot = slot;
         sessions = new RedisSessions(repository, slot.code);
         cookies = new OldCookies(filter, sessions);
-    }
-
-    /** Returns a receiver for Spring Session's filter, or null if the filter doesn't store sessions in Redis. */
-    static MoveReceiver behind(Object filter, Slot slot) {
-        Object bean = new DirectFieldAccessor(filter).getPropertyValue("sessionRepository");
-        Object repository = StoredSessions.targetOf(bean);
-        return RedisSessions.supports(repository) ? new MoveReceiver(slot, filter, repository) : null;
     }
 
     /**
@@ -80,8 +72,10 @@ final class MoveReceiver {
         export = new RedisExport(slot, sessions, manager);
         export.start();
         deleteAbandonedCopies();
-        slot.description.addFlag("takes");
-        slot.description.addFlag("exports");
+        if (slot.description.works(Hook.MOVE) && slot.description.works(Hook.REPOSITORY)) {
+            slot.description.addFlag("takes");
+            slot.description.addFlag("exports");
+        }
         if (Files.exists(slot.savedForRedis())) {
             Tasks.every(Tasks.IDLE_POLL_INTERVAL, "move the saved sessions into Redis", this::followOrder);
         }

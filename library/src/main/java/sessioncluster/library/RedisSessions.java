@@ -80,8 +80,12 @@ final class RedisSessions {
         return hasExisted;
     }
 
-    @SuppressWarnings("unchecked")
     void save(MovingSession old) {
+        invoke(save, repository, unsavedCopyOf(old));
+    }
+
+    @SuppressWarnings("unchecked")
+    Object unsavedCopyOf(MovingSession old) {
         Object session = invoke(create, repository);
         // Spring Session has no API to set a session's ID or creation time.
         DirectFieldAccessor fields = new DirectFieldAccessor(session);
@@ -92,7 +96,7 @@ final class RedisSessions {
         old.attributes.forEach((name, value) -> invoke(setAttribute, session, name, value));
         invoke(setTimeout, session, old.timeout > 0 ? Duration.ofSeconds(old.timeout) : SessionProxy.NEVER);
         invoke(setLastUse, session, Instant.ofEpochMilli(old.lastUsed));
-        invoke(save, repository, session);
+        return session;
     }
 
     private Object findReadable(String id) {

@@ -125,12 +125,15 @@ final class Replica {
      */
     void noteAccess(long time) {
         if (time > session.getThisAccessedTimeInternal()) {
-            for (String name : new String[] {"thisAccessedTime", "lastAccessedTime"}) {
-                Field field = ReflectionUtils.findField(StandardSession.class, name);
-                ReflectionUtils.makeAccessible(field);
-                ReflectionUtils.setField(field, session, time);
-            }
+            accessTimeFields().forEach(field -> ReflectionUtils.setField(field, session, time));
         }
+    }
+
+    static List<Field> accessTimeFields() {
+        List<Field> fields = List.of(ReflectionUtils.findField(StandardSession.class, "thisAccessedTime"),
+                ReflectionUtils.findField(StandardSession.class, "lastAccessedTime"));
+        fields.forEach(ReflectionUtils::makeAccessible);
+        return fields;
     }
 
     private static boolean attempt(boolean salvages, OpenRequests.Work<IOException> step) throws IOException {

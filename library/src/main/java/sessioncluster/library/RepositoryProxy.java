@@ -19,6 +19,7 @@ import org.springframework.util.ReflectionUtils;
  */
 final class RepositoryProxy implements InvocationHandler {
     private static final String SPRING = "org.springframework.session.";
+    static final String FILTER = SPRING + "web.http.SessionRepositoryFilter";
     private static final String FIELD = "sessionRepository";
 
     private final SessionStore store;
@@ -35,19 +36,45 @@ final class RepositoryProxy implements InvocationHandler {
         this.prefixes = prefixes;
     }
 
-    /** Makes Spring Session's filter use a RepositoryProxy. The app's repository bean is not replaced. */
-    static void addTo(Object filter, AppProperties properties, IdPrefixes prefixes) {
-        DirectFieldAccessor fields = new DirectFieldAccessor(filter);
-        Object bean = fields.getPropertyValue(FIELD);
-        Object target = StoredSessions.targetOf(bean);
-        if (RedisSessions.supports(target)) {
-            RepositoryProxy handler = new RepositoryProxy(new SessionStore(bean, properties), prefixes);
-            AttributeVersions.enableIn(Types.call(target, "getSessionRedisOperations"));
-            new SessionIdHooks(filter).withholdIdFrom(request -> SessionProxy.ofRequest(request).filter(session -> session.saves.hasEnded()).isPresent());
-            fields.setPropertyValue(FIELD, Proxy.newProxyInstance(target.getClass().getClassLoader(), ClassUtils.getAllInterfaces(target), handler));
-            StoredSessions.hideHalfWrittenIn(bean);
-            SessionProxy.translateDefaultTimeout(target);
+    static Object repositoryBeanOf(Object filter) {
+        return new DirectFieldAccessor(filter).getPropertyValue(FIELD);
+    }
+
+    /**
+     * Returns Spring Session's filter with a RepositoryProxy in it. The app's repository bean is not replaced. Throws if
+     * the proxy doesn't work with the app's version of Spring Session.
+     */
+    static Object addTo(Object filter, Slot slot, AppProperties properties) {
+        SessionStore store = new SessionStore(repositoryBeanOf(filter), properties, slot);
+        new SpringSessionTrial(store.repository).requireTrackedSession(slot, properties);
+        AttributeVersions.enableIn(Types.call(store.repository, "getSessionRedisOperations"));
+        StoredSessions.hideHalfWrittenIn(store.bean);
+        SessionProxy.translateDefaultTimeout(store.repository);
+        new SessionIdHooks(filter).withholdIdFrom(request -> SessionProxy.ofRequest(request).filter(session -> session.saves.hasEnded()).isPresent());
+        return withRepository(filter, around(store, slot.prefixes));
+    }
+
+    static Object around(SessionStore store, IdPrefixes prefixes) {
+        Object repository = store.repository;
+        return Proxy.newProxyInstance(repository.getClass().getClassLoader(), ClassUtils.getAllInterfaces(repository), new RepositoryProxy(store, prefixes));
+    }
+
+    static Object plainFilterFor(Object repository) {
+        return BeanUtils.instantiateClass(ClassUtils.resolveClassName(FILTER, RepositoryProxy.class.getClassLoader()).getConstructors()[0], repository);
+    }
+
+    /**
+     * Returns a copy of the filter, because its field for the repository is final, and Java 26 warns about writing such
+     * a field. Only an app's subclass of the filter, whose constructor is unknown, is changed in place.
+     */
+    private static Object withRepository(Object filter, Object repository) {
+        if (!filter.getClass().getName().equals(FILTER)) {
+            new DirectFieldAccessor(filter).setPropertyValue(FIELD, repository);
+            return filter;
         }
+        Object copy = plainFilterFor(repository);
+        ReflectionUtils.shallowCopyFieldState(filter, copy);
+        return copy;
     }
 
     @Override

@@ -26,9 +26,9 @@ final class SessionProxy implements InvocationHandler {
     private static final Method SET_TIMEOUT = Types.method(SESSION, "setMaxInactiveInterval");
 
     final SessionSaves saves;
+    final AttributeChanges changes;
     private final Object session;
     private final IdPrefixes prefixes;
-    private final AttributeChanges changes;
 
     private SessionProxy(Object session, String foundId, AttributeVersions read, SessionStore store, IdPrefixes prefixes) {
         this.prefixes = prefixes;

@@ -22,8 +22,10 @@ final class SessionStore {
     final boolean detectsChanges;
     private final ConditionalWrites writes;
     private final boolean isIndexed;
+    private final Slot slot;
 
-    SessionStore(Object bean, AppProperties properties) {
+    SessionStore(Object bean, AppProperties properties, Slot slot) {
+        this.slot = slot;
         this.bean = bean;
         repository = StoredSessions.targetOf(bean);
         serializer = new AttributeSerializer(repository);
@@ -35,6 +37,11 @@ final class SessionStore {
 
     Object save(Object session) {
         return ReflectionUtils.invokeMethod(SAVE, bean, session);
+    }
+
+    /** Reports that an attribute has bypassed AttributeVersions, so that no change to it can meet the condition. */
+    void reportUnknownVersion() {
+        slot.reportBroken(Hook.CHANGES, "the app has replaced the repository's serializer after the start, or copies attributes in a mapper");
     }
 
     /**

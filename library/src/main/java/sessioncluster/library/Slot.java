@@ -120,6 +120,27 @@ final class Slot {
         return hasWorked;
     }
 
+    /** Like `attempt`, and also reports that the hook is broken after a failure. */
+    boolean attempt(Hook hook, String what, Tasks.Task step) {
+        boolean hasWorked = attempt(what, step);
+        if (!hasWorked) {
+            description.addBroken(hook);
+        }
+        return hasWorked;
+    }
+
+    /** Installs or tests a hook without which the sessions can still be counted. A failure is reported to the kit. */
+    void install(Hook hook, Tasks.Task step) {
+        if (!Tasks.attempt(hook.task, step)) {
+            description.addBroken(hook);
+        }
+    }
+
+    void reportBroken(Hook hook, String reason) {
+        Tasks.logOnce("cannot " + hook.task + ": " + reason);
+        description.addBroken(hook);
+    }
+
     private Optional<String> variable(String name) {
         return Optional.ofNullable(variables.get(name)).filter(value -> !value.isEmpty());
     }

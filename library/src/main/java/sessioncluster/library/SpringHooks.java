@@ -26,7 +26,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
     private final Predicate<Object> isTomcat =
             isA("org.springframework.boot.web.embedded.tomcat.TomcatServletWebServerFactory")
                     .or(isA("org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory"));
-    private final Predicate<Object> isSpringSession = isA("org.springframework.session.web.http.SessionRepositoryFilter");
+    private final Predicate<Object> isSpringSession = isA(RepositoryProxy.FILTER);
     private final Predicate<Object> isWebFluxSessions = isA("org.springframework.web.server.session.DefaultWebSessionManager");
     private final Predicate<Object> isReadiness = isA("org.springframework.boot.availability.ReadinessState");
     private final Predicate<Object> isShiro = isA(SHIRO);
@@ -40,6 +40,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
     private final ConfigurableApplicationContext context;
     private final Parts parts;
     private volatile boolean hasWebServer;
+    private volatile boolean hasRedisFilter;
     private volatile boolean areClientsInSession;
     private volatile Runnable atShutdown = () -> { };
 
@@ -59,24 +60,13 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         if (isWebServer.test(bean)) {
             inspectWebServer(bean);
         } else if (isSpringSession.test(bean)) {
-            slot.report.hide("Spring Session keeps the sessions");
-            slot.testOrders.springSessionFilter = bean;
-            // Read the cookie's name first, because the hooks below hide the cookie's serializer behind a proxy.
-            recordFrameworkCookie(() -> SessionCookies.ofSpringSession(bean));
-            // MoveReceiver moves sessions between Redis and the memory of the server's other JVM. Skip MoveReceiver in
-            // the kit's `sticky` profile (in-memory sessions), the only profile that sets `slot.id()`. A sticky JVM
-            // reaches this line if the app enables Spring Session by itself, possibly with its own session store.
-            if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
-                Tasks.attempt("hook into this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
-            }
-            // Wrap the repository last, because MoveReceiver needs the original.
-            Tasks.attempt("wrap the repository of Spring Session", () -> RepositoryProxy.addTo(bean, new AppProperties(context.getEnvironment()), slot.prefixes));
+            return hookIntoSpringSession(bean);
         } else if (isWebFluxSessions.test(bean)) {
             recordFrameworkCookie(() -> SessionCookies.ofWebFlux(bean));
         } else if (isShiro.test(bean)) {
             slot.attempt("ask Shiro where its sessions are", () -> inspectShiro(bean));
         } else {
-            Tasks.attempt("hook into this version of Spring Security", () -> inspectSecurityBean(bean));
+            slot.install(Hook.SECURITY, () -> inspectSecurityBean(bean));
         }
         Tasks.attempt(Description.TASK, () -> parts.meet(bean));
         return bean;
@@ -88,12 +78,40 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             atShutdown.run();
         } else if (event instanceof ApplicationReadyEvent && hasWebServer) {
             slot.examination.isReady = true;
+            if (slot.description.hasRedisRepository() && !hasRedisFilter) {
+                slot.reportBroken(Hook.REPOSITORY, "no filter of a known type uses a Redis repository of a known type");
+            }
             Tasks.attempt(Description.TASK, () -> slot.description.setContainerCookie(SessionCookies.ofServletContainer(context)));
         } else if (event instanceof PayloadApplicationEvent && hasWebServer) {
             recordReadiness(((PayloadApplicationEvent<?>) event).getPayload());
         } else if (!hasWebServer && isOwnWebServerStart(event)) {
             inspectWebServer(event.getSource());
         }
+    }
+
+    /** Returns the filter that the app should use. */
+    private Object hookIntoSpringSession(Object filter) {
+        slot.report.hide("Spring Session keeps the sessions");
+        slot.testOrders.springSessionFilter = filter;
+        // Read the cookie's name first, because the hooks below hide the cookie's serializer behind a proxy.
+        recordFrameworkCookie(() -> SessionCookies.ofSpringSession(filter));
+        slot.install(Hook.REPOSITORY, () -> {
+            Object repository = StoredSessions.targetOf(RepositoryProxy.repositoryBeanOf(filter));
+            if (RedisSessions.supports(repository)) {
+                hasRedisFilter = true;
+                slot.install(Hook.MOVE, () -> prepareMoves(filter, repository));
+                slot.testOrders.springSessionFilter = RepositoryProxy.addTo(filter, slot, new AppProperties(context.getEnvironment()));
+            }
+        });
+        return slot.testOrders.springSessionFilter;
+    }
+
+    private void prepareMoves(Object filter, Object repository) {
+        // Only the profile `sticky` sets `slot.id()`. Its JVM gets here if the app enables Spring Session by itself.
+        if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
+            slot.receiver = new MoveReceiver(slot, filter, repository);
+        }
+        new SpringSessionTrial(repository).requireMovableSession(slot.code);
     }
 
     /** Records Spring Boot's readiness state, which the app may change at any time. */
@@ -121,7 +139,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         } else if (!isTomcat.test(server)) {
             slot.report.hide("the app uses " + ClassUtils.getShortName(server.getClass()));
             slot.requireLoaded(0);
-        } else if (!slot.attempt("hook into this version of Tomcat", () -> hookInto(server))) {
+        } else if (!slot.attempt(Hook.TOMCAT, Hook.TOMCAT.task, () -> hookInto(server))) {
             slot.requireLoaded(0);
         }
     }

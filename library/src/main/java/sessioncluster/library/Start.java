@@ -19,7 +19,7 @@ public final class Start implements ApplicationContextInitializer<ConfigurableAp
 
     @Override
     public void initialize(ConfigurableApplicationContext context) {
-        SLOT.attempt("hook into this version of Spring", () -> {
+        SLOT.attempt(Hook.SPRING, Hook.SPRING.task, () -> {
             SLOT.code.addCaller();
             SLOT.singletons.add(context);
             SpringHooks hooks = new SpringHooks(SLOT, context);

@@ -53,15 +53,15 @@ final class TomcatHooks implements LifecycleListener {
     public void lifecycleEvent(LifecycleEvent event) {
         Context context = (Context) event.getLifecycle();
         if (Lifecycle.BEFORE_START_EVENT.equals(event.getType())) {
-            Tasks.attempt("raise Tomcat's accept-count", () -> raiseAcceptCount(context));
-            slot.attempt("watch requests", () -> watchRequests(context));
+            slot.install(Hook.ACCEPT_COUNT, () -> raiseAcceptCount(context));
+            slot.attempt(Hook.TOMCAT, "watch requests", () -> watchRequests(context));
             slot.sessionFolder().ifPresent(folder -> Tasks.attempt("find saved sessions", () -> SavedSessions.setAside(folder)));
-            slot.attempt("wait for the start", () -> beforePortOpens(context, () -> {
+            slot.attempt(Hook.TOMCAT, "wait for the start", () -> beforePortOpens(context, () -> {
                 Tasks.attempt(Description.TASK, () -> slot.description.setContainerCookie(SessionConfig.getSessionCookieName(context)));
-                slot.attempt("count Tomcat's sessions", () -> manageSessions(context.getManager()));
+                slot.attempt(Hook.TOMCAT, "count Tomcat's sessions", () -> manageSessions(context.getManager()));
                 slot.requireLoaded(loaded);
                 if (slot.receiver != null) {
-                    Tasks.attempt("prepare to take sessions", () -> slot.receiver.start(context.getManager()));
+                    slot.install(Hook.MOVE, () -> slot.receiver.start(context.getManager()));
                 }
             }));
         }
@@ -111,6 +111,9 @@ final class TomcatHooks implements LifecycleListener {
             return;
         }
         StandardManager manager = (StandardManager) appManager;
+        if (slot.testOrders.springSessionFilter == null) {
+            slot.install(Hook.HANDOVER, Handover::requireSupport);
+        }
         slot.id().ifPresent(manager.getSessionIdGenerator()::setJvmRoute);
         boolean saves = slot.sessionFolder().isPresent() && properties.allowsSaving();
         manager.addLifecycleListener(event -> {

@@ -1,5 +1,6 @@
 package kit.counter;
 
+import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import java.io.IOException;
 import java.io.Serializable;
 import java.io.Writer;
@@ -154,6 +155,8 @@ class Scripts {
         return (ServletRequestAttributes) RequestContextHolder.currentRequestAttributes();
     }
 
+    // Spring Security's JSON mapper accepts only annotated classes.
+    @JsonAutoDetect
     static class Basket implements Serializable {
         private static final long serialVersionUID = 1;
 
@@ -169,6 +172,7 @@ class Scripts {
         }
     }
 
+    @JsonAutoDetect
     static class Receipt implements Serializable {
         private static final long serialVersionUID = 1;
 
