@@ -8,8 +8,11 @@ from urllib.parse import urljoin, urlsplit
 
 import httpx
 
+from session_cluster.shared.visits.styles import hides_content, own_visibility
+
 if TYPE_CHECKING:
     from bs4 import BeautifulSoup, Tag
+    from bs4.element import PageElement
 
 LONGEST_TITLE = 80
 HEADINGS = ("title", "h1", "h2", "h3")
@@ -78,9 +81,25 @@ def _outline(page: BeautifulSoup) -> list[str]:
 
 def _texts(page: BeautifulSoup) -> set[str]:
     """Remove the links and hidden elements from `page`, and return the remaining texts."""
-    for tag in page.select('a, noscript, [hidden], [style*="none"]'):
+    for tag in filter(_is_link_or_hidden, page.find_all(True)):
         tag.extract()
-    return set(page.stripped_strings)
+    return {text.get_text(strip=True) for text in page.find_all(string=True) if _is_visible(text)}
+
+
+def _is_link_or_hidden(tag: Tag) -> bool:
+    is_closed_dialog = tag.name == "dialog" and not tag.has_attr("open")
+    is_hidden_by_default = tag.has_attr("hidden") or is_closed_dialog
+    return tag.name in ("a", "noscript") or hides_content(_style(tag), is_hidden_by_default)
+
+
+def _is_visible(text: PageElement) -> bool:
+    """Apply the CSS property `visibility`, for which the nearest element that sets it decides."""
+    values = (own_visibility(_style(tag)) for tag in text.parents)
+    return next((value for value in values if value is not None), True)
+
+
+def _style(tag: Tag) -> str:
+    return str(tag.get("style") or "")
 
 
 def hidden_fields(response: httpx.Response, path: str) -> dict[str, str]:

@@ -80,3 +80,58 @@ def test_site_that_tells_missing_pages_apart_passes_without_doubt(missing):
 @pytest.mark.parametrize("step", [{"get": "/{unique}", "shows": "{unique}"}, {"get": "/"}])
 def test_journey_without_a_fixed_text_needs_no_further_request(step):
     assert len(arrive([step], error_page)[1]) == 1
+
+
+def everywhere(element):
+    """Return a site that answers every path with the same page, which has this element."""
+    return lambda _: page(f"{WORKING}{element}")
+
+
+@pytest.mark.parametrize(
+    "attributes",
+    [
+        'style="border:none"',
+        'style="list-style: none; text-decoration: none"',
+        'style="--display: none"',
+        'style="display: none; display: block"',
+        'style="display: block !important; display: none"',
+        'style="/* display: none; */ color: red"',
+        """style="content: 'a;display:none;'" """,
+        'style="background: url(a;display:none;b)"',
+        'style="opacity: 0.5"',
+        'hidden style="display: flex"',
+    ],
+)
+def test_error_message_with_a_style_that_shows_it_fails_its_step(attributes):
+    with pytest.raises(StepFailedError, match="found the app's error page"):
+        arrive([LOANS], everywhere(f"<div {attributes}><p>Something went wrong</p></div>"))
+
+
+@pytest.mark.parametrize(
+    "element",
+    [
+        '<div style="display:none"><p style="display: block">Error</p></div>',
+        '<p style="color: red; DISPLAY : None ;">Error</p>',
+        '<p style="display: none ! important; display: block">Error</p>',
+        '<p style="display: /* until needed */ none">Error</p>',
+        '<p style="display: none; display:">Error</p>',
+        '<div style="visibility: hidden"><p>Error</p></div>',
+        '<p style="opacity: 0.0">Error</p>',
+        "<dialog>Error</dialog><template><p>Error</p></template><!-- Error -->",
+    ],
+)
+def test_hidden_error_message_fails_no_step(element):
+    doubt, _ = arrive([LOANS], everywhere(element))
+    assert doubt.startswith("the journey may miss errors")
+
+
+@pytest.mark.parametrize(
+    "element",
+    [
+        '<div style="visibility: hidden"><p style="visibility: visible">Error</p></div>',
+        "<dialog open>Error</dialog>",
+    ],
+)
+def test_error_message_that_overrides_its_hiding_fails_its_step(element):
+    with pytest.raises(StepFailedError, match="found the app's error page"):
+        arrive([LOANS], everywhere(element))
