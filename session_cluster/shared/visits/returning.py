@@ -43,7 +43,9 @@ def get_session(visits: Visits, seconds: int) -> Visitor | None:
     visitor = visits.attempt(arrive, seconds)
     if isinstance(visitor.journey[-1], StartPageStep):
         return visitor if visits.session_cookies(visitor.cookies) else None
-    return visitor if may_have_session(visitor.journey) else None
+    # Without a cookie or a value from a response, the app can't recognize the visitor.
+    is_recognizable = visitor.cookies or any(step.takes for step in visitor.journey)
+    return visitor if is_recognizable and may_have_session(visitor.journey) else None
 
 
 def shows_own_content(visitor: Visitor) -> bool:

@@ -12,6 +12,7 @@ from session_cluster.shared.visits import health_checks as visits
 from session_cluster.shared.visits.health_checks import Visits, is_warm
 from session_cluster.shared.visits.in_redis import SessionDeletionResult, forget
 from session_cluster.shared.visits.retrying import keep_trying
+from session_cluster.shared.visits.returning import get_session
 from session_cluster.shared.visits.walk import StepFailedError
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.examples import UPLOAD
@@ -271,3 +272,11 @@ def test_only_a_rollback_empties_the_caches_until_its_target_passes(site, monkey
     visitors.run.command = command_for(work)
     passes = visitors.find_health_check_error(keeps_in_redis=False) is None
     assert passes == ("Emptied" in visitors.said) == (work == "rollback")
+
+
+@pytest.mark.parametrize(("path", "has_session"), [("/image", False), ("/", True)])
+def test_page_that_sets_no_cookie_gives_no_session_to_try_on_another_jvm(
+    site: Site, path: str, has_session: bool
+) -> None:
+    visitors = site.visits(journey=[{"get": path}, {"get": "/image", "shows": "Upload"}])
+    assert (get_session(visitors, 1) is not None) == has_session
