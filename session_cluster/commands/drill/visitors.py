@@ -21,11 +21,12 @@ from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import AS_TEST, lb_client
+from session_cluster.shared.visits.https_only import https_advice
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.sessions import session_cookies, session_keys
 from session_cluster.shared.visits.visitor import Visitor
-from session_cluster.shared.visits.walk import StepFailedError
+from session_cluster.shared.visits.walk import HttpsRequiredError, StepFailedError
 
 VISITORS = 10
 # To check a session on every app server, a visitor sends ROUNDS times as many requests as there are
@@ -70,7 +71,9 @@ def visitors_with_sessions(run: Run) -> Iterator[list[Visitor]]:
     try:
         yield admitted(visitors, len(run.cluster.app))
     except StepFailedError as error:
-        raise RefusedError(f"A visitor from this machine can't use the site: {error}.") from None
+        advice = f" {https_advice(run.settings)}." if isinstance(error, HttpsRequiredError) else ""
+        message = f"A visitor from this machine can't use the site: {error}.{advice}"
+        raise RefusedError(message) from None
     finally:
         settings = run.settings
         keys = [key for each in visitors for key in session_keys(settings, each.cookies)]

@@ -9,12 +9,15 @@ from base64 import b64encode
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+import httpx
+
 from roles.agent.machine.network import PROBE, TEST_HEADER
 from roles.engine.member import Member
 from session_cluster.rollout.rehearsal.copies import RehearsalError, printed
 from session_cluster.rollout.rehearsal.plan import RehearsalResponse
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import forwarded_headers
+from session_cluster.shared.visits.https_only import https_headers
 from session_cluster.shared.visits.sessions import session_cookie_names, session_keys
 
 # The total timeout for the requests of one call of `PageRequester.request`. Sessions without a
@@ -41,11 +44,15 @@ class PageRequester:
     - `issued`: the Redis keys of the new sessions that the app has created during all calls.
     """
 
-    def __init__(self, run: Run, path: str, cookie: str | None, is_encoded: bool) -> None:
+    def __init__(
+        self, run: Run, path: str, cookie: str | None, is_encoded: bool, origin: str = ""
+    ) -> None:
         """`cookie` is the name of the session cookie, or None to send every likely name.
 
-        `is_encoded` is true if the app expects the session ID in base64.
+        `is_encoded` is true if the app expects the session ID in base64. `origin` is the site's URL
+        at which a test visitor has reached the app, which may have required HTTPS.
         """
+        self._https_headers = https_headers(httpx.URL(origin))
         self.run, self.path, self.is_encoded = run, path, is_encoded
         self.cookies = [cookie] if cookie else sorted(session_cookie_names(run.settings))
         self.classes, self.issued = set[str](), set[str]()
@@ -89,6 +96,7 @@ class PageRequester:
         headers: Mapping[str, str] = {
             **forwarded,
             "Host": forwarded["X-Forwarded-Host"],
+            **self._https_headers,
             "User-Agent": USER_AGENT,
             TEST_HEADER: PROBE,
             "Cookie": "; ".join(f"{name}={self._value(session)}" for name in self.cookies),

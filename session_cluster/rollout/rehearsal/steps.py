@@ -43,7 +43,8 @@ def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> RehearsalVerd
             return RehearsalVerdict(error=tried.failed)
         cookie, session = _session_of(settings, visitor.cookies)
         path = settings.rehearsal_path or visitor.walk.last_path
-        pages = PageRequester(run, path, cookie, is_encoded=session not in visitor.cookies.values())
+        is_encoded = session not in visitor.cookies.values()
+        pages = PageRequester(run, path, cookie, is_encoded, str(visitor.client.base_url))
         result = rehearse_with_copies(Rehearsal(pages, new, old), session)
         forget(run, pages.issued)
         if run.command.rolls_back:

@@ -16,12 +16,13 @@ from session_cluster.rollout.returning.visitor_routes import Routes
 from session_cluster.shared.cluster.journey import REFUSED_USER
 from session_cluster.shared.visits import returning
 from session_cluster.shared.visits.health_checks import shared_user_of
+from session_cluster.shared.visits.https_only import https_advice
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.orders import keep_session, log_out
 from session_cluster.shared.visits.retrying import keep_trying, within
 from session_cluster.shared.visits.sessions import session_keys
 from session_cluster.shared.visits.visitor import Visitor
-from session_cluster.shared.visits.walk import StepFailedError
+from session_cluster.shared.visits.walk import HttpsRequiredError, StepFailedError
 
 # The steps that reroute or move sessions. The test sessions are checked before and after each.
 CHECKED_ACTIONS = ("route", "move", "move_out", "stop")
@@ -71,6 +72,8 @@ class FollowedSession:
                 return visitor
         except StepFailedError as error:
             reason = f"the test visitor got no session before the change, at {error}"
+            if isinstance(error, HttpsRequiredError):
+                reason += f". {https_advice(self._run.settings)}"
         visits.forget()
         raise UncheckableError(reason)
 

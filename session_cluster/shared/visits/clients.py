@@ -13,6 +13,7 @@ from roles.engine.member import Member
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.visits.forwarding import NO_TLS, Forwarding
+from session_cluster.shared.visits.https_only import ClientBehindTls, may_be_behind_tls
 from session_cluster.shared.visits.site import site_url
 from session_cluster.shared.visits.visitor import cookie_jar
 
@@ -92,7 +93,8 @@ def server_client(
 
     Like a load balancer, the client uses plain HTTP and adds the X-Forwarded-* headers.
     """
-    return httpx.Client(
+    client = ClientBehindTls if may_be_behind_tls(cluster.settings) else httpx.Client
+    return client(
         base_url=site_url(cluster.settings, cluster.lb[0].url_address),
         headers=forwarded_headers(cluster) | AS_TEST,
         cookies=cookie_jar(),

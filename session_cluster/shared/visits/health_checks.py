@@ -32,6 +32,7 @@ from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.reports.record import record_of, reported_cookie_names
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import server_client
+from session_cluster.shared.visits.https_only import https_advice
 from session_cluster.shared.visits.in_redis import (
     SessionDeletionResult,
     clear_caches,
@@ -43,7 +44,7 @@ from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.retrying import RetryResult, keep_trying, within
 from session_cluster.shared.visits.sessions import expects_session, session_cookies, session_keys
 from session_cluster.shared.visits.visitor import Visitor
-from session_cluster.shared.visits.walk import StepFailedError
+from session_cluster.shared.visits.walk import HttpsRequiredError, StepFailedError
 
 # The names of this module's checks. Two other health checks, "start" and "readiness", run on the
 # app server instead.
@@ -359,6 +360,8 @@ class Visits:
         if visitor:
             self.said += filter(None, [visitor.walk.doubt])
             return visitor, None
+        if isinstance(tried.error, HttpsRequiredError):
+            return None, f"{tried.failed}. {https_advice(self.settings)}"
         refused = refused_sessions(self.run, monotonic() - self._since)
         failed = f"{tried.failed}; {refused}" if refused else tried.failed
         if REFUSED_USER in str(failed) and not refused:

@@ -52,7 +52,7 @@ class LoginSearch:
                 continue
             page = yield self.client.build_request("GET", url)
             for _ in range(MOST_REDIRECTS):
-                if page.next_request is None or not is_same_site(url, page.next_request.url):
+                if page.next_request is None or not is_same_site(page.url, page.next_request.url):
                     break
                 page = yield page.next_request
             self.seen[url] = page

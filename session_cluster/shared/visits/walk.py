@@ -25,6 +25,7 @@ from session_cluster.shared.cluster.journey import (
     StartPageStep,
     substitute,
 )
+from session_cluster.shared.visits.https_only import https_target
 from session_cluster.shared.visits.logins import (
     LOGIN_WORDS,
     MOST_REDIRECTS,
@@ -97,6 +98,10 @@ class StepFailedError(Exception):
         super().__init__(f"step {number} ({step.request}): expected {expected}, found {found}")
         self.number, self.step, self.status = number, step, status
         self.expected, self.found, self.is_retryable = expected, found, is_retryable
+
+
+class HttpsRequiredError(StepFailedError):
+    """The app has redirected a visitor who uses HTTP to HTTPS."""
 
 
 def _refusal(
@@ -216,6 +221,11 @@ class Walk:
         return self._request((pages or steps)[-1]).url.raw_path.decode()
 
     @property
+    def has_ended_at_https(self) -> bool:
+        """Whether the last step has accepted a redirect to HTTPS, as the default journey does."""
+        return self._page is not None and https_target(self._page) is not None
+
+    @property
     def has_token(self) -> bool:
         """Whether a request header carries a value from a response, such as a session token."""
         headers = self._known_headers.values()
@@ -293,6 +303,7 @@ class Walk:
             self._page = search.seen[url]
             self._missing_form_note = f"; {NO_FORM}, so the login was posted to {url.path}"
             return self._request(posting, url.raw_path.decode())
+        self._require_http(number, search.seen[search.start])
         status = search.seen[search.start].status_code
         if status >= SERVER_FAULT:
             self._fail(number, search.seen[search.start], "a page", f"status {status}")
@@ -343,11 +354,19 @@ class Walk:
     def _check_redirect(self, number: int, answer: httpx.Response, redirects: int) -> None:
         assert answer.next_request is not None
         target = answer.next_request.url
+        self._require_http(number, answer)
         if _leaves_site(answer):
             self._fail(number, answer, "a redirect within this site", f"one to {target}")
         if redirects > MOST_REDIRECTS:
             found = f"another to {target.path}"
             self._fail(number, answer, f"at most {MOST_REDIRECTS} redirects", found)
+
+    def _require_http(self, number: int, answer: httpx.Response) -> None:
+        if target := https_target(answer):
+            # Omit the path, which may contain a secret from the journey.
+            found = f"a redirect to https://{target.netloc.decode()}"
+            step, status = self.journey[number - 1], answer.status_code
+            raise HttpsRequiredError(number, step, "a response over HTTP", found, False, status)
 
     def _check(self, number: int, answer: httpx.Response) -> None:
         step, values = self.journey[number - 1], self._values
