@@ -73,7 +73,7 @@ profile: Profile
 redis_memory: Redis memory
 redis_network: Redis traffic per request
 verification: Verification
-checks: "{made} checks, {failed} failed."
+checks: "{made} checks, {failed} failed. {skipped} more were skipped."
 measured: Test environment
 group_visitors: Visitors
 group_lb: Load balancers

@@ -68,7 +68,7 @@ profile: 방식
 redis_memory: Redis 메모리
 redis_network: 요청당 Redis 통신량
 verification: 검증
-checks: "검사 {made}건 가운데 {failed}건이 실패했습니다."
+checks: "검사 {made}건 가운데 {failed}건이 실패했습니다. 그 밖에 {skipped}건은 건너뛰었습니다."
 measured: 측정한 환경
 group_visitors: 방문자
 group_lb: 로드 밸런서

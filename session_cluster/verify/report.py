@@ -21,10 +21,11 @@ class VerificationCheck:
 
 @dataclass(frozen=True)
 class Verification:
-    """The checks that ran. `seen` holds their findings, as sentences."""
+    """The checks that ran, their findings as sentences, and the names of the skipped checks."""
 
     checks: Sequence[VerificationCheck]
     seen: Sequence[str]
+    skipped: Sequence[str] = ()
 
     @property
     def failed(self) -> list[VerificationCheck]:
@@ -43,7 +44,8 @@ def read_verification(file: Path, command: str) -> Verification:
         raise RefusedError(
             f"Can't read the verification's report ({error}). Create it first: {command}"
         ) from None
-    ran = [case for case in report.iter("testcase") if case.find("skipped") is None]
+    cases = list(report.iter("testcase"))
+    ran = [case for case in cases if case.find("skipped") is None]
     return Verification(
         checks=[VerificationCheck(_name(case), _failure(case)) for case in ran],
         seen=[
@@ -51,6 +53,7 @@ def read_verification(file: Path, command: str) -> Verification:
             for each in report.iter("property")
             if each.get("name") == FINDING_PROPERTY
         ],
+        skipped=[_name(case) for case in cases if case not in ran],
     )
 
 

@@ -143,6 +143,9 @@ def test_guestbook_stays_available_during_deploys_and_profile_changes(guestbook:
     assert dangling_index_entries(guestbook) == []
     with guestbook.interrupting("a change to sticky"):
         guestbook.deploy_well("session_profile=sticky")
-    assert "no keys added to Redis" in guestbook.verify_well("session_profile=sticky").output
+    assert (
+        "Redis has no key for the test session"
+        in guestbook.verify_well("session_profile=sticky").output
+    )
     with guestbook.interrupting("a change back to clustered"):
         guestbook.deploy_well()

@@ -43,7 +43,7 @@ def test_cluster_works_with_only_ipv6(ipv6_cluster: Rig, seen: Seen) -> None:
         assert (totals.failed, totals.wrong) == (0, 0), str(totals)
         assert totals.most_interruptions <= 2, str(totals)
         assert totals.servers.keys() == {"app1", "app2"}, str(totals)
-    assert "no keys added to Redis" in ipv6_cluster.verify_well(STICKY).output
+    assert "Redis has no key for the test session" in ipv6_cluster.verify_well(STICKY).output
     rows = read_rows(ipv6_cluster.status("--json").output)
     assert {rows[name]["health"] for name in ("app1", "app2")} == {"ready"}
     assert ipv6_cluster.deploy_well(jar, STICKY).changed == {}

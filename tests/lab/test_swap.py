@@ -17,7 +17,7 @@ def test_profile_switches_to_sticky_and_back(cluster: Rig, jar: str) -> None:
     cluster.verify_well()
     cluster.deploy_well(f"app_jar={jar}", STICKY)
     evidence = cluster.verify_well(STICKY).output
-    assert "no keys added to Redis" in evidence
+    assert "Redis has no key for the test session" in evidence
     assert "of 16 source networks, app1 serves 8, app2 serves 8" in evidence
     assert cluster.deploy_well(f"app_jar={jar}", STICKY).changed == {}
     cluster.deploy_well(f"app_jar={jar}")

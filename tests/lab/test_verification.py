@@ -62,7 +62,7 @@ def test_verification_reports_each_of_several_faults(cluster: Rig) -> None:
 def test_verification_fails_if_another_profile_is_deployed(cluster: Rig) -> None:
     outcome = commands.verify(cluster.topology, "session_profile=sticky", flags=["-k", "sessions"])
     assert outcome.exit_code == 1
-    assert "lb1: one app server serves all requests from this machine" in outcome.output
+    assert "The site runs clustered, but session_profile is sticky." in outcome.output
 
 
 def test_verification_reports_stopped_app_server(cluster: Rig) -> None:

@@ -47,4 +47,3 @@ def _entries(target: Target, lb: Member, prefix: str, count: int) -> list[LogEnt
             found=f"fewer, {LOG_SECONDS} s after the last request",
             command=f"sudo {command}",
         )
-        raise

@@ -1,7 +1,7 @@
 """The verification's options, connections and report."""
 
 import shlex
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Callable, Generator, Iterator, Sequence
 from pathlib import Path
 
 import pytest
@@ -17,8 +17,10 @@ from session_cluster.shared.visits.site import connection_error
 from session_cluster.verify.report import FINDING_PROPERTY
 from session_cluster.verify.target import Target, read_target
 from tests.verify import inventory_hosts
+from tests.verify.deployed import Deployed, read_deployed
 from tests.verify.evidence import Evidence
 from tests.verify.inventory_hosts import TARGET
+from tests.verify.without_session import example_journey
 
 FOLDER = pytest.StashKey["TemporaryDirectory[str]"]()
 EVIDENCE = pytest.StashKey[Evidence]()
@@ -125,7 +127,10 @@ def port_error(target: Target, lb: Member) -> OSError | None:
 def _skip_visits_to_a_closed_port(request: pytest.FixtureRequest) -> None:
     visits = "lb" in request.fixturenames and request.path.stem not in ("test_hosts", "test_port")
     if visits and request.getfixturevalue("port_error"):
-        pytest.skip("this machine can't connect to the site, as test_port.py reports")
+        reason = "this machine can't connect to the site, as test_port.py reports"
+        if request.path.stem.startswith("test_sessions"):
+            _skip_sessions(request, reason)
+        pytest.skip(reason)
 
 
 @pytest.fixture(autouse=True)
@@ -135,11 +140,21 @@ def _skip_sessions_without_a_page_of_the_app(request: pytest.FixtureRequest) -> 
     is_unreachable = own and isinstance(last, StartPageStep) and not visitors_path(own, last.path)
     if is_unreachable and request.path.stem.startswith("test_sessions"):
         reason = (
-            f"no session was checked, because nginx_site doesn't pass {last.path} to the app: set "
-            "a `journey` with a page that it does pass (docs/journey.md)"
+            f"nginx_site doesn't pass {last.path} to the app. Set a journey with a page that it "
+            "does pass"
         )
-        request.getfixturevalue("evidence").saw(request.getfixturevalue("lb").name, reason)
-        pytest.skip(reason)
+        _skip_sessions(request, reason, example_journey(settings))
+
+
+def _skip_sessions(request: pytest.FixtureRequest, reason: str, advice: Sequence[str] = ()) -> None:
+    lb = request.getfixturevalue("lb")
+    request.getfixturevalue("evidence").skip_sessions(lb.name, reason, advice)
+
+
+@pytest.fixture(scope="session")
+def deployed(target: Target) -> Deployed:
+    """Return what the app servers run, which may differ from the settings."""
+    return read_deployed(target)
 
 
 @pytest.fixture(scope="session")
@@ -163,3 +178,16 @@ def pytest_terminal_summary(
         terminalreporter.section(f"verification of {inventory} ({profile})")
         for line in config.stash[EVIDENCE].lines:
             terminalreporter.write_line(line)
+
+
+# As the outermost wrapper, this hook ends after the one in which pytest prints its totals.
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_sessionfinish(session: pytest.Session) -> Generator[None, None, None]:
+    """End the output with the conclusions, because "37 passed, 1 skipped" looks like success."""
+    yield
+    evidence = session.config.stash[EVIDENCE]
+    if reporter := session.config.pluginmanager.get_plugin("terminalreporter"):
+        for line in evidence.advice:
+            reporter.write_line(line)
+        for line in evidence.conclusions:
+            reporter.write_line(line, yellow=True)

@@ -1,5 +1,8 @@
 """The verification's findings, and the common format of failed checks."""
 
+from collections.abc import Sequence
+from typing import Never
+
 import pytest
 
 
@@ -8,10 +11,28 @@ class Evidence:
 
     def __init__(self) -> None:
         self.lines: list[str] = []
+        # The lines that end the output, after pytest's totals: advice, and then the conclusions.
+        self.advice: Sequence[str] = ()
+        self.conclusions: list[str] = []
 
     def saw(self, host: str, what: str) -> None:
         """Add a finding about a host to the report."""
         self.lines.append(f"{host}: {what}")
+
+    def skip(self, host: str, reason: str) -> Never:
+        """Skip a check that has nothing to look at, and put the reason into the report."""
+        self.saw(host, reason)
+        pytest.skip(reason)
+
+    def skip_sessions(self, lb: str, reason: str, advice: Sequence[str] = ()) -> Never:
+        """Skip the session check. As it is the main check, the output's last line says why."""
+        self.advice = advice or self.advice
+        self.conclude(f"Sessions were not checked: {reason}.")
+        self.skip(lb, f"no session was checked: {reason}")
+
+    def conclude(self, line: str) -> None:
+        if line not in self.conclusions:
+            self.conclusions.append(line)
 
 
 def mismatch(host: str, what: str, *, expected: object, found: object, command: str) -> str:
@@ -25,7 +46,7 @@ def check(host: str, what: str, *, expected: object, found: object, command: str
         fail_check(host, what, expected=expected, found=found, command=command)
 
 
-def fail_check(host: str, what: str, *, expected: object, found: object, command: str) -> None:
+def fail_check(host: str, what: str, *, expected: object, found: object, command: str) -> Never:
     pytest.fail(
         mismatch(host, what, expected=expected, found=found, command=command), pytrace=False
     )

@@ -8,6 +8,10 @@ from roles.engine.member import Member
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
 
+# Sessions expire by the app servers' clocks: a wrong one logs visitors out too early or too late.
+MAX_CLOCK_DIFFERENCE = 5
+NO_SERVICES = "this Redis host has no services, because the site doesn't use Redis"
+
 
 @dataclass(frozen=True)
 class FileRule:

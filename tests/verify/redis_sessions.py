@@ -13,9 +13,7 @@ from roles.redis.access import redis_access, redis_listing_access
 from session_cluster.shared.visits.sessions import ENDED_SESSION_TTL_SECONDS
 from session_cluster.verify.target import Target
 from tests.verify.evidence import fail_check, mismatch
-
-# Spring's indexed repository keeps an expired session's hash this long, for expiry listeners.
-INDEXED_EXTRA_SECONDS = 300
+from tests.verify.timeouts import SessionTimeout, stored_seconds
 
 
 def expiry_key(key: str) -> str:
@@ -39,9 +37,12 @@ class RedisSessions:
         """Fail the check if Redis is down, or refuses the app's login."""
         self.ask("EXISTS", f"{self.namespace}:sessions:any")
 
-    def longest_ttl(self, key: str) -> int:
-        extra = INDEXED_EXTRA_SECONDS if self.present([expiry_key(key)]) else 0
-        return self.target.cluster.settings.session_timeout_seconds + extra
+    def timeout(self, key: str) -> SessionTimeout:
+        """Return a session's timeout, which the app may have changed."""
+        configured = self.target.cluster.settings.session_timeout_seconds
+        value = self._value(key, "maxInactiveInterval")
+        seconds = stored_seconds(value) if value else configured
+        return SessionTimeout(seconds, configured, bool(self.present([expiry_key(key)])))
 
     def mismatch(self, *arguments: str, expected: str, found: str) -> str:
         """Return the message for a wrong response to this Redis command."""
@@ -68,19 +69,20 @@ class RedisSessions:
         """Return Redis's response as text."""
         return str(self._run(self.cli(*arguments)).stdout).strip()
 
-    def sessions(self) -> int:
-        """Return the number of keys in the app's namespace."""
-        return int(self._run(f"{self._scan()} | wc -l").stdout)
+    def count_as_administrator(self, keys: Iterable[str]) -> int | None:
+        """Return how many of the keys exist; None if Redis doesn't respond.
+
+        A site that keeps its sessions in memory needs neither a running Redis nor its own login.
+        """
+        access = redis_listing_access(self.target.cluster.redis_group)
+        count = self.target.host(self.member).run(access.command("EXISTS", *keys)).stdout.strip()
+        return int(count) if count.isdecimal() else None
 
     def list_sessions_command(self) -> str:
         """Return a sudo command with which an operator can list the keys in the namespace."""
-        return f"sudo sh -c {shlex.quote(self._scan())}"
-
-    def _scan(self) -> str:
-        pattern = f"{self.namespace}:*"
-        return redis_listing_access(self.target.cluster.redis_group).command(
-            "--scan", "--pattern", pattern
-        )
+        access = redis_listing_access(self.target.cluster.redis_group)
+        scan = access.command("--scan", "--pattern", f"{self.namespace}:*")
+        return f"sudo sh -c {shlex.quote(scan)}"
 
     def is_installed(self) -> bool:
         """Return whether a clustered deploy has set up Redis on the host."""
@@ -90,8 +92,7 @@ class RedisSessions:
 
     def holds(self, key: str, field: str, proof: bytes) -> str | None:
         """Return how a field stores these bytes: unencoded or as base64; None if neither."""
-        result = self._run(f"{self.cli('HGET', key, field)} | base64 -w0")
-        stored = b64decode(result.stdout)
+        stored = self._value(key, field)
         encodings = {"stored as is": proof, "stored as base64": b64encode(proof)}
         return next((name for name, encoded in encodings.items() if encoded in stored), None)
 
@@ -108,6 +109,11 @@ class RedisSessions:
             retry_error_callback=lambda state: None,
         )
         wait(self.present, [key])
+
+    def _value(self, key: str, field: str) -> bytes:
+        """Return the bytes of a session's field; empty if the session has no such field."""
+        result = self._run(f"{self.cli('HGET', key, field)} | base64 -w0")
+        return b64decode(result.stdout).removesuffix(b"\n")
 
     def _run(self, command: str) -> CommandResult:
         result = self.target.host(self.member).run(command)

@@ -3,19 +3,21 @@
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from typing import Never
 
 import httpx
 
 from roles.engine.member import Member
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.clients import AS_TEST, lb_client
+from session_cluster.shared.visits.https_only import https_advice, may_be_behind_tls
 from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.sessions import expects_session, session_ids
 from session_cluster.shared.visits.site import site_url
 from session_cluster.shared.visits.visitor import Visitor
-from session_cluster.shared.visits.walk import StepFailedError
+from session_cluster.shared.visits.walk import HttpsRequiredError, StepFailedError
 from session_cluster.verify.target import Target
-from tests.verify.evidence import check, fail_check
+from tests.verify.evidence import Evidence, check, fail_check
 
 SECONDS = 10.0
 
@@ -27,6 +29,7 @@ class SmokeVisitor:
     target: Target
     lb: Member
     visitor: Visitor
+    evidence: Evidence
 
     def arrive(self) -> None:
         """Send all requests of the journey."""
@@ -39,6 +42,8 @@ class SmokeVisitor:
     def rule_out_error_page(self) -> None:
         """Detect error pages by comparing the journey's pages with a nonexistent page."""
         self._run_or_fail_check(self.visitor.rule_out_error_page)
+        if doubt := self.visitor.walk.doubt:
+            self.evidence.saw(self.lb.name, doubt)
 
     def log_out(self) -> None:
         """End the session, because the app may allow only one session per user."""
@@ -73,16 +78,26 @@ class SmokeVisitor:
         """Check a result of the visitor's requests."""
         check(self.lb.name, what, expected=expected, found=found, command=self._command())
 
+    def skip_for_https(self) -> Never:
+        """Skip the session check, because the app serves this visitor only a redirect to HTTPS."""
+        advice = https_advice(self.target.cluster.settings)
+        self.evidence.skip_sessions(self.lb.name, f"the test visitor was redirected. {advice}")
+
     def _run_or_fail_check(self, steps: Callable[[], None]) -> None:
         try:
             steps()
         except StepFailedError as error:
+            settings, found = self.target.cluster.settings, error.found
+            if isinstance(error, HttpsRequiredError):
+                if may_be_behind_tls(settings):
+                    self.skip_for_https()
+                found = f"{found}. {https_advice(settings)}."
             what = f"step {error.number} of the journey, {error.step.request}"
             fail_check(
                 self.lb.name,
                 what,
                 expected=error.expected,
-                found=error.found,
+                found=found,
                 command=self._command(error.step.path),
             )
 
@@ -101,14 +116,17 @@ def curl_command(target: Target, lb: Member, path: str = "/") -> str:
 
 
 @contextmanager
-def smoke_visitor(target: Target, lb: Member, source: str | None = None) -> Iterator[SmokeVisitor]:
+def smoke_visitor(
+    target: Target, lb: Member, evidence: Evidence, source: str | None = None
+) -> Iterator[SmokeVisitor]:
     """Yield a new visitor of a load balancer; `source` is one of this machine's addresses."""
     settings = target.cluster.settings
     secrets = journey_secrets(settings.journey)
     address, certificate = target.visible_address(lb), target.certificate(lb)
     with lb_client(settings, address, source, SECONDS, certificate) as client:
         client.headers.update(AS_TEST)
-        visitor = SmokeVisitor(target, lb, Visitor(client, settings.public_journey, secrets))
+        browser = Visitor(client, settings.public_journey, secrets)
+        visitor = SmokeVisitor(target, lb, browser, evidence)
         try:
             yield visitor
         finally:

@@ -22,6 +22,8 @@ def test_visitors_do_not_reach_actuator(
     if own:
         # Check only paths proxied to the app. A single-page app's location may serve any path.
         paths = [public for path in paths if (public := visitors_path(own, path))]
+    if not paths:
+        evidence.skip(lb.name, f"{actuator.base} was not requested: no location passes it on")
     address, certificate = target.visible_address(lb), target.certificate(lb)
     with lb_client(cluster.settings, address, None, SECONDS, certificate) as client:
         client.headers.update(AS_TEST)

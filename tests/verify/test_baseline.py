@@ -37,6 +37,8 @@ def test_the_kernel_follows_the_baseline(
         for path in found
         if re.fullmatch(f"/proc/sys/{name.replace('.', '/').replace('*', '[^/]+')}", path)
     }
+    if not expected:
+        evidence.skip(member.name, "the kernel was not checked: its settings are read-only")
     check(
         member.name,
         f"the kernel uses the settings in {Paths.kernel_baseline}",
@@ -44,5 +46,4 @@ def test_the_kernel_follows_the_baseline(
         found={path: found[path] for path in expected},
         command=f"sudo sysctl -a; cat {Paths.kernel_baseline}",
     )
-    if expected:
-        evidence.saw(member.name, f"the kernel uses all {len(expected)} settings of the baseline")
+    evidence.saw(member.name, f"the kernel uses all {len(expected)} settings of the baseline")

@@ -32,8 +32,7 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
             found=cluster.settings.firewall == "auto" or has_none,
             command=SHOW_RULES,
         )
-        evidence.saw(member.name, f"{has_none}; the plan of a deploy shows the reason")
-        return
+        evidence.skip(member.name, f"{has_none}; the plan of a deploy shows the reason")
     check(
         member.name,
         "its firewall is active, unchanged and enabled at boot",

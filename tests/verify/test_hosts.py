@@ -15,13 +15,18 @@ from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.run.gathering import OPENS_IPV6_SOCKET
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
-from tests.verify.expectations import bindings, files, parse_binding, units
+from tests.verify.expectations import (
+    MAX_CLOCK_DIFFERENCE,
+    NO_SERVICES,
+    bindings,
+    files,
+    parse_binding,
+    units,
+)
 
 NGINX_FUNCTIONS = "".join(
     map(script_part, ("engine/scripts/parts/basics.sh", "lb/scripts/parts/nginx.sh"))
 )
-# Sessions expire by the app servers' clocks: a wrong one logs visitors out too early or too late.
-MAX_CLOCK_DIFFERENCE = 5
 
 
 def test_packages_are_installed(target: Target, cluster: Cluster, member: Member) -> None:
@@ -59,7 +64,10 @@ def test_clock_is_right(target: Target, member: Member) -> None:
 def test_units_run_and_are_enabled(
     target: Target, cluster: Cluster, member: Member, evidence: Evidence
 ) -> None:
-    for unit in units(cluster, member):
+    expected = units(cluster, member)
+    if not expected:
+        pytest.skip(NO_SERVICES)
+    for unit in expected:
         service = target.host(member).service(unit)
         running = "running" if service.is_running else "not running"
         enabled = "enabled" if service.is_enabled else "not enabled"
@@ -77,9 +85,12 @@ def test_ports_are_bound_only_where_they_should_be(
     target: Target, cluster: Cluster, member: Member, evidence: Evidence
 ) -> None:
     ipv6 = target.host(member).run(OPENS_IPV6_SOCKET).succeeded
+    expected = bindings(cluster, member, ipv6)
+    if not expected:
+        pytest.skip("the kit has chosen no port on this host")
     sockets = target.host(member).socket.get_listening_sockets()
     found = [parse_binding(socket) for socket in sockets if socket.startswith("tcp://")]
-    for expected_port, addresses in bindings(cluster, member, ipv6).items():
+    for expected_port, addresses in expected.items():
         port = _port_in_use(cluster, expected_port, {bound for bound, _ in found})
         check(
             member.name,
@@ -101,7 +112,9 @@ def _port_in_use(cluster: Cluster, port: int, bound: set[int]) -> int:
 def test_files_have_their_owners_and_modes(
     target: Target, cluster: Cluster, member: Member
 ) -> None:
-    rules = list(files(cluster, member))
+    rules = files(cluster, member)
+    if not rules:
+        pytest.skip(NO_SERVICES)
     query = f"stat -Lc '%a %U:%G %n' {shlex.join(rule.path for rule in rules)}"
     output = (line.split(" ", 2) for line in target.host(member).run(query).stdout.splitlines())
     found = {path: (int(mode, 8), owner) for mode, owner, path in output}

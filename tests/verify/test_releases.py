@@ -58,7 +58,7 @@ def test_every_server_runs_the_same_release(
     check(
         ", ".join(releases),
         "all app servers run the same release",
-        expected=dict.fromkeys(releases, releases[first.name]),
+        expected=dict.fromkeys(releases, releases[first.name] or "a release"),
         found=releases,
         command=f"readlink {target.paths.current}",
     )

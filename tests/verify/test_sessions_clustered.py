@@ -10,34 +10,36 @@ from testinfra.host import Host
 
 from roles.engine.member import Member
 from roles.redis.access import redis_access
-from session_cluster.shared.cluster.journey import StartPageStep
+from session_cluster.shared.cluster.journey import proves_sessions
 from session_cluster.verify.target import Target
 from tests.verify.cookies import check_session_cookie
+from tests.verify.deployed import Deployed
 from tests.verify.evidence import Evidence, check, mismatch
 from tests.verify.looking import check_served, servers_seen
 from tests.verify.redis_sessions import RedisSessions
 from tests.verify.smoke import SmokeVisitor, smoke_visitor
-
-NO_CONTENT = "only routing was checked: the journey's last step expects no content"
-NO_SESSION = (
-    "no session was checked, because the start page creates none: a `journey` can log in "
-    "(docs/journey.md)"
-)
+from tests.verify.without_session import skip_without_session
 
 
 def test_every_server_serves_the_session_that_redis_holds(
-    visitor: SmokeVisitor, redis_host: Host, store: RedisSessions, evidence: Evidence
+    visitor: SmokeVisitor,
+    redis_host: Host,
+    store: RedisSessions,
+    deployed: Deployed,
+    evidence: Evidence,
 ) -> None:
+    deployed.check_profile(evidence)
+
     # Upload a picture through the load balancer. For another app, `journey` sets the steps.
     visitor.arrive()
     check_session_cookie(visitor, evidence)
-    if not visitor.expects_session:
-        _check_routing_only(visitor, evidence)
-        return
 
     # Ask the Redis host for spring:session:sessions:<id>. Any of the cookies may hold the ID.
     keys = [f"{store.namespace}:sessions:{session_id}" for session_id in visitor.session_ids()]
     stored = [key for key in keys if redis_host.run(store.cli("EXISTS", key)).stdout == "1\n"]
+    if not stored and not visitor.expects_session:
+        _check_servers(visitor, "every app server serves the visitor", evidence)
+        skip_without_session(visitor)
     assert len(stored) == 1, _missing_session(store, visitor, stored)
     key = stored[0]
 
@@ -47,10 +49,10 @@ def test_every_server_serves_the_session_that_redis_holds(
         key_type = redis_host.check_output(store.cli("TYPE", key))
         assert key_type == "hash", store.mismatch("TYPE", key, expected="hash", found=key_type)
 
-        ttl, longest = int(redis_host.check_output(store.cli("TTL", key))), store.longest_ttl(key)
-        expected = f"1 to {longest} s, because of session_timeout"
-        assert 0 < ttl <= longest, store.mismatch("TTL", key, expected=expected, found=f"{ttl} s")
-        evidence.saw(store.member.name, f"{key} exists, TTL {ttl} s")
+        ttl, timeout = int(redis_host.check_output(store.cli("TTL", key))), store.timeout(key)
+        found = f"{ttl} s"
+        assert timeout.allows(ttl), store.mismatch("TTL", key, expected=timeout.ttls, found=found)
+        evidence.saw(store.member.name, f"{key} exists, TTL {ttl} s{timeout.remark}")
 
         _check_uploaded_bytes(store, key, visitor, evidence)
     finally:
@@ -64,9 +66,9 @@ def test_every_server_serves_the_session_that_redis_holds(
 
 
 @pytest.fixture
-def visitor(target: Target, lb: Member) -> Iterator[SmokeVisitor]:
+def visitor(target: Target, lb: Member, evidence: Evidence) -> Iterator[SmokeVisitor]:
     """Provide an HTTP client with cookies; the test runs once for each load balancer."""
-    with smoke_visitor(target, lb) as visitor:
+    with smoke_visitor(target, lb, evidence) as visitor:
         yield visitor
 
 
@@ -88,21 +90,15 @@ def _missing_session(store: RedisSessions, visitor: SmokeVisitor, stored: list[s
         store.member.name,
         "Redis contains the visitor's session, and one cookie has its ID",
         expected=f"one key {store.namespace}:sessions:… for the visitor's cookies ({cookies})",
-        found=" and ".join(stored) or "none: the app stores its sessions elsewhere",
+        found=" and ".join(stored) or "none: the app stores it elsewhere, or has created none",
         command=store.list_sessions_command(),
     )
-
-
-def _check_routing_only(visitor: SmokeVisitor, evidence: Evidence) -> None:
-    _check_servers(visitor, evidence)
-    is_start_page = isinstance(visitor.target.cluster.settings.journey[-1], StartPageStep)
-    evidence.saw(visitor.lb.name, NO_SESSION if is_start_page else NO_CONTENT)
 
 
 def _check_servers_keep_session(visitor: SmokeVisitor, key: str, evidence: Evidence) -> None:
     session_id = key.rpartition(":")[2]
     cookie = visitor.session_ids()[session_id]
-    _check_servers(visitor, evidence)
+    _check_servers(visitor, "every app server serves the same session", evidence)
     visitor.check(
         "the visitor keeps the same session",
         expected=True,
@@ -110,20 +106,21 @@ def _check_servers_keep_session(visitor: SmokeVisitor, key: str, evidence: Evide
     )
 
 
-def _check_servers(visitor: SmokeVisitor, evidence: Evidence) -> None:
+def _check_servers(visitor: SmokeVisitor, what: str, evidence: Evidence) -> None:
     served = servers_seen(visitor)
     check_served(
         visitor,
-        "every app server serves the same session",
+        what,
         expected=sorted(server.name for server in visitor.target.cluster.app),
         found=sorted(served),
     )
     requests = len(visitor.requests)
     visitor.rule_out_error_page()
+    checks_content = proves_sessions(visitor.visitor.journey)
     evidence.saw(
         visitor.lb.name,
-        f"{requests} requests of one visitor, served by "
-        f"{' and '.join(sorted(served))}; the journey's last step always correct",
+        f"{requests} requests of one visitor, served by {' and '.join(sorted(served))}; the "
+        f"journey's last step {'always correct' if checks_content else 'checks no content'}",
     )
 
 

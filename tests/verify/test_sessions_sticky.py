@@ -2,74 +2,91 @@
 
 from roles.engine.member import Member
 from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.visits.returning import shows_own_content
+from session_cluster.shared.visits.sessions import session_cookie_names
 from session_cluster.verify.target import Target
 from tests.verify.cookies import check_session_cookie
+from tests.verify.deployed import Deployed
 from tests.verify.evidence import Evidence, check
 from tests.verify.looking import check_served, servers_seen
 from tests.verify.redis_sessions import RedisSessions
-from tests.verify.smoke import smoke_visitor
-
-
-def _server_of(
-    target: Target, lb: Member, source: str | None, evidence: Evidence | None = None
-) -> tuple[str, int]:
-    """Take the journey from a source address.
-
-    Return the name of the one server that served it, and the number of requests.
-    """
-    with smoke_visitor(target, lb, source) as visitor:
-        visitor.arrive()
-        if evidence:
-            check_session_cookie(visitor, evidence)
-        served = servers_seen(visitor, rounds=1)
-        check_served(
-            visitor,
-            f"one app server serves all requests from {source or 'this machine'}",
-            expected=1,
-            found=len(served) if len(served) == 1 else f"{len(served)}: {sorted(served)}",
-        )
-        requests = len(visitor.requests)
-        if evidence:
-            visitor.rule_out_error_page()
-        return served.pop(), requests
+from tests.verify.smoke import SmokeVisitor, smoke_visitor
+from tests.verify.without_session import skip_without_session
 
 
 def test_one_server_serves_a_source_and_redis_gains_no_key(
-    target: Target, cluster: Cluster, lb: Member, evidence: Evidence
+    target: Target, cluster: Cluster, lb: Member, deployed: Deployed, evidence: Evidence
 ) -> None:
-    redis_hosts = [RedisSessions(target, member) for member in cluster.redis]
-    installed = [redis for redis in redis_hosts if redis.is_installed()]
-    before = {redis.member.name: redis.sessions() for redis in installed}
-    server, requests = _server_of(target, lb, None, evidence)
-    evidence.saw(lb.name, f"{requests} requests of one session, all served by {server}")
-    for redis in installed:
-        name = redis.member.name
-        added = redis.sessions() - before[name]
-        check(
-            name,
-            "the app adds no keys to Redis",
-            expected=0,
-            found=max(0, added),
-            command=redis.list_sessions_command(),
-        )
-        evidence.saw(name, "no keys added to Redis")
+    deployed.check_profile(evidence)
+    with smoke_visitor(target, lb, evidence) as visitor:
+        visitor.arrive()
+        check_session_cookie(visitor, evidence)
+        server, requests = _only_server(visitor, "this machine"), len(visitor.requests)
+        visitor.rule_out_error_page()
+        evidence.saw(lb.name, f"{requests} requests of one visitor, all served by {server}")
+        if not _has_session(visitor, deployed):
+            skip_without_session(visitor)
+        # Look before the visitor logs out, which would delete a session from Redis.
+        for member in cluster.redis:
+            _check_not_in_redis(visitor, RedisSessions(target, member), evidence)
 
 
 def test_several_source_networks_reach_every_server(
-    target: Target, cluster: Cluster, lb: Member, evidence: Evidence
+    target: Target, cluster: Cluster, lb: Member, deployed: Deployed, evidence: Evidence
 ) -> None:
     sources = target.visitor_addresses(lb)
     if not sources:
-        evidence.saw(lb.name, "only one source network was checked: this machine has no others")
-        return
-    served = {source: _server_of(target, lb, source)[0] for source in sources}
+        evidence.skip(lb.name, "only one source network was checked: this machine has no others")
+    deployed.check_profile(evidence)
+    served = []
+    for source in sources:
+        with smoke_visitor(target, lb, evidence, source) as visitor:
+            visitor.arrive()
+            served.append(_only_server(visitor, source))
     check(
         lb.name,
         f"requests from {len(sources)} source networks reach all app servers",
         expected=sorted(server.name for server in cluster.app),
-        found=sorted(set(served.values())),
+        found=sorted(set(served)),
         command=f"sudo tail {target.paths.access_log}",
     )
-    counts = {name: list(served.values()).count(name) for name in sorted(set(served.values()))}
-    shares = ", ".join(f"{name} serves {count}" for name, count in counts.items())
+    shares = ", ".join(f"{name} serves {served.count(name)}" for name in sorted(set(served)))
     evidence.saw(lb.name, f"of {len(sources)} source networks, {shares}")
+
+
+def _only_server(visitor: SmokeVisitor, source: str) -> str:
+    """Repeat the visitor's last request, and return the one server that has served them all."""
+    served = servers_seen(visitor, rounds=1)
+    check_served(
+        visitor,
+        f"one app server serves all requests from {source}",
+        expected=1,
+        found=len(served) if len(served) == 1 else f"{len(served)}: {sorted(served)}",
+    )
+    return served.pop()
+
+
+def _has_session(visitor: SmokeVisitor, deployed: Deployed) -> bool:
+    """Return whether the visitor has a session cookie or token, or finds its own content again."""
+    browser = visitor.visitor
+    names = session_cookie_names(visitor.target.cluster.settings) | deployed.cookie_names
+    has_cookie = not names.isdisjoint(browser.cookies)
+    return has_cookie or browser.walk.has_token or shows_own_content(browser)
+
+
+def _check_not_in_redis(visitor: SmokeVisitor, redis: RedisSessions, evidence: Evidence) -> None:
+    keys = [f"{redis.namespace}:sessions:{session_id}" for session_id in visitor.session_ids()]
+    if not keys or not redis.is_installed():
+        return
+    name, count = redis.member.name, redis.count_as_administrator(keys)
+    if count is None:
+        evidence.saw(name, "Redis was not checked: it doesn't respond")
+        return
+    check(
+        name,
+        "the app doesn't store the visitor's session in Redis",
+        expected="0 keys",
+        found=f"{count} keys",
+        command=redis.list_sessions_command(),
+    )
+    evidence.saw(name, "Redis has no key for the test session")

@@ -47,7 +47,9 @@ def test_tls_is_1_2_or_1_3(
     try:
         with connected(target, lb, context) as connection:
             found = connection.version() is not None
-    except (ssl.SSLError, ConnectionError):
+    except (ssl.SSLError, ConnectionError) as error:
+        if getattr(error, "reason", "") == "NO_PROTOCOLS_AVAILABLE":
+            pytest.skip(f"this machine's OpenSSL can't offer {version.name}")
         found = False
     check(
         lb.name,

@@ -81,7 +81,7 @@ def test_verification_results_have_checks_and_findings(tmp_path: Path) -> None:
     verification = read_verification(tmp_path / "verification.xml", "pytest")
     assert verification.checks[0] == VerificationCheck("app1: the clock is right")
     assert verification.failed == [VerificationCheck("lb1: ports", "Failed: lb1: a port is open")]
-    assert len(verification.checks) == 2
+    assert len(verification.checks) == 2 and verification.skipped == ["left out"]
     assert verification.seen == ["redis1: a key is there, TTL 1800 s"]
 
 

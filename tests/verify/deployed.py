@@ -1,0 +1,62 @@
+"""Reads which session profile the app servers run, and compares it with the settings."""
+
+from collections.abc import Mapping
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+
+from roles.engine.member import Member
+from roles.profile import Profile
+from session_cluster.shared.cluster.facts import HostFacts, parse_facts
+from session_cluster.shared.run.gathering import fact_variables
+from session_cluster.verify.target import Target
+from tests.verify.evidence import Evidence, fail_check
+
+
+@dataclass(frozen=True)
+class Deployed:
+    """The configured profile, and the facts of each app server by its name."""
+
+    configured: Profile
+    servers: Mapping[str, HostFacts]
+
+    @property
+    def cookie_names(self) -> set[str]:
+        """Return the names of the session cookie that the JVMs have reported."""
+        return {slot.cookie for facts in self.servers.values() for slot in facts.slots} - {""}
+
+    def check_profile(self, evidence: Evidence) -> None:
+        """Fail if a server runs another profile, and repeat that in the output's last line.
+
+        Other checks may fail for the same reason, such as those of Redis or the firewall.
+        """
+        # A server without a release has no profile. Other checks report such a server.
+        profiles = {name: facts.profile for name, facts in self.servers.items() if facts.profile}
+        running = set(profiles.values())
+        if running <= {self.configured}:
+            return
+        if len(running) == 1:
+            found = str(running.pop())
+            advice = f"Verify it with `--data session_profile={found}`, or deploy the settings"
+        else:
+            found = " and ".join(f"{profile} on {name}" for name, profile in profiles.items())
+            advice = "Deploy, so that all servers run the same profile"
+        difference = f"The site runs {found}, but session_profile is {self.configured}"
+        evidence.conclude(f"{difference}. {advice}.")
+        fail_check(
+            ", ".join(profiles),
+            "the site runs the configured session profile",
+            expected=self.configured,
+            found=f"{found}. {advice}.",
+            command="session-cluster status INVENTORY",
+        )
+
+
+def read_deployed(target: Target) -> Deployed:
+    cluster = target.cluster
+
+    def read(server: Member) -> tuple[str, HostFacts]:
+        variables = target.paths.variables | fact_variables(cluster, server)
+        return server.name, parse_facts(target.ask(server, "facts", variables))
+
+    with ThreadPoolExecutor(len(cluster.app)) as pool:
+        return Deployed(cluster.settings.session_profile, dict(pool.map(read, cluster.app)))
