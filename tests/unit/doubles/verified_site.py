@@ -36,6 +36,7 @@ class ImitatedSite:
     redis_responds: bool = True
     requires_https: bool = False
     cookie: str = "SESSION"
+    start_page_headers: dict[str, str] = field(default_factory=dict)
     # A session's TTL in Redis, and its field maxInactiveInterval in hexadecimal.
     ttl: int = 1800
     timeout: str = ""
@@ -54,7 +55,9 @@ class ImitatedSite:
             return self._log_in(httpx.QueryParams(request.read().decode())["username"])
         if request.url.path == "/account":
             return httpx.Response(200, html=self.sessions.get(session, LOGIN_FORM))
-        return httpx.Response(200 if request.url.path == "/" else 404, html="Welcome")
+        if request.url.path == "/":
+            return httpx.Response(200, html="Welcome", headers=self.start_page_headers)
+        return httpx.Response(404)
 
     def _log_in(self, user):
         session = str(uuid4())
@@ -103,6 +106,7 @@ def _imitate(imitated):
     Target.connect = Target.root_errors = Target.hang_up = lambda self: []
     Target.host = lambda self, member: imitated
     Target.ask = lambda self, *arguments: imitated.facts(*arguments)
+    Target.certificate = lambda self, lb: None
     site.connection_error = lambda address, port: None
     clients.lb_client = imitated.client
     access_log.served_by = imitated.served_by

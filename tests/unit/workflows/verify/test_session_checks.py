@@ -136,3 +136,16 @@ def test_app_that_requires_https_behind_a_proxy_is_skipped_with_a_remedy(verify,
 def test_app_that_requires_https_without_a_proxy_fails_the_check(verify):
     output = verify(f"journey = {LOGIN}", exit_code=1, requires_https=True)
     assert "The app requires HTTPS: set tls" in output
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("hsts_seconds", "exit_code"), [(0, 0), (300, 1)])
+def test_hsts_header_of_the_app_is_accepted_unless_nginx_should_replace_it(
+    verify, hsts_seconds, exit_code
+):
+    settings = f"tls, server_names, hsts_seconds = 'self_signed', ['shop.example'], {hsts_seconds}"
+    headers = {"Strict-Transport-Security": "max-age=31536000 ; includeSubDomains"}
+    output = verify(
+        settings, "-k", "stay_with_https", exit_code=exit_code, start_page_headers=headers
+    )
+    assert "max-age=31536000" in output
