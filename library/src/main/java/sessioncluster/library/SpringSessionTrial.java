@@ -34,11 +34,14 @@ final class SpringSessionTrial {
         Map<Object, Object> attributes = new HashMap<>();
         boolean[] isTracked = {false};
         Object chain = implement(servletTypes[2], (proxy, method, arguments) -> {
-            Object session = ReflectionUtils.invokeMethod(ClassUtils.getMethod(servletTypes[0], "getSession"), arguments[0]);
-            Types.call(session, "setAttribute", ATTRIBUTE, ATTRIBUTE);
-            isTracked[0] = SessionProxy.ofRequest(arguments[0]).filter(found -> found.changes.isUnsaved(ATTRIBUTE)).isPresent();
-            // The filter now finds no session to save.
-            attributes.clear();
+            try {
+                Object session = ReflectionUtils.invokeMethod(ClassUtils.getMethod(servletTypes[0], "getSession"), arguments[0]);
+                Types.call(session, "setAttribute", ATTRIBUTE, ATTRIBUTE);
+                isTracked[0] = SessionProxy.ofRequest(arguments[0]).filter(found -> found.changes.isUnsaved(ATTRIBUTE)).isPresent();
+            } finally {
+                // The filter now finds no session to save.
+                attributes.clear();
+            }
             return null;
         });
         Types.call(filter, "doFilter", stub(servletTypes[0], attributes), stub(servletTypes[1], attributes), chain);

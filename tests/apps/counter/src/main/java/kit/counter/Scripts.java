@@ -163,13 +163,18 @@ class Scripts {
         public List<String> items = new ArrayList<>();
         // Stands for a cache, which changes when a page only shows the basket.
         public String shownBy;
-        // These objects have no hashCode, so Java serializes the set in another order after each read.
-        public Set<Receipt> receipts = new HashSet<>();
+        public Receipts receipts = new Receipts();
 
         void add(String item) {
             items.add(item);
             receipts.add(new Receipt());
         }
+    }
+
+    /** A receipt has no hashCode, so the set is serialized in another order after each read. */
+    @JsonAutoDetect
+    static class Receipts extends HashSet<Receipt> {
+        private static final long serialVersionUID = 1;
     }
 
     @JsonAutoDetect
