@@ -108,9 +108,13 @@ class SlotFacts:
     # it can import them into its memory.
     can_export: bool = flag()
     can_import: bool = flag()
-    # `redis_obstacle` explains why Redis can't store a session attribute. `kilobytes` is the total
-    # size of the sessions. Both are set only by the inspection before a swap to Redis.
+    # The next four facts are set only by the inspection before a swap to Redis.
+    # Why Java's serialization can't store an attribute in Redis, so that new visitors would fail.
+    redis_fault: str = text("")
+    # Why the existing sessions can't move into Redis: the fault, or for example a shared object.
     redis_obstacle: str = text("")
+    is_tested_for_redis: bool = flag()
+    # The total size of the sessions.
     kilobytes: int = number(0)
     # Whether a handover is in progress, during which both slots can serve every session.
     is_shared: bool = flag()
@@ -133,6 +137,13 @@ def _slots(found: Found) -> tuple[SlotFacts, ...]:
 
 
 def _inspected(slot: SlotFacts, result: SlotFacts) -> SlotFacts:
+    slot = replace(
+        slot,
+        redis_fault=result.redis_fault,
+        redis_obstacle=result.redis_obstacle,
+        is_tested_for_redis=result.is_tested_for_redis,
+        kilobytes=result.kilobytes,
+    )
     if not slot.needs_inspection:
         return slot
     if result.unsaveable is None:
@@ -144,8 +155,6 @@ def _inspected(slot: SlotFacts, result: SlotFacts) -> SlotFacts:
         needs_inspection=False,
         unsaveable=result.unsaveable,
         unchecked=result.unchecked,
-        redis_obstacle=result.redis_obstacle,
-        kilobytes=result.kilobytes,
         reason_to_stay=slot.reason_to_stay or result.reason_to_stay,
     )
 

@@ -12,7 +12,7 @@ from session_cluster.rollout.load_balancers import longest_linger
 from session_cluster.rollout.migrations.comparison import Changes, changes_of
 from session_cluster.rollout.migrations.wording import names, planned
 from session_cluster.rollout.plan.model import Method, Plan, Site, Slot, keys_of, listed
-from session_cluster.rollout.visitor_plan import sessions, waits
+from session_cluster.rollout.visitor_plan import redis_test, sessions, waits
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.facts import FactsOf
@@ -88,6 +88,7 @@ class Announcer:
             (Topic.DATABASE, self._database(plan)),
             (Topic.VISITORS, waits(plan)),
             (Topic.SESSIONS, self._sessions(site, plan, other_losses)),
+            (Topic.SESSIONS, redis_test(plan)),
             (Topic.WATCH, _watch(settings, self.changes, plan)),
             (Topic.JOBS, self._jobs(plan)),
             (Topic.HOSTS, announced_departures(self.cluster, self.facts)),

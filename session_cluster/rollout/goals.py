@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from math import ceil, floor
 
+from roles.app.serializers import may_have_own_serializer
 from roles.engine.command import Command
 from roles.engine.shares import part_of
 from roles.profile import Profile
@@ -51,6 +52,15 @@ def goal_of(run: Run) -> Goal:
     return replace(goal, revisions=revisions, draining="move")
 
 
+def with_serializer_known(goal: Goal, run: Run) -> Goal:
+    """Add what the control machine knows about the release in a swap to `clustered`."""
+    if artifact := run.decision.artifact:
+        return replace(goal, may_have_own_serializer=may_have_own_serializer(artifact.path))
+    # A rollback's JAR exists only on the servers.
+    is_same = all(run.facts(each).release == run.decision.release for each in run.cluster.app)
+    return replace(goal, may_have_own_serializer=True, restores_same_release=is_same)
+
+
 def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, Profile]]) -> Goal:
     """Return the goal for the recovery from a failed rollout.
 
@@ -59,7 +69,7 @@ def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, Profile]]) ->
     current revision.
     """
     goal = replace(failed, keep=1, watches=False, migrates="", revisions=revisions)
-    return replace(goal, draining="move" if revisions else "keep")
+    return replace(goal, draining="move" if revisions else "keep", restores_same_release=False)
 
 
 def rehearses(settings: Settings, command: Command) -> bool:

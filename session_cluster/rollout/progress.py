@@ -23,6 +23,7 @@ TITLES = {
     "recheck": "Run the journey on the previous release",
     "revert": "Return to the last checked state",
     "share": "Hand the sessions over",
+    "try_redis": "Test the sessions with the app's serializer",
     "try_move": "Test whether Redis can keep the sessions",
     "move": "Move the sessions into Redis",
     "assign": "Share out the sessions in Redis",

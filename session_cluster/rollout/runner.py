@@ -20,7 +20,7 @@ from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.steps import Routing
 from roles.profile import Profile
-from session_cluster.rollout.goals import rehearses
+from session_cluster.rollout.goals import rehearses, with_serializer_known
 from session_cluster.rollout.load_balancers import LoadBalancers, Router
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.out_of_redis import OutOfRedis, list_sessions
@@ -41,6 +41,7 @@ from session_cluster.rollout.plan.model import (
 )
 from session_cluster.rollout.plan.planner import (
     RELEASE_FIX_FIRST,
+    breaks_new_visitors,
     plan_rollout,
     unfit_for_redis,
 )
@@ -171,6 +172,8 @@ class Runner:
                 return self._recheck(step)
             case "share":
                 return self._hand_over(step)
+            case "try_redis":
+                return _refusals_as_failures(step, self._act(Actions.try_redis, step.slots))
             case "try_move":
                 return self._try_move(step)
             case "move":
@@ -442,6 +445,9 @@ class Runner:
             self.observer.inspect(plan.changed_servers)
             self.site = self.observer.site()
             plan = plan_rollout(self.site, self.goal)
+        if plan.swapping and not self.is_recovery:
+            self.goal = with_serializer_known(self.goal, self.run)
+            plan = plan_rollout(self.site, self.goal)
         if plan.moves_out_of_redis:
             found = self._out_of_redis.list_sessions()
             reason = found.failure or reason_against_routing(found.ids, len(self.site.servers))
@@ -573,26 +579,26 @@ class Runner:
 
 
 def _refusals_as_failures(step: Step, problems: list[Problem]) -> list[Problem]:
-    """If a slot has refused to move its sessions into Redis, report a failure with advice."""
+    """If a slot has refused a swap to `clustered`, report a failure with advice."""
     slots = {slot.server: slot for slot in step.slots}
     return [
-        Problem(each.host, unfit_for_redis(slots[each.host], _with_fix_first_advice(each.reason)))
-        if each.is_refusal
-        else each
+        Problem(each.host, _swap_refusal(slots[each.host], each)) if each.is_refusal else each
         for each in problems
     ]
 
 
-def _with_fix_first_advice(reason: str) -> str:
-    """If `reason` is about serialization, add the advice to release a fix first.
-
-    The old JVM serializes the sessions for the move into Redis, so a fix in the new release comes
-    too late. The user must deploy the fix first, and change the session profile afterwards.
-    """
-    is_about_serialization = any(
+def _swap_refusal(slot: Slot, problem: Problem) -> str:
+    # The old JVM serializes the sessions for the test and for the move, so a fix of a class in the
+    # new release comes too late. A fix of the app's serializer doesn't.
+    reason = problem.reason
+    is_about_class = reason == slot.redis_fault or any(
         word in reason for word in ("Serializable", "transient", "writeObject")
     )
-    return f"{reason}. {RELEASE_FIX_FIRST}" if is_about_serialization else reason
+    if is_about_class:
+        reason = f"{reason}. {RELEASE_FIX_FIRST}"
+    if problem.breaks_new_visitors:
+        return breaks_new_visitors(reason)
+    return unfit_for_redis(slot, reason)
 
 
 def _would_end_sessions(step: Step, problem: Problem, site: Site) -> StepError:

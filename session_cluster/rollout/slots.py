@@ -110,7 +110,8 @@ class SlotController:
             self.progress.stop_declined(slot, before, staying)
             return Problem(slot.server, failure, is_refusal=True, staying=staying)
         if action in REFUSABLE or output["unfit"]:
-            return Problem(slot.server, failure, is_refusal=True)
+            breaks = bool(output["breaks"])
+            return Problem(slot.server, failure, is_refusal=True, breaks_new_visitors=breaks)
         if action is Actions.start:
             self.progress.start_failed(slot, output)
         return self._with_retry_method(
@@ -148,6 +149,7 @@ class SlotController:
             can_drain=can_drain,
             takes_saved=slot.takes_saved,
             loads_exported=slot.loads_exported,
+            redis_fault=slot.redis_fault,
             prefixes=slot.prefixes,
             id_lines=id_lines,
             keep_releases=settings.keep_releases,
@@ -169,7 +171,8 @@ class SlotController:
         stop = stop_seconds(*settings.given_properties)
         timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
         timeout += HANDOVER_SECONDS * HANDOVER_PHASES.get(action, 0)
-        if action in (Actions.try_move, Actions.move, Actions.move_out) or slot.takes_saved:
+        moves = (Actions.try_redis, Actions.try_move, Actions.move, Actions.move_out)
+        if action in moves or slot.takes_saved:
             timeout += MOVE_SECONDS
         return change(self.run, self.run.host(member), *call, timeout)
 

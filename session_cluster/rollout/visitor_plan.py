@@ -14,6 +14,7 @@ from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.cluster.settings import Settings
 
 NONE_ENDS, NO_OTHERS_END = "None will end.", "No others will end."
+USE_CHECK = "`session-cluster check` tests what the journey stores."
 
 
 def waits(plan: Plan) -> Iterator[str]:
@@ -65,6 +66,27 @@ def sessions(
     if risks:
         return [*lines, NO_OTHERS_END]
     return [*lines, NONE_ENDS] if lines[1:] else [" ".join([*lines, NONE_ENDS])]
+
+
+def redis_test(plan: Plan) -> Iterator[str]:
+    """Return the plan's lines about what the test before a swap to `clustered` has left open."""
+    if plan.redis_fault:
+        outcome = (
+            "The run stops before the cutover if the new JVM uses Java's serialization. With "
+            f"another serializer, these sessions can't be tested. {USE_CHECK}"
+            if plan.slots("try_redis")
+            else "New visitors will fail if the restored release has this fault too."
+        )
+        yield f"Java's serialization can't store the sessions in Redis: {plan.redis_fault}."
+        yield outcome
+    untested = [s for s in plan.swapping if not (s.is_tested_for_redis or s.sessions == 0)]
+    if untested:
+        yield (
+            f"The sessions on {listed(untested)} could not be tested for Redis, so new visitors "
+            f"may fail. {USE_CHECK}"
+        )
+    elif plan.swapping and not any(slot.is_tested_for_redis for slot in plan.swapping):
+        yield f"There is no live session to test for Redis. {USE_CHECK}"
 
 
 def _counted(count: int | None, place: str = "") -> str:
@@ -200,8 +222,8 @@ def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
     slots = {slot.key: slot for slot in (*plan.lingering, *plan.unmoved)}
     draining = [slot for name, slot in slots.items() if name not in restarted]
     for slot in draining:
-        if slot.reason_to_stay:
-            yield f"{slot} drains, because {slot.reason_to_stay}."
+        if reason := slot.reason_to_stay or slot.redis_obstacle:
+            yield f"{slot} drains, because {reason}."
     unsaved = [
         slot
         for slot in draining

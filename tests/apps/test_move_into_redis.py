@@ -280,8 +280,9 @@ def test_deletion_that_arrives_late_ends_no_session_that_has_moved_since(swap):
 
 def test_inspection_names_what_redis_cannot_keep(swap):
     unfit, fit = Visitor(swap.old, note="lock"), Visitor(swap.old)
-    reason = "the class java.lang.Object in the attribute note cannot be serialized. Make it"
+    reason = "the class java.lang.Object in the attribute note cannot be stored in Redis"
     assert any(line.startswith(f"unfit {reason}") for line in swap.inspect())
+    assert "javaserializer 1" in (swap.folder / NEW_ID / "app").read_text()
     assert swap.give("move")[1] == "staying 1" and swap.is_in_redis(fit)
     assert unfit.ask(swap.old, "/note").text.startswith("java.lang.Object")
     unfit.ask(swap.old, "/note?text=plain")
@@ -302,7 +303,28 @@ def test_apps_own_serializer_is_tried_before_the_cutover(tmp_path):
         reason = swap.give("try")[2]
         assert "SecurityContextImpl in the attribute SPRING_SECURITY_CONTEXT" in reason
         assert "JsonRedisSerializer" in reason
+        assert fault_of(swap) == reason.replace("stays", "unfit", 1)
+        assert "javaserializer" not in (tmp_path / NEW_ID / "app").read_text()
         assert visitor.is_logged_in(swap.old)
+
+
+def fault_of(swap):
+    return (swap.folder / NEW_ID / "unfit").read_text().splitlines()[1]
+
+
+def test_sessions_that_will_not_move_are_tested_too(tmp_path):
+    client = "--spring.security.oauth2.client.registration.github.client-id=unused"
+    with local_swap(tmp_path, counter_jar("2.7"), client) as (swap, _):
+        with swap.running(Profile.STICKY, OLD_ID) as url:
+            visitor = Visitor(url, "ada")
+            Visitor(url, note="lock")
+            assert "gives 1" not in (tmp_path / OLD_ID / "sessions").read_text()
+            assert swap.inspect()[-1].startswith("unfit the class java.lang.Object")
+        (tmp_path / "sessions/SESSIONS.ser").rename(tmp_path / "sessions/saved.ser")
+        with swap.running(Profile.CLUSTERED, NEW_ID, options=["--json=plain"]) as swap.new:
+            swap.give("test", NEW_ID)
+            assert "SPRING_SECURITY_CONTEXT" in fault_of(swap)
+            assert not swap.is_in_redis(visitor)
 
 
 def test_copies_of_a_restart_in_place_count_only_once_it_is_accepted(tmp_path):

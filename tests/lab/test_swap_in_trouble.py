@@ -33,9 +33,9 @@ def test_swap_in_trouble_loses_no_session():
         user, unfit = (User(rig.address("lb1")).log_in() for _ in "12")
 
         unfit.ask("GET", "/note?text=lock")
-        refused = rig.deploy(*app, CLUSTERED)
-        assert refused.exit_code == 1 and "--data handover=false" in refused.output
-        assert "java.lang.Object in the attribute note cannot be serialized" in refused.output
+        refused = rig.deploy(*app, CLUSTERED, "handover=false")
+        assert refused.exit_code == 1 and "new visitors would fail" in refused.output
+        assert "java.lang.Object in the attribute note cannot be stored in Redis" in refused.output
         unfit.ask("POST", "/logout")
 
         # Only the new JVM knows that its serializer can't read a login.

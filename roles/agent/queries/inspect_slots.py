@@ -20,7 +20,8 @@ def main(machine: Machine, layout: Layout, destination: TargetProfile) -> None:
         if destination.next_profile.in_redis:
             counts, fit = inspect_for_redis(machine, slot)
             for name, value in fit._asdict().items():
-                machine.say(f"{slot.name}_{name} {value}")
+                if value:
+                    machine.say(f"{slot.name}_{name} {'yes' if value is True else value}")
         else:
             counts = inspect_sessions(machine, slot)
         machine.say(f"{slot.name}_unsaveable {counts.unsaveable}")

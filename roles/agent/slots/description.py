@@ -15,7 +15,9 @@ MOST_BYTES = 8192
 # - "exports": the JVM can pass sessions from Redis to another JVM.
 # - "imports": the JVM can load exported sessions into its memory.
 # - "memoryonly": the app's JAR lacks Spring Session for Redis.
-Flag = Literal["takes", "exports", "imports", "memoryonly"]
+# - "inspects": the JVM responds to a request for an inspection, even if it saves no sessions.
+# - "javaserializer": the JVM writes sessions to Redis with Java's serialization.
+Flag = Literal["takes", "exports", "imports", "memoryonly", "inspects", "javaserializer"]
 # The accepted names for the session cookie. The name is inserted into nginx's configuration, where
 # other characters could inject syntax.
 COOKIE_NAME = re.compile(r"[\w.-]{1,128}", re.ASCII)

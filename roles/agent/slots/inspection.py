@@ -17,29 +17,46 @@ from roles.agent.slots.counts import (
     reason_in,
     text_in,
 )
+from roles.agent.slots.description import has_flag
 from roles.agent.slots.slot import HostSlot
+
+# Kits 0.4.0 and 0.5.0 report every obstacle to a move as `unfit`. The obstacles with these words
+# don't keep Redis from storing a session.
+OLD_OBSTACLES_TO_MOVING = "would get copies|would become a copy|^Wicket keeps|^Tomcat itself keeps"
 
 
 class RedisFit(NamedTuple):
-    """Whether a JVM's sessions are suitable for Redis.
+    """Whether a JVM's sessions are suitable for Redis. `SlotFacts` documents the fields."""
 
-    `redis_obstacle` explains why Redis can't store one of the session attributes, or is "".
-    `kilobytes` is the estimated serialized size of all sessions.
-    """
-
+    redis_fault: str = ""
     redis_obstacle: str = ""
+    is_tested_for_redis: bool = False
     kilobytes: int = 0
 
 
 def inspect_for_redis(machine: Machine, slot: HostSlot) -> tuple[Counts, RedisFit]:
     """Inspect a JVM's sessions, and also test whether they could be stored in Redis."""
     counts = count_sessions(machine, slot)
-    if not counts.can_give:
-        return inspect_sessions(machine, slot), RedisFit()
+    if not (counts.needs_inspection or has_flag(machine.files, slot, "inspects")):
+        return counts, RedisFit()
     answer = _ask(machine, slot, " redis")
-    size = numbers_in(answer).get("kilobytes", 0)
-    fit = RedisFit(text_in(answer, "unfit"), size)
-    return _with_answer(counts, answer), fit
+    inspected = _with_answer(counts, answer) if counts.needs_inspection else counts
+    return inspected, redis_fit_in(answer, counts)
+
+
+def redis_fit_in(answer: str, counts: Counts) -> RedisFit:
+    found, unfit = numbers_in(answer), text_in(answer, "unfit")
+    if "tested" in found:
+        fault, is_tested = unfit, found["tested"] > 0
+        obstacle = unfit or (reason_in(answer) if found.get("unsaveable") else "")
+    else:
+        # An older library skips the test for Redis in a session that can't move.
+        obstacle, is_skipped = unfit, bool(re.search(OLD_OBSTACLES_TO_MOVING, unfit))
+        fault = "" if is_skipped else unfit
+        has_looked = "kilobytes" in found and found.get("unchecked", 0) < (counts.real or 0)
+        is_tested = has_looked and not is_skipped
+    is_tested = is_tested and not counts.are_hidden
+    return RedisFit(fault, obstacle, is_tested, found.get("kilobytes", 0))
 
 
 def inspect_sessions(machine: Machine, slot: HostSlot) -> Counts:

@@ -10,12 +10,15 @@ Normally, the old JVM (the `giver`) and the new JVM run side by side. The move t
 In a "restart in place", the old JVM instead saves its sessions to disk and stops before the new JVM
 starts. `load` then makes the new JVM copy the saved sessions into Redis.
 
+If the sessions don't move, `try_without_moving` tests a sample with the app's serializer.
+
 library/README.md describes what happens inside the JVMs.
 """
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import move_order
+from roles.agent.slots.counts import count_sessions, read_report, text_in
 from roles.agent.slots.description import has_flag
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
@@ -23,31 +26,73 @@ from roles.agent.slots.saved_sessions import has_saved_none
 from roles.agent.slots.slot import HostSlot, read_other, read_slot
 
 CANNOT_TAKE = "the new release doesn't keep its sessions in Spring Session's repository for Redis"
+CANNOT_GIVE = "the old JVM can't send its sessions to the new one"
 
 
 def can_take(files: Files, slot: HostSlot) -> bool:
     return has_flag(files, slot, "takes")
 
 
-def try_sample(machine: Machine, giver: HostSlot) -> str:
-    """Test a sample of the sessions; return why they would not work in Redis, or ""."""
-    receiver = read_other(machine.files, giver)
-    if machine.files.exists(receiver.path("candidate")):
-        receiver = read_slot(machine.files, giver.layout, receiver.name, "candidate")
+def uses_java_serialization(files: Files, slot: HostSlot) -> bool:
+    return has_flag(files, slot, "javaserializer")
+
+
+def _newest(files: Files, slot: HostSlot) -> HostSlot:
+    has_candidate = files.exists(slot.path("candidate"))
+    return read_slot(files, slot.layout, slot.name, "candidate") if has_candidate else slot
+
+
+def _carry_out(machine: Machine, phase: str, slot: HostSlot, receiver: HostSlot) -> Moved:
+    """Give `slot` an order, and return the result. A fault of the serializer takes precedence."""
+    order = move_order.give(machine, phase, slot, receiver)
+    moved = move_order.await_answer(machine, slot, order)
+    report = read_report(machine.files, receiver.runtime("/unfit"))
+    if moved.reason and report.startswith(f"{order.attempt}\n"):
+        return moved._replace(reason=text_in(report, "unfit"), is_fault=True)
+    return moved
+
+
+def _carry_out_and_withdraw(
+    machine: Machine, phase: str, slot: HostSlot, receiver: HostSlot
+) -> Moved:
+    earlier = move_order.read(machine.files, slot.layout)
+    moved = _carry_out(machine, phase, slot, receiver)
+    # Restore the previous order, which may tell one of the server's JVMs to forward requests.
+    move_order.write(machine.files, slot.layout, earlier)
+    return moved
+
+
+def try_without_moving(machine: Machine, new: HostSlot) -> Moved:
+    """Test a sample of the old JVM's sessions with the serializer of the slot `new`."""
+    files, receiver = machine.files, _newest(machine.files, new)
+    if not can_take(files, receiver):
+        return Moved(reason=CANNOT_TAKE)
+    if files.exists(f"{receiver.sessions_folder}/saved.ser"):
+        return _carry_out_and_withdraw(machine, "test", receiver, receiver)
+    giver = read_other(files, new)
+    counts = count_sessions(machine, giver)
+    if not counts.real:
+        return Moved()
+    if not (counts.can_give or has_flag(files, giver, "imports")):
+        return Moved(reason=CANNOT_GIVE)
+    return _carry_out_and_withdraw(machine, "try", giver, receiver)
+
+
+def try_sample(machine: Machine, giver: HostSlot) -> Moved:
+    """Test whether a sample of the sessions could move into Redis."""
+    receiver = _newest(machine.files, read_other(machine.files, giver))
     if not can_take(machine.files, receiver):
         # The new JVM can't store the sessions in Redis, so there is nothing to test. `move` reports
         # this problem later, and the old JVM then keeps its sessions and drains.
-        return ""
+        return Moved()
     earlier = move_order.read(machine.files, giver.layout)
-    tried = move_order.await_answer(
-        machine, giver, move_order.give(machine, "try", giver, receiver)
-    )
+    tried = _carry_out(machine, "try", giver, receiver)
     if earlier:
         # An earlier, unfinished move may have left some sessions in Redis. The old JVM must keep
         # forwarding the requests for those sessions to the new JVM. So end the test with `pause`,
         # which tells the old JVM to forward requests without moving any more sessions.
         move_order.pause(machine.files, giver)
-    return tried.reason
+    return tried
 
 
 def move(machine: Machine, giver: HostSlot) -> Moved:
@@ -80,13 +125,7 @@ def _load(machine: Machine, candidate: HostSlot) -> Moved:
         return Moved()
     if not can_take(files, candidate):
         return Moved(reason=CANNOT_TAKE)
-    earlier = move_order.read(files, candidate.layout)
-    order = move_order.give(machine, "load", candidate, candidate)
-    moved = move_order.await_answer(machine, candidate, order)
-    # `give` has overwritten the file with the JVMs' instructions. Restore its previous content,
-    # which may tell the server's other JVM to forward requests.
-    move_order.write(files, candidate.layout, earlier)
-    return moved
+    return _carry_out_and_withdraw(machine, "load", candidate, candidate)
 
 
 def keep_copies(files: Files, layout: Layout) -> None:

@@ -50,6 +50,8 @@ class Moved(NamedTuple):
     reason: str = ""
     # False if the JVM has reported nothing, for example because it has crashed.
     is_counted: bool = True
+    # True if `reason` is that the app's serializer can't store an attribute in Redis.
+    is_fault: bool = False
 
 
 def give(machine: Machine, phase: str, slot: HostSlot, redis_slot: HostSlot) -> MoveOrder:

@@ -52,6 +52,7 @@ UNLOADABLE = "Exception: This release cannot load the saved sessions"
 # The match ends at any control character, so that the text is safe to print.
 NOT_LOADED = r"session-cluster: (not all saved sessions are back, because [\w -~]{1,600})"
 HAVE_OPEN_REQUESTS = "they have open requests there"
+UNTESTED = "not all sessions were tested with the app's serializer"
 MOST_LOG_LINES = 2000
 
 
@@ -82,6 +83,8 @@ class SlotOrder(NamedTuple):
     # True if the slot restarts to switch from Redis to in-memory sessions. The previous JVM exports
     # the sessions from Redis to disk, and the new JVM loads them.
     loads_exported: bool
+    # For the action `try_redis`: why Java's serialization can't store the site's sessions, or "".
+    redis_fault: str
     # When sessions move from Redis into memory, the app servers divide them by the first character
     # of the session ID. `prefixes` has the characters that are assigned to this server.
     prefixes: str
@@ -212,8 +215,21 @@ class Actions:
             raise FailedError(f"failure {reason}")
 
     def try_move(self) -> None:
-        if reason := into_redis.try_sample(self._machine, self._slot):
-            raise FailedError(f"failure {reason}")
+        tried = into_redis.try_sample(self._machine, self._slot)
+        if tried.reason:
+            self._refuse_swap(tried)
+
+    def try_redis(self) -> None:
+        """Fail if this slot's serializer can't store what the old JVMs' sessions contain."""
+        if into_redis.uses_java_serialization(self._machine.files, self._slot):
+            if self._order.redis_fault:
+                self._refuse_swap(Moved(reason=self._order.redis_fault, is_fault=True))
+            return
+        tried = into_redis.try_without_moving(self._machine, self._slot)
+        if tried.is_fault:
+            self._refuse_swap(tried)
+        if tried.reason:
+            self._machine.say(f"cause {UNTESTED}, because {tried.reason}")
 
     def move(self) -> None:
         moved = into_redis.move(self._machine, self._slot)
@@ -254,6 +270,12 @@ class Actions:
         for line in self._machine.systemd.log(self._slot.unit, since)[-MOST_LOG_LINES:]:
             self._machine.say(f"log {line}")
 
+    def _refuse_swap(self, result: Moved) -> NoReturn:
+        self._machine.say("unfit yes")
+        if result.is_fault:
+            self._machine.say("breaks yes")
+        raise FailedError(f"failure {result.reason}")
+
     def _require_all_moved(self, moved: Moved) -> None:
         if moved.staying or moved.reason:
             self._restart_supervisor()
@@ -290,8 +312,7 @@ class Actions:
             machine, read_slot(machine.files, slot.layout, slot.name, "candidate")
         )
         if moved.reason and self._order.can_drain:
-            machine.say("unfit yes")
-            raise FailedError(f"failure {moved.reason}")
+            self._refuse_swap(moved)
         saved, damaged = saved_counts(machine.files, slot)
         slot = changes.accept(machine, slot)
         if moved.reason:

@@ -25,7 +25,7 @@ AFTER_LINGER = -1
 # - "return": a check between two steps found that a test visitor had lost its session.
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
-    "watch", "share", "try_move", "move", "assign", "move_out", "visit", "return",
+    "watch", "share", "try_redis", "try_move", "move", "assign", "move_out", "visit", "return",
 ]  # fmt: skip
 # How a slot becomes active. "running" means that the slot already runs the desired revision.
 # "first" means that the server has no active slot yet.
@@ -68,7 +68,9 @@ class Slot:
     can_take: bool = False
     can_export: bool = False
     can_import: bool = False
+    redis_fault: str = ""
     redis_obstacle: str = ""
+    is_tested_for_redis: bool = False
     kilobytes: int = 0
     # Whether a restart in place changes this slot to the profile `clustered` (sessions in Redis).
     # The old JVM saves its sessions to disk, and the new JVM moves them into Redis.
@@ -181,6 +183,12 @@ class Goal:
     migrates: Literal["", "compatible", "breaking"] = ""
     # The servers that report readiness, but fail the journey (a test visitor's scripted requests).
     failing: frozenset[str] = frozenset()
+    # For a swap to `clustered`: false if the release is known to use Java's serialization for
+    # Redis. Otherwise only its running JVM can tell whether a slot's `redis_fault` matters.
+    may_have_own_serializer: bool = False
+    # Whether a rollback changes only settings, so that the restored app creates the same kinds of
+    # object as the live sessions contain.
+    restores_same_release: bool = False
     # For the command `patch`, which updates a host's packages. `suspends` names the server whose
     # app stops for the update, and `resumes` names the server to check afterwards.
     suspends: str = ""
@@ -236,6 +244,8 @@ class Plan:
     # The draining slots that must stop although they have not yet handed all their sessions over to
     # the active slot.
     cut_off: list[Slot] = field(default_factory=list)
+    # The slots with in-memory sessions that a slot with sessions in Redis replaces.
+    swapping: list[Slot] = field(default_factory=list)
     refusal: str = ""
 
     @property
@@ -243,6 +253,11 @@ class Plan:
         """A summary for comparing plans. It omits the session counts, which change constantly."""
         methods = {(slot.server, name) for name, slots in self.methods.items() for slot in slots}
         return methods, keys_of(self.held), set(self.losses)
+
+    @property
+    def redis_fault(self) -> str:
+        """Why Java's serialization can't store the sessions of a swap to `clustered`, or ""."""
+        return next((slot.redis_fault for slot in self.swapping if slot.redis_fault), "")
 
     @property
     def changed_servers(self) -> set[str]:
@@ -329,6 +344,8 @@ class Problem:
     # Whether the problem is merely a refusal to move sessions or to stop a slot. After a refusal,
     # the host serves as before.
     is_refusal: bool = False
+    # Whether the refusal is about an attribute that the app's serializer can't store in Redis.
+    breaks_new_visitors: bool = False
     # For a declined stop: the number of sessions that are still on the slot.
     staying: int = 0
 

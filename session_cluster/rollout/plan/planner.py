@@ -52,6 +52,10 @@ RELEASE_FIX_FIRST = (
 )
 
 
+def breaks_new_visitors(reason: str) -> str:
+    return f"The sessions show that new visitors would fail in `clustered`, because {reason}."
+
+
 def unfit_for_redis(slot: Slot, reason: str) -> str:
     return (
         f"The sessions on {slot} can't move into Redis, because {reason}. "
@@ -140,13 +144,16 @@ class Planner:
         if self.goal.migrates == "breaking":
             self._pause_previous()
         targets = [slot for server in self.site.servers if (slot := self._target(server))]
-        self._refuse_unfit_swap(targets)
+        self._note_swap(targets)
+        self._refuse_unmovable_sessions(targets)
+        self._refuse_redis_fault()
         targets = self._with_exports(targets)
         for number, batch in enumerate(self._batches(targets)):
             for slot in batch:
                 self._note_method(slot)
             self._start([slot for slot in batch if not self._runs_as(slot)])
             self._add("check", batch)
+            self._try_redis(batch)
             self._try_move(map(self._other, batch))
             for slot in batch:
                 if (other := self._other(slot)).state != "empty":
@@ -241,7 +248,7 @@ class Planner:
         identity = self._new_id(new, other)
         families = self._families_in_redis(slot, other) if profile.in_redis else ()
         new = replace(new, id=identity, families=families, sessions=0, unsaveable=0, unchecked=0)
-        return replace(new, redis_obstacle="", kilobytes=0)
+        return replace(new, redis_fault="", redis_obstacle="", kilobytes=0)
 
     def _keeps_prefixes(self, slot: Slot, next_profile: Profile) -> bool:
         """Return whether a slot keeps its prefixes when it restarts with `next_profile`.
@@ -487,16 +494,40 @@ class Planner:
         is_swap = self.goal.revisions[slot.server][1].in_redis and slot.profile.saves_sessions
         return is_swap and slot.runs and slot.can_give and self._moves_sessions
 
-    def _refuse_unfit_swap(self, targets: Sequence[Slot]) -> None:
-        """Refuse a swap if the live sessions are unsuitable for Redis, or Redis lacks the memory.
+    def _note_swap(self, targets: Sequence[Slot]) -> None:
+        servers = [new.server for new in targets if new.profile.in_redis]
+        self.plan.swapping = [
+            slot
+            for server in servers
+            for slot in self._slots_in_state("active", server)
+            if slot.profile in (Profile.STICKY, Profile.LOCAL)
+        ]
 
-        A rollback is not refused: it lets the sessions drain instead.
+    @property
+    def _sessions_predict_faults(self) -> bool:
+        """Whether the live sessions show what new visitors will store after a swap.
+
+        They don't in a rollback to another release, whose classes may differ. A recovery must
+        never be refused, so it doesn't count either.
+        """
+        return self.goal.draining == "keep" or self.goal.restores_same_release
+
+    def _refuse_redis_fault(self) -> None:
+        """Refuse a swap after which new visitors would fail, whether or not the sessions move."""
+        is_certain = self._sessions_predict_faults and not self.goal.may_have_own_serializer
+        if self.plan.redis_fault and is_certain:
+            self.plan.refusal = breaks_new_visitors(f"{self.plan.redis_fault}. {RELEASE_FIX_FIRST}")
+
+    def _refuse_unmovable_sessions(self, targets: Sequence[Slot]) -> None:
+        """Refuse a deploy if Redis lacks the memory, or sessions that should move would end.
+
+        With a second JVM, sessions that can't move drain. A rollback is not refused.
         """
         if self.goal.draining != "keep":
             return
-        active = [slot for new in targets for slot in self._slots_in_state("active", new.server)]
-        givers = list(filter(self._will_move_to_redis, active))
-        needed, room = sum(slot.kilobytes for slot in givers), self.site.redis_room_kb
+        givers = list(filter(self._will_move_to_redis, self.plan.swapping))
+        needed = sum(slot.kilobytes for slot in givers if not slot.redis_obstacle)
+        room = self.site.redis_room_kb
         if room is not None and needed * REDIS_OVERHEAD > room:
             self.plan.refusal = (
                 f"Redis has room for {room // 1024} MB, and the sessions need about "
@@ -504,20 +535,43 @@ class Planner:
                 f"{SWAP_WITHOUT_MOVE_ADVICE}"
             )
         for slot in givers:
-            if slot.redis_obstacle:
+            if slot.redis_obstacle and slot.key in keys_of(targets) | self.paused:
                 reason = f"{slot.redis_obstacle}. {RELEASE_FIX_FIRST}"
+                if slot.redis_fault:
+                    reason += ". Only an app with its own serializer for Redis can skip that fix"
                 self.plan.refusal = unfit_for_redis(slot, reason)
+
+    def _will_try_move(self, slot: Slot) -> bool:
+        is_movable = self._will_move_to_redis(slot) and not slot.redis_obstacle
+        return self.goal.draining == "keep" and is_movable and slot.key not in self.paused
 
     def _try_move(self, slots: Iterable[Slot]) -> None:
         """In a deploy, test before the cutover whether the sessions can move into Redis.
 
         The test needs the new JVM, because only that JVM has the app's Redis serializer.
         """
-        if self.goal.draining == "keep":
-            self._add(
-                "try_move",
-                [s for s in slots if self._will_move_to_redis(s) and s.key not in self.paused],
-            )
+        self._add("try_move", filter(self._will_try_move, slots))
+
+    def _try_redis(self, batch: Sequence[Slot]) -> None:
+        """Test sessions with the app's own serializer, unless their move includes such a test."""
+        if not (self.goal.may_have_own_serializer and self._sessions_predict_faults):
+            return
+        # Use the fault of any server, so that the swap fails before the first server has visitors.
+        fault = self.plan.redis_fault
+        untried = {
+            slot.server
+            for slot in self.plan.swapping
+            if slot.sessions != 0
+            and not (self._will_try_move(slot) and slot.key not in keys_of(batch))
+        }
+        self._add(
+            "try_redis",
+            [
+                replace(new, redis_fault=fault)
+                for new in batch
+                if fault or (new.server in untried and not new.takes_saved)
+            ],
+        )
 
     def _can_move_to_redis(self, slot: Slot) -> bool:
         """Return whether a draining slot's sessions are expected to be movable into Redis."""
@@ -717,7 +771,7 @@ class Planner:
         owners = (*self._in_memory(), *self._redis_slots()) if leaves_redis else ()
         self.plan.steps.append(Step(action, slots, is_optional=is_optional, owners=owners))
         # A slot that is started or checked is only a candidate. Its state changes with "accept".
-        if action not in ("start", "check"):
+        if action not in ("start", "check", "try_redis"):
             self.slots |= {slot.key: slot for slot in slots}
         if action in ("accept", "stop"):
             self.paused -= keys_of(slots)
@@ -880,13 +934,13 @@ class Planner:
         prefixes = merged_prefixes(*(each.prefixes for each in pair))
         counts = [each.sessions or 0 for each in pair]
         sessions = max(counts) if slot.is_shared else sum(counts)
+        fault = pair[0].redis_fault or pair[1].redis_fault
+        obstacle = pair[0].redis_obstacle or pair[1].redis_obstacle
         for each in pair:
             joined = replace(
                 each, is_shared=True, families=families, prefixes=prefixes, sessions=sessions
             )
-            self._note(
-                replace(joined, redis_obstacle=pair[0].redis_obstacle or pair[1].redis_obstacle)
-            )
+            self._note(replace(joined, redis_fault=fault, redis_obstacle=obstacle))
 
     def _note_stop(self, slot: Slot) -> Slot:
         """Record that a slot stops, and return the empty slot."""

@@ -112,7 +112,9 @@ class ClusterHosts(Hosts):
         """Test whether the servers' live sessions can move to `profile`, and update the facts."""
         for server in servers:
             facts = self.facts(server)
-            if any(slot.needs_inspection for slot in facts.slots):
+            in_memory = any(slot.process and slot.profile.saves_sessions for slot in facts.slots)
+            is_swap = in_memory and profile.in_redis
+            if is_swap or any(slot.needs_inspection for slot in facts.slots):
                 self._facts[self.stage][server.name] = spawn(self._inspect, server, facts, profile)
 
     def _inspect(self, server: Member, facts: HostFacts, profile: Profile) -> HostFacts:

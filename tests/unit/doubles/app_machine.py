@@ -125,7 +125,15 @@ def _variables(root):
             "lock_id": "",
             "process": 0,
             **dict.fromkeys(
-                ("takes_saved", "loads_exported", "prefixes", "families", "id_lines"), ""
+                (
+                    "takes_saved",
+                    "loads_exported",
+                    "redis_fault",
+                    "prefixes",
+                    "families",
+                    "id_lines",
+                ),
+                "",
             ),
             "until": 0,
         },

@@ -86,7 +86,15 @@ class FakeAppServer:
             ),
             "locations": "",
             **dict.fromkeys(
-                ("takes_saved", "loads_exported", "prefixes", "families", "id_lines"), ""
+                (
+                    "takes_saved",
+                    "loads_exported",
+                    "redis_fault",
+                    "prefixes",
+                    "families",
+                    "id_lines",
+                ),
+                "",
             ),
             "journey": "",
             "name": "blue",

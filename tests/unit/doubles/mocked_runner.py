@@ -18,6 +18,7 @@ def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
         Progress=lambda *_: progress,
         Router=lambda *_: Mock(timed=lambda slot: slot),
         LoadBalancers=lambda *_: Mock(**{"load.return_value": [], "unreached.return_value": []}),
+        with_serializer_known=lambda goal, run: goal,
         list_sessions=lambda run: list_sessions(),
     ):
         run = Mock(**{"command.installs_jar": False, "settings.rehearsal_sessions": 0})

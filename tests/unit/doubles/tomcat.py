@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 START_SECONDS = 2
 UNSERIALIZABLE = "stays the class shop.Cart cannot be serialized\n"
+SHARED_OBJECT = "stays several sessions share one shop.Queue, and would get copies\n"
 NOT_LOADED = "not all saved sessions are back, because the release cannot load the class shop.Cart"
 UNFIT = "the shop.Cart in the attribute cart would be altered by storing it in Redis"
 UNLOADABLE = "java.lang.IllegalStateException: This release cannot load the saved sessions"
@@ -43,6 +44,9 @@ class App(NamedTuple):
     # With its sessions in Redis: it has Spring Session, and its serializer can keep them.
     takes_sessions: bool = True
     suits_redis: bool = True
+    uses_java_serialization: bool = True
+    # Its sessions share an object, so they can't move, but Redis could store them.
+    shares_an_object: bool = False
     cookie: str = "JSESSIONID"
     broken_hook: str = ""
 
@@ -209,10 +213,12 @@ class Jvm:
         lines = f"ready 1\nserver Tomcat\nsessions memory\ncookie {self.app.cookie}\n"
         if self._takes_sessions:
             lines += "takes 1\nexports 1\n" if self.app.knows_handover else ""
+            lines += "javaserializer 1\n" * self.app.uses_java_serialization
             self._redis.sessions |= sessions_in(self._files, self._undo_file)
             self._files.remove(self._undo_file)
         elif self.profile == "sticky":
             lines += "imports 1\n" * self.app.saves_sessions
+            lines += "inspects 1\n" * (not self.app.is_of_earlier_kit)
             lines += "memoryonly 1\n" * (not self.app.takes_sessions)
         if self.app.broken_hook:
             lines += f"broken {self.app.broken_hook}\n"
@@ -250,6 +256,8 @@ class Jvm:
         if phase == "load":
             saved = sessions_in(self._files, self._variables["SLOT_SAVED"])
             moved, reason = self._load(saved)
+        elif phase == "test":
+            reason = "" if self.app.suits_redis else UNFIT
         elif phase == "take":
             moved, reason = self._take(receiver)
         elif phase == "follow":
@@ -263,6 +271,9 @@ class Jvm:
             self._expired += len(moved)
             self._set(self.sessions - moved)
             reason = "Redis is full" if self.sessions else ""
+        if reason == UNFIT:
+            unfit = f"{receiver._variables['SLOT_RUNTIME']}/unfit"
+            self._files.write(unfit, f"{attempt}\nunfit {UNFIT}\n")
         staying = len(self.sessions) if phase == "move" else 0
         answer = f"{attempt}\nmoved {len(moved)}\nstaying {staying}\nstays {reason}\n"
         path = f"{self._variables['SLOT_RUNTIME']}/move"
@@ -285,8 +296,11 @@ class Jvm:
             self.inspections += 1
             count = len(self._unsaveable())
             result = f"unsaveable {count}\nunchecked 0\n{UNSERIALIZABLE if count else ''}"
-            if count and question.endswith(" redis"):
-                result += UNSERIALIZABLE.replace("stays", "unfit")
+            if self.app.shares_an_object and not count:
+                result = f"unsaveable {len(self.sessions)}\nunchecked 0\n{SHARED_OBJECT}"
+            if question.endswith(" redis"):
+                result += f"tested {len(self.sessions)}\n"
+                result += UNSERIALIZABLE.replace("stays", "unfit") if count else ""
             self._files.write(f"{folder}/inspection", f"{question}\n{result}")
 
     def tick(self):

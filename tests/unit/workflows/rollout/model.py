@@ -197,7 +197,8 @@ class Model(RunningSite):
                     self.has_refused = True
                     goal = goal.after_refusal(step.action, {slot.key})
                     return self._carry_out(goal, fails_on, is_recovery)
-                is_move = step.action == "try_move" or slot.takes_saved or slot.loads_exported
+                is_trial = step.action in ("try_redis", "try_move")
+                is_move = is_trial or slot.takes_saved or slot.loads_exported
                 self.has_refused |= is_move and not works
                 if not works or (step.action == failing and slot.server in fails_on):
                     return False
@@ -261,7 +262,9 @@ class Model(RunningSite):
         revision = (f"r{next(self.numbers)}", store)
         for host in self.hosts.values() if behaviour else ():
             host.systemd.apps[revision[0]] = App(**behaviour)
-        if self.run(revision, fails_on, watches=watches, migrates=migrates):
+        has_own = not App(**behaviour).uses_java_serialization
+        options = {"watches": watches, "migrates": migrates, "may_have_own_serializer": has_own}
+        if self.run(revision, fails_on, **options):
             self.history.append(revision)
         return revision[0]
 

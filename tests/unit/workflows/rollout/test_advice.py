@@ -19,7 +19,6 @@ from tests.advice import command_in, settings_in
 from tests.unit.doubles.examples import RUNNING, cluster
 from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.doubles.role import FRESH_HOST
-from tests.unit.doubles.tomcat import App
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import plan, site_after
 from tests.unit.workflows.rollout.test_swap_into_redis import jvms
@@ -82,25 +81,31 @@ def test_swap_succeeds_once_the_fix_is_released():
     assert visitors and visitors <= site.in_redis
 
 
-@pytest.mark.parametrize(("host", "kept"), [({}, 2), ({"obstacle": "files"}, 0)])
-def test_sessions_that_cannot_move_drain_or_end_in_place(host, kept):
-    site = site_after("sticky", **host)
-    site.arrive(is_saveable=False)
+def test_sessions_that_cannot_move_end_in_place_only_on_request():
+    site = site_after(obstacle="files")
+    site.deploy("sticky", shares_an_object=True)
+    site.arrive()
     advised = cluster(**settings_in(plan(site, "clustered").refusal, after="add `"))
     assert site.run(("new", "clustered"), hands_over=advised.settings.handover)
-    assert len(site.visitors) == kept and not site.in_redis
+    assert not site.visitors and not site.in_redis
 
 
-def test_sessions_that_the_new_serializer_refuses_drain():
+def test_sessions_that_the_new_release_cannot_load_drain():
     site = site_after("sticky")
     site.arrive()
-    problems = {Actions.try_move: Problem("app1", "its serializer fails", is_refusal=True)}
+    problems = {Actions.try_move: Problem("app1", "a class has changed", is_refusal=True)}
     visitors, refusal = set(site.visitors), refusal_of_runner(site, "clustered", problems)
-    site.hosts["app1"].systemd.apps["new"] = App(suits_redis=False)
-    assert "its serializer fails" in refusal and not site.run(("new", "clustered"))
+    assert "a class has changed" in refusal
     advised = cluster(**settings_in(refusal, after="add `"))
     assert site.run(("new", "clustered"), hands_over=advised.settings.handover)
     assert visitors and site.visitors.keys() == visitors and not site.in_redis
+
+
+def test_fault_of_the_apps_serializer_gets_no_advice_to_leave_the_sessions():
+    fault = Problem("app1", "its serializer fails", is_refusal=True, breaks_new_visitors=True)
+    refusal = refusal_of_runner(site_after("sticky"), "clustered", {Actions.try_move: fault})
+    assert "new visitors would fail" in refusal and "its serializer fails" in refusal
+    assert "handover" not in refusal
 
 
 def test_higher_memory_limit_counts_before_redis_has_it(hosts):

@@ -114,6 +114,15 @@ def test_swap_announces_the_move_into_redis(plan, hosts):
     assert "will move into Redis after the watch." in text
 
 
+def test_swap_inspects_a_jvm_that_saves_no_sessions(plan, hosts):
+    hosts.answers["inspect_slots"] = ["blue_is_tested_for_redis yes"]
+    assert "tested for Redis" not in plan("sticky", "clustered", ["blue_sessions 3"])
+    hosts.answers["inspect_slots"] = []
+    assert f"{BOTH} could not be tested for Redis" in plan(
+        "sticky", "clustered", ["blue_sessions 3"]
+    )
+
+
 def test_plan_that_skips_a_server_does_not_say_that_no_session_ends(plan):
     said = plan("sticky", "sticky", without="app2")
     assert "Sessions in the memory of app2 are lost." in said and "None will end" not in said

@@ -96,7 +96,7 @@ class Rollouts(RuleBasedStateMachine):
 
     @rule(flaw=st.sampled_from(["takes_sessions", "suits_redis"]))
     def swap_to_a_release_that_cannot_take_the_sessions(self, flaw):
-        self.site.deploy("clustered", **{flaw: False})
+        self.site.deploy("clustered", uses_java_serialization=False, **{flaw: False})
 
     @rule()
     def rollback(self):

@@ -44,14 +44,6 @@ def test_user_can_let_the_sessions_drain(options):
     assert not planned.slots("move") and planned.lingering
 
 
-@pytest.mark.parametrize(("draining", "is_refused"), [("keep", True), ("move", False)])
-def test_unfit_attribute_stops_a_deploy_but_no_rollback(draining, is_refused):
-    site = site_after("sticky")
-    site.arrive(is_saveable=False)
-    planned = plan(site, "clustered", draining=draining)
-    assert ("shop.Cart" in planned.refusal and "handover=false" in planned.refusal) == is_refused
-
-
 @pytest.mark.parametrize(("room_mb", "is_refused"), [(10, True), (20, False)])
 def test_sessions_must_fit_into_redis(room_mb, is_refused):
     found = site_after("sticky").site()

@@ -19,8 +19,7 @@ final class Inspection {
     static final Duration LONGEST = Duration.ofSeconds(2);
     // The delay before retrying a session that has an open request.
     static final Duration PAUSE = Duration.ofMillis(10);
-
-    private static final int SAMPLE = 200;
+    static final int SAMPLE = 200;
 
     private final Slot slot;
     private final AppState appState;
@@ -29,13 +28,13 @@ final class Inspection {
     private final Set<Session> unchecked = new HashSet<>();
     private final SharedObjects shared = new SharedObjects();
     private Optional<Obstacle> obstacle = Optional.empty();
-    // The additional checks for Redis; null unless the sessions are about to move into Redis.
+    // The additional checks for Redis; null unless the site is about to store its sessions in Redis.
     private final RedisFit redis;
 
     Inspection(Slot slot, boolean isForRedis) {
         this.slot = slot;
         appState = AppState.of(slot);
-        redis = isForRedis ? new RedisFit(slot.code) : null;
+        redis = isForRedis ? new RedisFit(slot) : null;
     }
 
     /**
@@ -58,7 +57,7 @@ final class Inspection {
         obstacle = obstacle.or(() -> shared.found.values().stream().findAny());
         return "unsaveable " + scaledUp(unsaveable, all.size()) + "\nunchecked " + scaledUp(unchecked, all.size()) + "\n"
                 + obstacle.map(reason -> "stays " + reason.getMessage() + "\n").orElse("")
-                + (redis == null ? "" : redis.lines(all.size(), obstacle.filter(found -> found.kind != Obstacle.Kind.NO_ROOM)));
+                + (redis == null ? "" : redis.lines(all.size()));
     }
 
     private boolean inspectIfIdle(StandardSession session) {
@@ -71,7 +70,7 @@ final class Inspection {
 
     private void recordResult(StandardSession session, Packing packing) {
         shared.add(session, packing);
-        if (redis != null && packing.obstacle().isEmpty()) {
+        if (redis != null) {
             redis.add(session, packing);
         }
         packing.obstacle().ifPresent(found -> {

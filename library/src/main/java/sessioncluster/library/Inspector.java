@@ -27,6 +27,7 @@ final class Inspector {
     void start() throws IOException {
         // Ignore an inspection request that already exists at startup, because it was meant for the previous JVM.
         answered = question();
+        slot.description.addFlag("inspects");
         Tasks.every(Tasks.IDLE_POLL_INTERVAL, "inspect the sessions", () -> {
             // This thread also checks whether the kit has begun to move sessions into or out of Redis (see Swap). A
             // separate polling thread for that check would double the wake-ups in an idle app.

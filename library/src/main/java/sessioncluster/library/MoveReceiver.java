@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.apache.catalina.Manager;
@@ -76,6 +75,9 @@ final class MoveReceiver {
             slot.description.addFlag("takes");
             slot.description.addFlag("exports");
         }
+        if (sessions.usesJava) {
+            slot.description.addFlag("javaserializer");
+        }
         if (Files.exists(slot.savedForRedis())) {
             Tasks.every(Tasks.IDLE_POLL_INTERVAL, "move the saved sessions into Redis", this::followOrder);
         }
@@ -98,7 +100,7 @@ final class MoveReceiver {
                 // make the other slot forward visitors to a broken app. Requests in the phase `try` are allowed,
                 // because that phase moves only the kit's test sessions.
                 boolean mustWait = !order.phase.equals("try") && slot.isUnchecked();
-                String answer = mustWait ? OtherSlot.NO_ANSWER : answerTo(Question.valueOf(words[1]), request, body);
+                String answer = mustWait ? OtherSlot.NO_ANSWER : answerTo(Question.valueOf(words[1]), order, request, body);
                 request.getResponse().setHeader(MoveOrder.HEADER, answer.replaceAll("[^ -~]", "?"));
                 request.getResponse().setContentLength(body.size());
                 request.getResponse().getCoyoteResponse().doWrite(ByteBuffer.wrap(body.toByteArray()));
@@ -110,7 +112,7 @@ final class MoveReceiver {
         return false;
     }
 
-    private String answerTo(Question question, Request request, OutputStream body) throws IOException {
+    private String answerTo(Question question, MoveOrder order, Request request, OutputStream body) throws IOException {
         try {
             switch (question) {
                 case PING:
@@ -130,13 +132,26 @@ final class MoveReceiver {
                     return release(idIn(request), request);
                 default:
                     MovingSession session = MovingSession.read(request.getStream(), slot, classes());
-                    sessions.roundTrip.require(session.attributes);
+                    requireFit(session, order);
                     return question == Question.SAVE ? changeRedis(question, request, () -> sessions.save(session)) : DONE;
             }
         } catch (Obstacle obstacle) {
             return obstacle.getMessage();
         } catch (RuntimeException failure) {
             return reasonOf(failure);
+        }
+    }
+
+    /**
+     * Throws if the app's serializer can't store the session intact, and reports that reason to the kit in a separate
+     * file. Unlike the other reasons why a session can't move, this one also affects new visitors.
+     */
+    private void requireFit(MovingSession session, MoveOrder order) throws IOException {
+        try {
+            sessions.roundTrip.require(session.attributes);
+        } catch (Obstacle fault) {
+            Report.replace(slot.runtimeFolder().orElseThrow().resolve("unfit"), order.attempt + "\nunfit " + fault.getMessage() + "\n");
+            throw fault;
         }
     }
 
@@ -178,17 +193,29 @@ final class MoveReceiver {
 
     private void followOrder() throws IOException {
         MoveOrder order = MoveOrder.read(slot);
-        boolean mustLoad = order != null && order.phase.equals("load") && order.slotId.equals(slot.ownId());
-        if (!mustLoad || order.attempt.equals(answered)) {
+        boolean isForThisJvm = order != null && List.of("load", "test").contains(order.phase) && order.slotId.equals(slot.ownId());
+        if (!isForThisJvm || order.attempt.equals(answered)) {
             return;
         }
         answered = order.attempt;
         try {
-            order.answer(slot, moveSavedSessions(order), 0, "");
+            if (order.phase.equals("load")) {
+                order.answer(slot, moveSavedSessions(order), 0, "");
+            } else {
+                testSavedSessions(order);
+                order.answer(slot, 0, 0, "");
+            }
         } catch (Obstacle obstacle) {
             order.answer(slot, 0, 0, obstacle.getMessage());
         } catch (RuntimeException failure) {
             order.answer(slot, 0, 0, reasonOf(failure));
+        }
+    }
+
+    private void testSavedSessions(MoveOrder order) throws IOException {
+        List<StandardSession> real = SavedSessions.read(slot.savedForRedis(), manager, slot, (test, skipped, travel) -> { });
+        for (StandardSession each : real.subList(0, Math.min(real.size(), Inspection.SAMPLE))) {
+            requireFit(MovingSession.of(each), order);
         }
     }
 
@@ -201,11 +228,16 @@ final class MoveReceiver {
         List<MovingSession> tests = new ArrayList<>();
         List<StandardSession> real = SavedSessions.read(slot.savedForRedis(), manager, slot, (test, skipped, travel) -> {
             SessionInput.requireRestored(skipped);
-            prepare(test).ifPresent(tests::add);
+            MovingSession session = MovingSession.of(test);
+            sessions.roundTrip.require(session.attributes);
+            tests.add(session);
         });
         for (StandardSession each : real) {
-            prepare(each).ifPresent(saved::add);
+            MovingSession session = MovingSession.of(each);
+            requireFit(session, order);
+            saved.add(session);
         }
+        List.of(saved, tests).forEach(all -> all.removeIf(session -> session.hasExpired() || !SessionIds.canMove(session.id)));
         List<String> lines = new ArrayList<>(List.of(slot.ownId()));
         Stream.concat(saved.stream(), tests.stream()).forEach(session -> lines.add(session.id));
         Files.write(copies(), lines, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
@@ -218,16 +250,6 @@ final class MoveReceiver {
         }
         Tasks.attemptSilently(() -> saveWhileOrdered(tests, order));
         return saved.size();
-    }
-
-    /**
-     * Converts a saved session for Redis. Returns empty if the session has expired or has a custom ID format. Throws an
-     * Obstacle if Redis can't store the session intact.
-     */
-    private Optional<MovingSession> prepare(StandardSession saved) throws IOException {
-        MovingSession session = MovingSession.of(saved);
-        sessions.roundTrip.require(session.attributes);
-        return !session.hasExpired() && SessionIds.canMove(session.id) ? Optional.of(session) : Optional.empty();
     }
 
     /**

@@ -1,48 +1,48 @@
 package sessioncluster.library;
 
+import java.util.ConcurrentModificationException;
 import java.util.Optional;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Checks whether a sample of the in-memory sessions could be stored in Redis, and estimates the size of all sessions.
- * The class Inspection runs this check before the sessions move into Redis.
+ * Tests whether Java's serialization could store a sample of the in-memory sessions in Redis, and estimates the size of
+ * all sessions. New visitors will create the same kinds of object, so the result matters even if no session moves.
  */
 final class RedisFit {
-    private final AppCode code;
-    private Optional<Obstacle> obstacle = Optional.empty();
+    private final Slot slot;
+    private Optional<Obstacle> fault = Optional.empty();
     private long sessions;
     private long bytes;
 
-    RedisFit(AppCode code) {
-        this.code = code;
+    RedisFit(Slot slot) {
+        this.slot = slot;
     }
 
-    /**
-     * Adds the session's serialized size to the total, and checks that Redis could store the session intact.
-     *
-     * <p>`packing` is the result of serializing the session. The caller must ensure that this serialization has
-     * succeeded, and that no request is using the session.
-     */
+    /** Tests a session that no request is using. `packing` is the result of serializing that session for a move. */
     void add(StandardSession session, Packing packing) {
+        if (obstacleOf(packing, Obstacle.Kind.NO_ROOM).isPresent()) {
+            return;
+        }
+        try {
+            RoundTrip.byJava(slot.code, session.getManager().getContext().getLoader().getClassLoader()).require(Packing.attributesOf(session));
+            // A DETACHED obstacle is left out, because it doesn't keep Redis from storing the session intact.
+            fault = fault.or(() -> obstacleOf(packing, Obstacle.Kind.INCOMPLETE));
+        } catch (Obstacle found) {
+            fault = Optional.of(found);
+        } catch (ConcurrentModificationException changedByAnotherThread) {
+            return;
+        }
         sessions++;
         packing.parts.forEach(part -> bytes += part.bytes.length);
-        try {
-            RoundTrip.byJava(code, session.getManager().getContext().getLoader().getClassLoader()).require(Packing.attributesOf(session));
-        } catch (Obstacle found) {
-            obstacle = Optional.of(found);
-        }
     }
 
-    /**
-     * Returns one or two lines for Inspection's report. The line "kilobytes N" estimates the total size of the
-     * sessions. The line "unfit REASON" is added if a session can't move into Redis.
-     *
-     * @param all the number of sessions in this JVM, including the sessions outside the sample
-     * @param ofAnyMove a problem that the caller has already found, such as an attribute that isn't serializable. If
-     *     present, this problem becomes the REASON.
-     */
-    String lines(int all, Optional<Obstacle> ofAnyMove) {
-        return "kilobytes " + (sessions == 0 ? 0 : bytes * all / sessions / 1024) + "\n"
-                + ofAnyMove.or(() -> obstacle).map(found -> "unfit " + found.getMessage() + "\n").orElse("");
+    /** Returns the lines for Inspection's report. `all` includes the sessions outside the sample. */
+    String lines(int all) {
+        return "tested " + sessions + "\nkilobytes " + (sessions == 0 ? 0 : bytes * all / sessions / 1024) + "\n"
+                + fault.map(found -> "unfit " + found.getMessage() + "\n").orElse("");
+    }
+
+    private static Optional<Obstacle> obstacleOf(Packing packing, Obstacle.Kind kind) {
+        return packing.obstacles.values().stream().filter(each -> each.kind == kind).findFirst();
     }
 }

@@ -18,6 +18,7 @@ final class RedisSessions {
     private static final String SERIALIZER = "org.springframework.data.redis.serializer.";
     private static final String INDEXED = SPRING + "data.redis.RedisIndexedSessionRepository";
     final RoundTrip roundTrip;
+    final boolean usesJava;
     private final Object repository;
     private final Method create = Types.method(SPRING + "SessionRepository", "createSession");
     private final Method save = Types.method(SPRING + "SessionRepository", "save");
@@ -28,10 +29,11 @@ final class RedisSessions {
     RedisSessions(Object repository, AppCode code) {
         this.repository = repository;
         Object serializer = AttributeVersions.appSerializerOf(Types.call(repository, "getSessionRedisOperations"));
-        boolean usesJdkSerializer = Types.isA(SERIALIZER + "JdkSerializationRedisSerializer").test(serializer);
-        roundTrip = new RoundTrip(code, new AttributeSerializer(repository)::copyOf,
-                usesJdkSerializer ? Obstacle.FOR_JAVA
-                        : "Configure the app's " + serializer.getClass().getSimpleName() + " for that class");
+        RoundTrip.Serializer copies = new AttributeSerializer(repository)::copyOf;
+        usesJava = Types.isA(SERIALIZER + "JdkSerializationRedisSerializer").test(serializer)
+                || (!serializer.getClass().getName().startsWith(SERIALIZER) && RoundTrip.usesJava(copies));
+        roundTrip = new RoundTrip(code, copies,
+                usesJava ? Obstacle.FOR_JAVA : "Configure the app's " + serializer.getClass().getSimpleName() + " for that class");
     }
 
     static boolean supports(Object repository) {

@@ -5,6 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.io.ObjectOutputStream;
+import java.io.Serializable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
@@ -35,6 +36,22 @@ final class RoundTrip {
         Object copy(Object value) throws IOException, ClassNotFoundException;
     }
 
+    private static final class Witness implements Serializable {
+        private static final long serialVersionUID = 1;
+
+        boolean isWritten;
+
+        private void writeObject(ObjectOutputStream stream) throws IOException {
+            isWritten = true;
+            stream.defaultWriteObject();
+        }
+    }
+
+    /** Has a public field, because JSON serializers reject an empty class. */
+    public static final class NotSerializable {
+        public String text = "";
+    }
+
     private final AppCode code;
     private final Serializer serializer;
     private final String remedy;
@@ -57,6 +74,16 @@ final class RoundTrip {
             }
             return new ConfigurableObjectInputStream(new ByteArrayInputStream(buffer.toByteArray()), classes).readObject();
         }, Obstacle.FOR_JAVA);
+    }
+
+    /**
+     * Returns whether the serializer depends on Java's serialization. The test goes by behaviour, so that it also
+     * recognizes a serializer that compresses or encrypts the output of Java's.
+     */
+    static boolean usesJava(Serializer serializer) {
+        Witness witness = new Witness();
+        Tasks.attemptSilently(() -> serializer.copy(witness));
+        return witness.isWritten && !Tasks.attemptSilently(() -> serializer.copy(new NotSerializable()));
     }
 
     void require(Map<String, Object> attributes) throws Obstacle {
@@ -88,7 +115,8 @@ final class RoundTrip {
      */
     private void compare(Object original, Object copy, String place, Set<Object> seen) throws Obstacle {
         boolean isPlain = original instanceof Number || original instanceof String || original instanceof Boolean;
-        if (original == null || !(isPlain || seen.add(original))) {
+        // Skip Hibernate's collections, because reading a lazy one would fail or query the database.
+        if (original == null || original.getClass().getName().startsWith("org.hibernate.") || !(isPlain || seen.add(original))) {
             return;
         }
         if (!hasSameType(original, copy) || sizeOf(original) != sizeOf(copy) || (isPlain && differsAsText(original, copy))) {

@@ -121,7 +121,9 @@ final class TomcatHooks implements LifecycleListener {
                 slot.visitors.dropTests(manager);
             }
         });
-        if (saves) {
+        // A swap to Redis inspects the sessions even if saving is off.
+        boolean inspects = slot.sessionFolder().isPresent() && slot.runtimeFolder().isPresent();
+        if (saves || inspects) {
             slot.requests.trackSessionsOf(manager);
         }
         // Set up Handover before SavedSessions, because Tomcat calls shutdown listeners in the order of registration.
@@ -142,7 +144,7 @@ final class TomcatHooks implements LifecycleListener {
             }
         });
         slot.logins.registerAllOf(manager);
-        if (saves && slot.runtimeFolder().isPresent()) {
+        if (inspects) {
             new Inspector(manager, slot, slot.runtimeFolder().get()).start();
         }
         slot.report.show(() -> reportLines(manager, saves));

@@ -160,6 +160,29 @@ class InspectionTest {
         assertTrue(inspect().startsWith("unsaveable 2\nunchecked 0\nstays several sessions share one java.util.ArrayList"));
     }
 
+    @Test
+    void obstacleToMovingIsNoFaultForRedisAndHidesNone() throws Exception {
+        List<String> queue = new ArrayList<>();
+        List.of(queue, queue).forEach(app::sessionWith);
+        assertTrue(inspect(" redis").endsWith("tested 2\nkilobytes 0\n"));
+        app.context.getManager().findSessions()[0].setPrincipal(() -> "ada");
+        app.context.getManager().findSessions()[0].getSession().setAttribute("prices", app.bean("prices", new Habits.Prices()));
+        assertTrue(inspect(" redis").lines().anyMatch(line -> line.startsWith("unfit ") && line.contains("Habits$Prices")));
+    }
+
+    @Test
+    void sessionsAreTestedForRedisEvenIfSavingIsOff() throws Exception {
+        app.close();
+        app = new App(folder);
+        app.properties.put("server.servlet.session.persistent", "false");
+        app.variables.put("SLOT_RUNTIME", Files.createDirectory(folder.resolve("unsaved")).toString());
+        app.startWithLibrary().sessionWith(new Object());
+        Report.replace(folder.resolve("unsaved.inspect"), "1 redis");
+        App.await(() -> Files.exists(folder.resolve("unsaved/inspection")));
+        assertTrue(app.read("unsaved/inspection").contains("\nunfit the class java.lang.Object "));
+        assertTrue(app.read("unsaved/app").contains("inspects 1\n"));
+    }
+
     private CompletableFuture<?> request(String page, String id) {
         HttpRequest request = HttpRequest.newBuilder(URI.create(app.url() + page)).header("Cookie", "JSESSIONID=" + id).build();
         return browser.sendAsync(request, HttpResponse.BodyHandlers.discarding());
@@ -170,7 +193,11 @@ class InspectionTest {
     }
 
     private String inspect() throws Exception {
-        String question = ++questions + "\n";
+        return inspect("");
+    }
+
+    private String inspect(String topic) throws Exception {
+        String question = ++questions + topic + "\n";
         Report.replace(folder.resolve("run.inspect"), question);
         App.await(() -> Files.exists(folder.resolve("run/inspection")) && app.read("run/inspection").startsWith(question));
         return app.read("run/inspection").substring(question.length());

@@ -1,6 +1,7 @@
 package sessioncluster.library;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.interceptor.DebugInterceptor;
 import org.springframework.aop.support.DefaultBeanFactoryPointcutAdvisor;
+import org.springframework.util.SerializationUtils;
 
 /** A session that must stay in its JVM can move once the app follows the obstacle's remedy. */
 @SuppressWarnings("serial")
@@ -145,6 +147,13 @@ class RemediesTest {
         String reason = assertThrows(Obstacle.class, () -> roundTrip.require(Map.of("value", refused))).getMessage();
         assertTrue(reason.contains(remedy), reason);
         roundTrip.require(Map.of("value", corrected));
+    }
+
+    @Test
+    void serializerThatWrapsJavasIsRecognized() {
+        assertTrue(RoundTrip.usesJava(value -> SerializationUtils.serialize(value)));
+        assertFalse(RoundTrip.usesJava(Object::toString));
+        assertFalse(RoundTrip.usesJava(value -> value instanceof Serializable ? SerializationUtils.serialize(value) : value.toString()));
     }
 
     private static void assertMovesInTheNextRun(TwoSlots slots, String id) throws Exception {
