@@ -42,9 +42,8 @@ def _plan(run: Run) -> dict[Member, Updates]:
     update_queries = {each: Once(partial(find_updates, run, each)) for each in run.members}
     updates = {each: job.get() for each, job in update_queries.items()}
     refuse_unhealthy(run, [each for each in run.members if not updates[each].unfinished])
-    run.inspect_sessions(
-        [each for each in cluster.app if updates[each].interrupts("app")], Profile.NONE
-    )
+    # Any update may turn out to need a restart of the app, so inspect every server that is due.
+    run.inspect_sessions([each for each in cluster.app if updates[each].is_due], Profile.NONE)
     all_facts = {each: run.facts(each) for each in run.members}
     order, lines = patch_order(cluster, all_facts, updates), list[str]()
     for each in order:

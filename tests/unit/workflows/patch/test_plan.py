@@ -11,7 +11,7 @@ from session_cluster.commands.patch.plan import patch_order, restart_error, sent
 from session_cluster.commands.status.health import refuse_unhealthy
 from session_cluster.shared.cluster.facts import parse_facts
 from tests.advice import settings_in
-from tests.unit.doubles.examples import KEPT_REVISIONS, cluster, facts, site_of
+from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING, cluster, facts, site_of
 
 KERNEL = Updates(("linux-image-amd64",))
 LB, APP, REDIS = ([f"192.0.2.{n}" for n in each] for each in ((1, 2), (3, 4), (5, 6, 7)))
@@ -81,6 +81,20 @@ def test_host_that_is_left_out_is_not_called_up_to_date(hosts, monkeypatch, capl
     with caplog.at_level("INFO", logger="pyinfra"):
         steps._plan(hosts.run("patch", without=without))
     assert [line.strip() for line in caplog.messages] == [plan]
+
+
+@pytest.mark.parametrize(
+    ("inspection", "count"), [(["blue_unsaveable 2"], "2"), ([], "an unknown number")]
+)
+def test_only_inspected_sessions_count_as_unsaveable(hosts, monkeypatch, caplog, inspection, count):
+    monkeypatch.setattr(steps, "refuse_unhealthy", lambda run, members: None)
+    monkeypatch.setattr(steps, "find_updates", lambda *_: Updates(("tzdata",), complete=True))
+    hosts.answers["inspect_slots"] = inspection
+    hosts.all_facts["app1"] = [*RUNNING, "blue_sessions 8", "blue_needs_inspection yes"]
+    with caplog.at_level("INFO", logger="pyinfra"):
+        steps._plan(hosts.run("patch"))
+    (line,) = (line for line in caplog.messages if "If app1 needs a restart" in line)
+    assert line.endswith(f"sessions that can't be saved: {count}.")
 
 
 def test_release_of_an_interrupted_deploy_is_not_started(hosts):
