@@ -76,7 +76,8 @@ def test_app_may_refuse_a_second_login_of_the_test_user():
 
 # For each profile: the stages in which the journey fails, and a pattern for each cause.
 EXPECTED = {
-    "unserializable": (["clustered"], ["error serialization*$Note.author holds a java.util.Opt*"]),
+    "unserializable": (["clustered"], ["error serialization*Optional in the field*$Note.author*"]),
+    "bean": ([], ["error serialization*$Note.author holds the bean beanInSession*would be null*"]),
     "redirect": (["sticky", "clustered"], ["error redirect*redirects to http://localhost:8080*"]),
     "state": (
         ["clustered"],

@@ -18,6 +18,9 @@ class Use(NamedTuple):
     - "change": the kit's Java library saves attributes that the app modifies in place.
     - "read": the session repository saves every attribute that the app has read.
     - "": the attribute is not written.
+
+    `fault` is why Redis can't keep the attribute intact, or "". The kit's library finds it, with
+    its `severity` and `remedy`, by the test that a swap to `clustered` runs.
     """
 
     tag: str
@@ -29,7 +32,9 @@ class Use(NamedTuple):
     changed_field: str
     saved_by: str
     place: str
-    error: str
+    severity: str
+    fault: str
+    remedy: str
 
     @property
     def changes(self) -> bool:
@@ -49,13 +54,15 @@ def attribute_findings(uses: Sequence[Use]) -> Iterator[Finding]:
     # A callback refers to its bean, so each problem of the bean would be reported twice.
     own = [use for use in uses if ".DESTRUCTION_CALLBACK." not in use.attribute]
     for use in sorted(own, key=lambda use: not use.saved_by):
-        if use.error:
+        if use.fault:
+            is_certain = use.severity == "error"
             yield Finding(
                 "serialization",
-                f"The {use.subject} can't be stored in Redis: {use.error}.",
-                "Make that class serializable, mark the field transient, or keep only an ID in "
-                "the session.",
+                f"The {use.subject} {'fails' if is_certain else 'may fail'} in clustered, because "
+                f"{use.fault}.",
+                f"{use.remedy}.",
                 use.place,
+                "error" if is_certain else "warning",
             )
         if use.changes and not use.saved_by:
             field = f"{use.changed_field} in " if use.changed_field else ""

@@ -53,6 +53,7 @@ def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
 
 def _build_probe(artifact: Artifact, folder: Path, class_path: str) -> Path:
     built, jar = folder / "probe", folder / "probe.jar"
+    class_path += f"{os.pathsep}{LIBRARY / 'library.jar'}"
     options = ["-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", class_path, "-d", str(built)]
     servlets = "javax.servlet" if boot_is_before(artifact, 3) else "jakarta.servlet"
     for source in SOURCES:

@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -29,7 +28,6 @@ class Content {
     private static final Set<String> CACHED = Set.of("hash", "hashCode", "toStringValue");
 
     private final Map<String, Long> sums = new LinkedHashMap<>();
-    private final Map<String, String> holders = new HashMap<>();
     private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Predicate<Object> opens;
 
@@ -62,17 +60,11 @@ class Content {
             .findFirst().orElse("");
     }
 
-    /** Returns the name of a field in the graph that holds an instance of `className`; "" if there is none. */
-    String holderOf(String className) {
-        return holders.getOrDefault(className, "");
-    }
-
     private void read(Object value, String field, long position, int depth) {
         sums.merge(field, Long.rotateLeft(position * 0x9E3779B97F4A7C15L, 29) * (1L + own(value)), Long::sum);
         if (value == null || isPlain(value) || depth > MAX_GRAPH_DEPTH || seen.size() > MAX_GRAPH_OBJECTS || !seen.add(value)) {
             return;
         }
-        holders.putIfAbsent(value.getClass().getName(), field);
         boolean isOrdered = !(value instanceof Set || value instanceof Map);
         long start = 31 * position + (value instanceof Map.Entry<?, ?> entry ? own(entry.getKey()) : 0);
         Object[] elements = elements(value);

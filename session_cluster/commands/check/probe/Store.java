@@ -1,13 +1,10 @@
 package sessioncluster.probe;
 
-import java.io.NotSerializableException;
 import java.lang.reflect.Proxy;
-import java.util.Map;
+import java.util.List;
 import org.springframework.context.ApplicationContext;
-import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.serializer.support.DeserializingConverter;
-import org.springframework.core.serializer.support.SerializingConverter;
 import org.springframework.util.ClassUtils;
+import sessioncluster.library.AttributeCheck;
 
 /**
  * Describes how the app's Spring Session repository saves attributes. If the app doesn't use Spring Session yet, this
@@ -59,25 +56,9 @@ class Store {
         return mode != null && !mode.toString().equals("ON_SET_ATTRIBUTE");
     }
 
-    /** Serializes and deserializes a value, and returns the reason for a failure; "" on success. */
-    String error(Object value, Content content) {
-        Object redis = Libraries.call(repository, "getSessionRedisOperations");
-        Object serializer = Libraries.call(redis, "getHashValueSerializer");
-        try {
-            Object read = serializer == null
-                ? new DeserializingConverter().convert(new SerializingConverter().convert(value))
-                : Libraries.call(serializer, "deserialize", Libraries.call(serializer, "serialize", value));
-            // A JSON serializer without type information deserializes objects as maps.
-            return read instanceof Map && !(value instanceof Map) ? "it is read back as a Map" : "";
-        } catch (RuntimeException error) {
-            Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
-            if (cause instanceof NotSerializableException) {
-                String holder = content.holderOf(cause.getMessage());
-                return (holder.isEmpty() ? "it" : "the field " + holder) + " holds a " + cause.getMessage()
-                    + ", which is not Serializable";
-            }
-            String message = String.valueOf(cause.getMessage());
-            return message.contains("requires a Serializable payload") ? "its class is not Serializable" : message;
-        }
+    /** Returns the severity, reason and remedy of the attribute's fault. A swap to `clustered` runs the same test. */
+    List<String> faultOf(String name, Object value) {
+        boolean usesRedis = Libraries.call(repository, "getSessionRedisOperations") != null;
+        return AttributeCheck.faultOf(name, value, usesRedis ? repository : null);
     }
 }

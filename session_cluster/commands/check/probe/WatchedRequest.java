@@ -103,11 +103,12 @@ class WatchedRequest extends HttpServletRequestWrapper {
         return uses.entrySet().stream().filter(entry -> entry.getValue().value != null).map(entry -> {
             Use use = entry.getValue();
             Content now = Content.ofAttribute(use.value);
+            List<String> fault = store.faultOf(entry.getKey(), use.value);
             return Probe.row(
                 tag, getMethod() + " " + getRequestURI(), entry.getKey(), use.value.getClass().getTypeName(),
                 use.read == null ? "" : use.read.checksum(), now.checksum(),
                 use.read == null ? "" : now.changedField(use.read),
-                use.savedBy(store, now), use.caller, store.error(use.value, now));
+                use.savedBy(store, now), use.caller, fault.get(0), fault.get(1), fault.get(2));
         }).toList();
     }
 }

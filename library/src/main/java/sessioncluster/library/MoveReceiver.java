@@ -58,7 +58,7 @@ final class MoveReceiver {
 
     MoveReceiver(Slot slot, Object filter, Object repository) {
         this.slot = slot;
-        sessions = new RedisSessions(repository, slot.code);
+        sessions = new RedisSessions(repository, slot);
         cookies = new OldCookies(filter, sessions);
     }
 
@@ -75,7 +75,7 @@ final class MoveReceiver {
             slot.description.addFlag("takes");
             slot.description.addFlag("exports");
         }
-        if (sessions.usesJava) {
+        if (sessions.roundTrip.usesJava) {
             slot.description.addFlag("javaserializer");
         }
         if (Files.exists(slot.savedForRedis())) {

@@ -1,6 +1,7 @@
 package sessioncluster.library;
 
 import java.io.IOException;
+import java.io.Serializable;
 import java.lang.reflect.Field;
 
 /**
@@ -21,13 +22,28 @@ final class Obstacle extends IOException {
 
     static final String FOR_JAVA = "Make it Serializable, or keep it out of the session";
     private static final String PROXY_REMEDY = "Move the methods with @Transactional, @Cacheable or a similar annotation to a singleton bean";
+    private static final String SINGLETON_REMEDY =
+            "Keep that object out of the session: remove the field, and pass the object to the methods that need it";
+    // Redis stores a copy of a singleton bean, so that remedy doesn't work in `clustered`.
+    private static final String SHARED_REMEDY = "Keep its ID in the session instead. In `sticky`, you can also make it a singleton bean";
     private static final long serialVersionUID = 1;
 
     final Kind kind;
+    final String reason;
+    final String remedy;
+    // Whether the app may work despite the obstacle. For example, a lost value may be a cache that the app refills.
+    final boolean mayBeHarmless;
 
     private Obstacle(Kind kind, String reason, String remedy) {
+        this(kind, reason, remedy, false);
+    }
+
+    private Obstacle(Kind kind, String reason, String remedy, boolean mayBeHarmless) {
         super(reason + ". " + remedy);
         this.kind = kind;
+        this.reason = reason;
+        this.remedy = remedy;
+        this.mayBeHarmless = mayBeHarmless;
     }
 
     static String nameOf(Field field) {
@@ -46,7 +62,17 @@ final class Obstacle extends IOException {
         // This value is already serializable, but changes when it is written and read back. The usual remedy, "Make it
         // Serializable", would not help, so suggest a different remedy.
         return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would be altered by storing it in Redis",
-                remedy.equals(FOR_JAVA) ? "Save it in writeObject and restore it in readObject, or keep it out of the session" : remedy);
+                remedy.equals(FOR_JAVA) ? "Save it in writeObject and restore it in readObject, or keep it out of the session" : remedy, true);
+    }
+
+    static Obstacle unstorableSingleton(String name, String type, String place) {
+        return new Obstacle(Kind.INCOMPLETE, place + " holds " + name + " (" + type + "), which cannot be stored in Redis", SINGLETON_REMEDY);
+    }
+
+    static Obstacle lostSingleton(String name, String type, Field field) {
+        // The app may look the singleton up again, but only if the app itself sets the field.
+        return new Obstacle(Kind.INCOMPLETE, "the field " + nameOf(field) + " holds " + name + " (" + type
+                + "), and would be null after it is read from Redis", SINGLETON_REMEDY, !SessionInput.isFinalOrInjected(field));
     }
 
     static Obstacle proxyWithoutAdvice(String type, String place) {
@@ -55,28 +81,29 @@ final class Obstacle extends IOException {
     }
 
     static Obstacle transientValue(Field field) {
+        Class<?> type = field.getType();
+        boolean mayBeSerializable = type.isPrimitive() || type.isInterface() || Serializable.class.isAssignableFrom(type);
         return new Obstacle(Kind.INCOMPLETE, "the transient field " + nameOf(field) + " would lose its value",
-                "Remove `transient`, or restore the value in readObject");
+                mayBeSerializable ? "Remove `transient`, or restore the value in readObject" : "Restore the value in readObject", true);
     }
 
     static Obstacle inheritedValue(Field field) {
         return new Obstacle(Kind.INCOMPLETE, "the field " + nameOf(field) + " would lose its value",
-                "Let " + field.getDeclaringClass().getSimpleName() + " implement Serializable");
+                "Let " + field.getDeclaringClass().getSimpleName() + " implement Serializable", true);
     }
 
     static Obstacle shared(String type, String place) {
-        return new Obstacle(Kind.DETACHED, "several sessions share one " + type + " in " + place + ", and would get copies",
-                "Keep its ID in the session instead, or make it a singleton bean");
+        return new Obstacle(Kind.DETACHED, "several sessions share one " + type + " in " + place + ", and would get copies", SHARED_REMEDY);
     }
 
     static Obstacle heldByApp(String type, String place, String holder) {
         return new Obstacle(Kind.DETACHED, "the " + type + " in " + place + " is also in " + holder + ", and would become a copy",
-                "Keep its ID in the session instead, or make it a singleton bean");
+                SHARED_REMEDY);
     }
 
     static Obstacle unloadedEntity(String place) {
         return new Obstacle(Kind.INCOMPLETE, "Hibernate has not loaded all of " + place + ", and only this JVM still can",
-                "Load it before it goes into the session, or keep the entity's ID instead");
+                "Load it before it goes into the session, or keep the entity's ID instead", true);
     }
 
     static Obstacle wicket(String type) {

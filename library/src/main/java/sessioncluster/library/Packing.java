@@ -142,6 +142,11 @@ final class Packing {
         return attributes.stream().anyMatch(IS_LISTENER);
     }
 
+    /** Returns whether a correct copy of the value is expected to equal the original. */
+    static boolean isData(Object value) {
+        return value instanceof Comparable || value instanceof Collection || value instanceof Map;
+    }
+
     /** Describes a Field or an attribute name for a message. */
     static String describe(Object place) {
         if (place instanceof Field) {
@@ -373,8 +378,7 @@ final class Packing {
          */
         private void requireSameIfInherited(SessionOutput.Skipped original, SessionOutput.Skipped copy) throws Obstacle {
             Object value = Shape.read(original.field, original.owner);
-            boolean isData = value instanceof Comparable || value instanceof Collection || value instanceof Map;
-            if (isData && !Modifier.isTransient(original.field.getModifiers())
+            if (isData(value) && !Modifier.isTransient(original.field.getModifiers())
                     && !Objects.equals(value, Shape.read(copy.field, copy.owner))) {
                 throw Obstacle.inheritedValue(original.field);
             }

@@ -24,7 +24,7 @@ final class RedisFit {
             return;
         }
         try {
-            RoundTrip.byJava(slot.code, session.getManager().getContext().getLoader().getClassLoader()).require(Packing.attributesOf(session));
+            RoundTrip.byJava(slot, session.getManager().getContext().getLoader().getClassLoader()).require(Packing.attributesOf(session));
             // A DETACHED obstacle is left out, because it doesn't keep Redis from storing the session intact.
             fault = fault.or(() -> obstacleOf(packing, Obstacle.Kind.INCOMPLETE));
         } catch (Obstacle found) {

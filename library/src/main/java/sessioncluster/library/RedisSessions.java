@@ -18,7 +18,6 @@ final class RedisSessions {
     private static final String SERIALIZER = "org.springframework.data.redis.serializer.";
     private static final String INDEXED = SPRING + "data.redis.RedisIndexedSessionRepository";
     final RoundTrip roundTrip;
-    final boolean usesJava;
     private final Object repository;
     private final Method create = Types.method(SPRING + "SessionRepository", "createSession");
     private final Method save = Types.method(SPRING + "SessionRepository", "save");
@@ -26,14 +25,9 @@ final class RedisSessions {
     private final Method setLastUse = Types.method(SPRING + "Session", "setLastAccessedTime");
     private final Method setTimeout = Types.method(SPRING + "Session", "setMaxInactiveInterval");
 
-    RedisSessions(Object repository, AppCode code) {
+    RedisSessions(Object repository, Slot slot) {
         this.repository = repository;
-        Object serializer = AttributeVersions.appSerializerOf(Types.call(repository, "getSessionRedisOperations"));
-        RoundTrip.Serializer copies = new AttributeSerializer(repository)::copyOf;
-        usesJava = Types.isA(SERIALIZER + "JdkSerializationRedisSerializer").test(serializer)
-                || (!serializer.getClass().getName().startsWith(SERIALIZER) && RoundTrip.usesJava(copies));
-        roundTrip = new RoundTrip(code, copies,
-                usesJava ? Obstacle.FOR_JAVA : "Configure the app's " + serializer.getClass().getSimpleName() + " for that class");
+        roundTrip = RoundTrip.of(slot, repository);
     }
 
     static boolean supports(Object repository) {

@@ -3,7 +3,6 @@ package sessioncluster.library;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.NotSerializableException;
 import java.io.ObjectOutputStream;
 import java.io.Serializable;
 import java.lang.reflect.Field;
@@ -15,16 +14,17 @@ import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.ConfigurableObjectInputStream;
-import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Tests whether session attributes would survive being stored in Redis. The test serializes and deserializes each
- * attribute separately, as Spring Session does, and compares the copy with the original.
+ * attribute separately, as Spring Session does, and compares the copy with the original. Both the swap and the command
+ * `check` use this test, and print its advice.
  *
  * <p>A session may fail this test even though the kit can move it from one JVM's memory to another's. For example, an
  * attribute may refer to a Spring bean that isn't serializable. For a move between JVMs, SessionOutput writes only the
@@ -52,28 +52,42 @@ final class RoundTrip {
         public String text = "";
     }
 
-    private final AppCode code;
+    private static final String SPRINGS_SERIALIZERS = "org.springframework.data.redis.serializer.";
+
+    final boolean usesJava;
+
+    private final Slot slot;
     private final Serializer serializer;
     private final String remedy;
 
-    RoundTrip(AppCode code, Serializer serializer, String remedy) {
-        this.code = code;
+    RoundTrip(Slot slot, Serializer serializer, boolean usesJava, String serializerName) {
+        this.slot = slot;
         this.serializer = serializer;
-        this.remedy = remedy;
+        this.usesJava = usesJava;
+        remedy = usesJava ? Obstacle.FOR_JAVA : "Configure the app's " + serializerName + " for that class";
+    }
+
+    /** Returns a RoundTrip that uses the serializer of Spring Session's repository for Redis. */
+    static RoundTrip of(Slot slot, Object repository) {
+        Object own = AttributeVersions.appSerializerOf(Types.call(repository, "getSessionRedisOperations"));
+        Serializer copies = new AttributeSerializer(repository)::copyOf;
+        boolean usesJava = Types.isA(SPRINGS_SERIALIZERS + "JdkSerializationRedisSerializer").test(own)
+                || (!own.getClass().getName().startsWith(SPRINGS_SERIALIZERS) && usesJava(copies));
+        return new RoundTrip(slot, copies, usesJava, own.getClass().getSimpleName());
     }
 
     /**
      * Returns a RoundTrip that uses Java serialization, Spring Session's default. A JVM with in-memory sessions has to
      * assume this default, because it doesn't know which serializer the app will use with Redis.
      */
-    static RoundTrip byJava(AppCode code, ClassLoader classes) {
-        return new RoundTrip(code, value -> {
+    static RoundTrip byJava(Slot slot, ClassLoader classes) {
+        return new RoundTrip(slot, value -> {
             ByteArrayOutputStream buffer = new ByteArrayOutputStream();
             try (ObjectOutputStream out = new ObjectOutputStream(buffer)) {
                 out.writeObject(value);
             }
             return new ConfigurableObjectInputStream(new ByteArrayInputStream(buffer.toByteArray()), classes).readObject();
-        }, Obstacle.FOR_JAVA);
+        }, true, "");
     }
 
     /**
@@ -87,26 +101,88 @@ final class RoundTrip {
     }
 
     void require(Map<String, Object> attributes) throws Obstacle {
+        slot.singletons.update();
         for (Map.Entry<String, Object> each : attributes.entrySet()) {
             String place = Packing.describe(each.getKey());
             Object copy;
             try {
-                copy = serializer.copy(each.getValue());
-            } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError | StackOverflowError failure) {
-                throw Obstacle.notForRedis(culprit(failure, each.getValue()), place, remedy);
+                copy = copyOf(each.getValue(), place);
+            } catch (Obstacle failure) {
+                throw usesJava ? culpritIn(each.getValue(), place).orElse(failure) : failure;
+            }
+            if (usesJava) {
+                requireNothingSkipped(each.getValue(), place);
             }
             compare(each.getValue(), copy, place, Collections.newSetFromMap(new IdentityHashMap<>()));
         }
     }
 
-    /**
-     * Returns the name of the class to report for a failed copy. A NotSerializableException names the exact class in
-     * its message. The messages of other exceptions may contain session data, so the fallback is the class of `value`.
-     */
-    private static String culprit(Throwable failure, Object value) {
-        Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
-        boolean namesClass = cause instanceof NotSerializableException && String.valueOf(cause.getMessage()).matches("[\\w.$]+");
-        return namesClass ? cause.getMessage() : value.getClass().getName();
+    /** Finds the object on which Java's serialization has failed. A singleton comes first, because its remedy differs. */
+    private Optional<Obstacle> culpritIn(Object value, String place) {
+        SerializedObjects found = SerializedObjects.of(slot, value);
+        return found.singletons.stream().filter(each -> !Tasks.attemptSilently(() -> serializer.copy(each))).findFirst()
+                .map(each -> Obstacle.unstorableSingleton(nameOf(each).text, each.getClass().getName(), found.placeOf(each, place)))
+                .or(() -> found.unserializable.stream().findFirst()
+                        .map(each -> Obstacle.notForRedis(each.getClass().getName(), found.placeOf(each, place), remedy)));
+    }
+
+    /** Throws if Java's serialization silently loses something. Unlike `compare`, this looks into sets and third-party objects. */
+    private void requireNothingSkipped(Object value, String place) throws Obstacle {
+        SerializedObjects found = SerializedObjects.of(slot, value);
+        if (!found.unloaded.isEmpty()) {
+            throw Obstacle.unloadedEntity(found.placeOf(found.unloaded.get(0), place));
+        }
+        if (found.withSkippedFields.isEmpty()) {
+            return;
+        }
+        // Copy the value and these objects in one stream, which pairs each object with its copy.
+        Object[] copies = (Object[]) copyOf(new Object[] {value, found.withSkippedFields.toArray()}, place);
+        Iterator<?> copiedObjects = elementsOf(copies[1]).iterator();
+        for (Object original : found.withSkippedFields) {
+            requireSkippedFields(original, copiedObjects.next());
+        }
+    }
+
+    private void requireSkippedFields(Object original, Object copy) throws Obstacle {
+        if (copy == null || copy.getClass() != original.getClass()) {
+            return;
+        }
+        for (Field field : slot.code.shapeOf(original.getClass()).skipped) {
+            if (!slot.code.isOwn(field.getDeclaringClass())) {
+                continue;
+            }
+            Object value = Shape.read(field, original);
+            Object copied = Shape.read(field, copy);
+            boolean isLost = !Shape.isDefault(field, value) && Shape.isDefault(field, copied);
+            requireSingleton(field, value, copied);
+            if (Modifier.isTransient(field.getModifiers())) {
+                if (isLost) {
+                    throw Obstacle.transientValue(field);
+                }
+            } else if (isLost || (Packing.isData(value) && !value.equals(copied))) {
+                throw Obstacle.inheritedValue(field);
+            }
+        }
+    }
+
+    /** Throws if the field has lost a singleton, such as an injected bean. Spring injects nothing into a copy. */
+    private void requireSingleton(Field field, Object value, Object copied) throws Obstacle {
+        if (value != null && copied == null && nameOf(value) != null) {
+            throw Obstacle.lostSingleton(nameOf(value).text, value.getClass().getName(), field);
+        }
+    }
+
+    private Singletons.Name nameOf(Object object) {
+        return slot.singletons.nameOf(object, slot.code.shapeOf(object.getClass()));
+    }
+
+    private Object copyOf(Object value, String place) throws Obstacle {
+        try {
+            return serializer.copy(value);
+        } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError | StackOverflowError failure) {
+            // Leave the failure's message out of the obstacle's, because it may contain a visitor's data.
+            throw (Obstacle) Obstacle.notForRedis(value.getClass().getName(), place, remedy).initCause(failure);
+        }
     }
 
     /**
@@ -118,6 +194,10 @@ final class RoundTrip {
         // Skip Hibernate's collections, because reading a lazy one would fail or query the database.
         if (original == null || original.getClass().getName().startsWith("org.hibernate.") || !(isPlain || seen.add(original))) {
             return;
+        }
+        // A JSON serializer without type information reads objects as maps.
+        if (copy instanceof Map && !(original instanceof Map)) {
+            throw Obstacle.notForRedis(original.getClass().getName(), place, remedy);
         }
         if (!hasSameType(original, copy) || sizeOf(original) != sizeOf(copy) || (isPlain && differsAsText(original, copy))) {
             throw Obstacle.changedByRedis(original.getClass().getName(), place, remedy);
@@ -143,7 +223,7 @@ final class RoundTrip {
             for (Object element : elementsOf(original)) {
                 compare(element, copies.next(), place, seen);
             }
-        } else if (code.shapeOf(original.getClass()).isOwn && original.getClass() == copy.getClass() && !(original instanceof Enum)) {
+        } else if (slot.code.shapeOf(original.getClass()).isOwn && original.getClass() == copy.getClass() && !(original instanceof Enum)) {
             compareFields(original, copy, seen);
         }
     }
@@ -162,7 +242,7 @@ final class RoundTrip {
 
     private void compareFields(Object original, Object copy, Set<Object> seen) throws Obstacle {
         for (Class<?> type = original.getClass(); type != null; type = type.getSuperclass()) {
-            if (!code.isOwn(type)) {
+            if (!slot.code.isOwn(type)) {
                 continue;
             }
             for (Field field : Shape.declaredFields(type)) {
@@ -171,10 +251,13 @@ final class RoundTrip {
                 }
                 Object value = Shape.read(field, original);
                 Object copied = Shape.read(field, copy);
+                requireSingleton(field, value, copied);
                 if (!Modifier.isTransient(field.getModifiers())) {
                     compare(value, copied, Packing.describe(field), seen);
                 } else if (!Shape.isDefault(field, value) && Shape.isDefault(field, copied)) {
-                    throw Obstacle.transientValue(field);
+                    // Only Java's serialization calls readObject, so another serializer needs another remedy.
+                    throw usesJava ? Obstacle.transientValue(field)
+                            : Obstacle.changedByRedis(value.getClass().getName(), Packing.describe(field), remedy);
                 }
             }
         }

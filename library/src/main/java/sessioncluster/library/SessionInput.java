@@ -134,7 +134,7 @@ final class SessionInput extends ConfigurableObjectInputStream {
         }
     }
 
-    private static boolean isFinalOrInjected(Field field) {
+    static boolean isFinalOrInjected(Field field) {
         return Modifier.isFinal(field.getModifiers())
                 || Arrays.stream(field.getAnnotations()).anyMatch(each -> INJECTION_ANNOTATIONS.contains(each.annotationType().getSimpleName()));
     }

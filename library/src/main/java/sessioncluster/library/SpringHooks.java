@@ -111,7 +111,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
             slot.receiver = new MoveReceiver(slot, filter, repository);
         }
-        new SpringSessionTrial(repository).requireMovableSession(slot.code);
+        new SpringSessionTrial(repository).requireMovableSession(slot);
     }
 
     /** Records Spring Boot's readiness state, which the app may change at any time. */

@@ -50,8 +50,8 @@ final class SpringSessionTrial {
     }
 
     /** Throws unless a session from Tomcat could keep its ID and creation time in Redis. */
-    void requireMovableSession(AppCode code) {
-        Object session = new RedisSessions(repository, code).unsavedCopyOf(new MovingSession(ATTRIBUTE, 0, 0, 0, Map.of()));
+    void requireMovableSession(Slot slot) {
+        Object session = new RedisSessions(repository, slot).unsavedCopyOf(new MovingSession(ATTRIBUTE, 0, 0, 0, Map.of()));
         Assert.state(ATTRIBUTE.equals(Types.call(session, "getId")), "the library can't set a session's ID");
     }
 

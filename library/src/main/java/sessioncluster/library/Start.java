@@ -15,7 +15,7 @@ public final class Start implements ApplicationContextInitializer<ConfigurableAp
     private static final String SESSION_FILTER = "springSessionRepositoryFilter";
     private static final String REDIS_REPOSITORY = "org.springframework.session.data.redis.RedisIndexedSessionRepository";
     // The library's JVM-wide state. The field is static, because all application contexts must share this state.
-    private static final Slot SLOT = new Slot(System.getenv(), new Heap(Heap::free));
+    static final Slot SLOT = new Slot(System.getenv(), new Heap(Heap::free));
 
     @Override
     public void initialize(ConfigurableApplicationContext context) {

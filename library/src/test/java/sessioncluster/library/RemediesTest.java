@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.interceptor.DebugInterceptor;
 import org.springframework.aop.support.DefaultBeanFactoryPointcutAdvisor;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.util.SerializationUtils;
 
 /** A session that must stay in its JVM can move once the app follows the obstacle's remedy. */
@@ -59,7 +61,7 @@ class RemediesTest {
         advisor.setAdvice(new DebugInterceptor());
         ProxyFactory proxies = new ProxyFactory(new StringBuilder("cart"));
         proxies.addAdvisor(advisor);
-        RoundTrip redis = RoundTrip.byJava(new AppCode(), getClass().getClassLoader());
+        RoundTrip redis = RoundTrip.byJava(slotWith(), getClass().getClassLoader());
         String reason = assertThrows(Obstacle.class, () -> redis.require(Map.of("cart", proxies.getProxy()))).getMessage();
         assertTrue(reason.contains("proxy for java.lang.StringBuilder in the attribute cart") && reason.contains("@Transactional"), reason);
         redis.require(Map.of("cart", new StringBuilder("cart")));
@@ -135,18 +137,49 @@ class RemediesTest {
     static Stream<Arguments> remediesForRedis() {
         return Stream.of(
                 Arguments.of(new Habits.Prices(), "Make it Serializable", new Text()),
-                Arguments.of(new Habits.User(), "Save it in writeObject and restore it in readObject", new SavedUser()));
+                Arguments.of(Set.of(new Habits.Note()), "Remove `transient`", Set.of(new Text())),
+                Arguments.of(new Habits.Note(), "restore the value in readObject", new RestoredText()),
+                Arguments.of(new Habits.User(), "Let Entity implement Serializable", new InheritedText()),
+                Arguments.of(new UnsavedText(), "Save it in writeObject and restore it in readObject", new SavedUser()));
     }
 
     @ParameterizedTest
     @MethodSource("remediesForRedis")
     void correctedClassComesBackFromRedis(Object refused, String remedy, Object corrected) throws Exception {
-        Slot slot = new Slot(Map.of(), new Heap(Heap::free));
-        slot.code.add(App.class);
-        RoundTrip roundTrip = RoundTrip.byJava(slot.code, App.class.getClassLoader());
+        RoundTrip roundTrip = RoundTrip.byJava(slotWith(), App.class.getClassLoader());
         String reason = assertThrows(Obstacle.class, () -> roundTrip.require(Map.of("value", refused))).getMessage();
         assertTrue(reason.contains(remedy), reason);
         roundTrip.require(Map.of("value", corrected));
+    }
+
+    @Test
+    void beanGetsOneRemedyWhetherOrNotItsFieldIsTransient() throws Exception {
+        Habits.Prices prices = new Habits.Prices();
+        RoundTrip roundTrip = RoundTrip.byJava(slotWith(prices), App.class.getClassLoader());
+        Habits.Priced withTransientField = new Habits.Priced();
+        withTransientField.prices = prices;
+        Map<String, Object> holders = Map.of("Basket.plainPrices", new Habits.Basket(prices, new Habits.Orders()),
+                "Priced.prices", Set.of(withTransientField));
+        holders.forEach((field, value) -> {
+            Obstacle fault = assertThrows(Obstacle.class, () -> roundTrip.require(Map.of("value", value)));
+            assertTrue(fault.reason.contains(field + " holds the bean Prices"), fault.reason);
+            assertTrue(fault.remedy.contains("remove the field, and pass the object"), fault.remedy);
+        });
+        roundTrip.require(Map.of("value", new Habits.Priced()));
+    }
+
+    @Test
+    void anotherSerializerGetsNoAdviceAboutJavasSerialization() {
+        RoundTrip dropsField = new RoundTrip(slotWith(), value -> {
+            Habits.Note copy = new Habits.Note();
+            copy.text = null;
+            return copy;
+        }, false, "JsonSerializer");
+        Obstacle fault = assertThrows(Obstacle.class, () -> dropsField.require(Map.of("value", new Habits.Note())));
+        assertEquals("Configure the app's JsonSerializer for that class", fault.remedy);
+        assertTrue(fault.mayBeHarmless);
+        RoundTrip readsMaps = new RoundTrip(slotWith(), value -> Map.of(), false, "JsonSerializer");
+        assertFalse(assertThrows(Obstacle.class, () -> readsMaps.require(Map.of("value", new Text()))).mayBeHarmless);
     }
 
     @Test
@@ -154,6 +187,16 @@ class RemediesTest {
         assertTrue(RoundTrip.usesJava(value -> SerializationUtils.serialize(value)));
         assertFalse(RoundTrip.usesJava(Object::toString));
         assertFalse(RoundTrip.usesJava(value -> value instanceof Serializable ? SerializationUtils.serialize(value) : value.toString()));
+    }
+
+    private static Slot slotWith(Object... beans) {
+        Slot slot = new Slot(Map.of(), new Heap(Heap::free));
+        slot.code.add(App.class);
+        GenericApplicationContext context = new GenericApplicationContext();
+        context.refresh();
+        Stream.of(beans).forEach(bean -> context.getBeanFactory().registerSingleton(bean.getClass().getSimpleName(), bean));
+        slot.singletons.add(context);
+        return slot;
     }
 
     private static void assertMovesInTheNextRun(TwoSlots slots, String id) throws Exception {
@@ -191,6 +234,14 @@ class RemediesTest {
         @Override
         public String toString() {
             return text;
+        }
+    }
+
+    static class UnsavedText implements Serializable {
+        String text = "tea";
+
+        private void readObject(ObjectInputStream stream) throws IOException, ClassNotFoundException {
+            stream.readFields();
         }
     }
 
