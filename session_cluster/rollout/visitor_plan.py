@@ -86,7 +86,7 @@ def redis_test(plan: Plan) -> Iterator[str]:
             f"may fail. {USE_CHECK}"
         )
     elif plan.swapping and not any(slot.is_tested_for_redis for slot in plan.swapping):
-        yield f"There is no live session to test for Redis. {USE_CHECK}"
+        yield f"The active JVMs have no session to test for Redis. {USE_CHECK}"
 
 
 def _counted(count: int | None, place: str = "") -> str:

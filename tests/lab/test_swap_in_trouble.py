@@ -7,7 +7,7 @@ import pytest
 from lab.counting import User, counter_data
 from lab.story import ask_redis
 from tests.lab.agreement import KEPT
-from tests.lab.following import follow, refusal_of
+from tests.lab.following import follow
 from tests.lab.rig import WORKER, Rig, wait_until
 
 CLUSTERED = "session_profile=clustered"
@@ -69,8 +69,9 @@ def test_swap_works_once_the_fix_of_an_unserializable_attribute_is_released():
         rig.deploy_well(*app)
         unfit = User(rig.address("lb1")).log_in()
         unfit.ask("GET", "/note?text=lock")
-        advice = refusal_of(rig, *fixed, CLUSTERED)
-        follow(rig, advice, "deploy", *fixed, CLUSTERED)
+        refused = rig.deploy(*fixed, CLUSTERED)
+        assert refused.exit_code == 1, refused.output
+        follow(rig, refused.output, "deploy", *fixed, CLUSTERED)
         user = User(rig.address("lb1")).log_in()
         assert unfit.is_logged_in()
         unfit.ask("POST", "/logout")

@@ -141,7 +141,7 @@ def test_plan_says_that_there_was_nothing_to_test():
     site = site_after()
     site.deploy("sticky")
     (line,) = redis_test(plan(site, "clustered"))
-    assert "no live session to test" in line
+    assert "no session to test" in line
 
 
 UNSERIALIZABLE = "the class shop.Cart in the attribute cart cannot be serialized"
