@@ -108,9 +108,11 @@ class SlotFacts:
     # it can import them into its memory.
     can_export: bool = flag()
     can_import: bool = flag()
-    # The next four facts are set only by the inspection before a swap to Redis.
+    # The next five facts are set only by the inspection before a swap to Redis.
     # Why Java's serialization can't store an attribute in Redis, so that new visitors would fail.
     redis_fault: str = text("")
+    # Whether that fault is only a lost value, which may be a cache that the app refills.
+    is_fault_doubtful: bool = flag()
     # Why the existing sessions can't move into Redis: the fault, or for example a shared object.
     redis_obstacle: str = text("")
     is_tested_for_redis: bool = flag()
@@ -140,6 +142,7 @@ def _inspected(slot: SlotFacts, result: SlotFacts) -> SlotFacts:
     slot = replace(
         slot,
         redis_fault=result.redis_fault,
+        is_fault_doubtful=result.is_fault_doubtful,
         redis_obstacle=result.redis_obstacle,
         is_tested_for_redis=result.is_tested_for_redis,
         kilobytes=result.kilobytes,

@@ -163,6 +163,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         can_export=found.can_export,
         can_import=found.can_import,
         redis_fault=found.redis_fault,
+        is_fault_doubtful=found.is_fault_doubtful,
         redis_obstacle=found.redis_obstacle,
         is_tested_for_redis=found.is_tested_for_redis,
         kilobytes=found.kilobytes,

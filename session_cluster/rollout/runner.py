@@ -597,7 +597,7 @@ def _swap_refusal(slot: Slot, problem: Problem) -> str:
     if is_about_class:
         reason = f"{reason}. {RELEASE_FIX_FIRST}"
     if problem.breaks_new_visitors:
-        return breaks_new_visitors(reason)
+        return breaks_new_visitors(reason, bool(slot.redis_fault) and slot.is_fault_doubtful)
     return unfit_for_redis(slot, reason)
 
 

@@ -79,6 +79,9 @@ def redis_test(plan: Plan) -> Iterator[str]:
         )
         yield f"Java's serialization can't store the sessions in Redis: {plan.redis_fault}."
         yield outcome
+    if plan.accepted_loss:
+        yield f"Every request in `clustered` will lose a value: {plan.accepted_loss}."
+        yield "New visitors will fail unless the app refills that value."
     untested = [s for s in plan.swapping if not (s.is_tested_for_redis or s.sessions == 0)]
     if untested:
         yield (

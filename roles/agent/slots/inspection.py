@@ -23,6 +23,8 @@ from roles.agent.slots.slot import HostSlot
 # Kits 0.4.0 and 0.5.0 report every obstacle to a move as `unfit`. The obstacles with these words
 # don't keep Redis from storing a session.
 OLD_OBSTACLES_TO_MOVING = "would get copies|would become a copy|^Wicket keeps|^Tomcat itself keeps"
+# With these words, they report a lost value, which newer kits mark as `doubtful`.
+OLD_LOST_VALUES = "would lose its value|would be altered|^Hibernate has not loaded"
 
 
 class RedisFit(NamedTuple):
@@ -32,6 +34,7 @@ class RedisFit(NamedTuple):
     redis_obstacle: str = ""
     is_tested_for_redis: bool = False
     kilobytes: int = 0
+    is_fault_doubtful: bool = False
 
 
 def inspect_for_redis(machine: Machine, slot: HostSlot) -> tuple[Counts, RedisFit]:
@@ -49,14 +52,16 @@ def redis_fit_in(answer: str, counts: Counts) -> RedisFit:
     if "tested" in found:
         fault, is_tested = unfit, found["tested"] > 0
         obstacle = unfit or (reason_in(answer) if found.get("unsaveable") else "")
+        is_doubtful = "doubtful" in found
     else:
         # An older library skips the test for Redis in a session that can't move.
         obstacle, is_skipped = unfit, bool(re.search(OLD_OBSTACLES_TO_MOVING, unfit))
         fault = "" if is_skipped else unfit
         has_looked = "kilobytes" in found and found.get("unchecked", 0) < (counts.real or 0)
         is_tested = has_looked and not is_skipped
+        is_doubtful = bool(re.search(OLD_LOST_VALUES, fault))
     is_tested = is_tested and not counts.are_hidden
-    return RedisFit(fault, obstacle, is_tested, found.get("kilobytes", 0))
+    return RedisFit(fault, obstacle, is_tested, found.get("kilobytes", 0), is_doubtful)
 
 
 def inspect_sessions(machine: Machine, slot: HostSlot) -> Counts:

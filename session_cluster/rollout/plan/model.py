@@ -69,6 +69,7 @@ class Slot:
     can_export: bool = False
     can_import: bool = False
     redis_fault: str = ""
+    is_fault_doubtful: bool = False
     redis_obstacle: str = ""
     is_tested_for_redis: bool = False
     kilobytes: int = 0
@@ -246,6 +247,10 @@ class Plan:
     cut_off: list[Slot] = field(default_factory=list)
     # The slots with in-memory sessions that a slot with sessions in Redis replaces.
     swapping: list[Slot] = field(default_factory=list)
+    # Why Java's serialization can't store their sessions in Redis, or "". If that is only a lost
+    # value and the user has turned the handover off, `accepted_loss` has the reason instead.
+    redis_fault: str = ""
+    accepted_loss: str = ""
     refusal: str = ""
 
     @property
@@ -253,11 +258,6 @@ class Plan:
         """A summary for comparing plans. It omits the session counts, which change constantly."""
         methods = {(slot.server, name) for name, slots in self.methods.items() for slot in slots}
         return methods, keys_of(self.held), set(self.losses)
-
-    @property
-    def redis_fault(self) -> str:
-        """Why Java's serialization can't store the sessions of a swap to `clustered`, or ""."""
-        return next((slot.redis_fault for slot in self.swapping if slot.redis_fault), "")
 
     @property
     def changed_servers(self) -> set[str]:

@@ -52,7 +52,12 @@ RELEASE_FIX_FIRST = (
 )
 
 
-def breaks_new_visitors(reason: str) -> str:
+def breaks_new_visitors(reason: str, is_doubtful: bool) -> str:
+    if is_doubtful:
+        return (
+            f"The sessions show that new visitors may fail in `clustered`, because {reason}. If "
+            "the app refills that value whenever it is missing, add `--data handover=false`."
+        )
     return f"The sessions show that new visitors would fail in `clustered`, because {reason}."
 
 
@@ -502,6 +507,16 @@ class Planner:
             for slot in self._slots_in_state("active", server)
             if slot.profile in (Profile.STICKY, Profile.LOCAL)
         ]
+        faulty = [slot for slot in self.plan.swapping if slot.redis_fault]
+        if worst := min(faulty, key=lambda slot: slot.is_fault_doubtful, default=None):
+            if worst.is_fault_doubtful and not self.goal.hands_over:
+                self.plan.accepted_loss = worst.redis_fault
+            else:
+                self.plan.redis_fault = worst.redis_fault
+
+    @property
+    def _is_fault_doubtful(self) -> bool:
+        return all(slot.is_fault_doubtful for slot in self.plan.swapping if slot.redis_fault)
 
     @property
     def _sessions_predict_faults(self) -> bool:
@@ -516,7 +531,8 @@ class Planner:
         """Refuse a swap after which new visitors would fail, whether or not the sessions move."""
         is_certain = self._sessions_predict_faults and not self.goal.may_have_own_serializer
         if self.plan.redis_fault and is_certain:
-            self.plan.refusal = breaks_new_visitors(f"{self.plan.redis_fault}. {RELEASE_FIX_FIRST}")
+            reason = f"{self.plan.redis_fault}. {RELEASE_FIX_FIRST}"
+            self.plan.refusal = breaks_new_visitors(reason, self._is_fault_doubtful)
 
     def _refuse_unmovable_sessions(self, targets: Sequence[Slot]) -> None:
         """Refuse a deploy if Redis lacks the memory, or sessions that should move would end.
@@ -567,7 +583,7 @@ class Planner:
         self._add(
             "try_redis",
             [
-                replace(new, redis_fault=fault)
+                replace(new, redis_fault=fault, is_fault_doubtful=self._is_fault_doubtful)
                 for new in batch
                 if fault or (new.server in untried and not new.takes_saved)
             ],
@@ -934,13 +950,16 @@ class Planner:
         prefixes = merged_prefixes(*(each.prefixes for each in pair))
         counts = [each.sessions or 0 for each in pair]
         sessions = max(counts) if slot.is_shared else sum(counts)
-        fault = pair[0].redis_fault or pair[1].redis_fault
+        worst = min(pair, key=lambda each: (not each.redis_fault, each.is_fault_doubtful))
         obstacle = pair[0].redis_obstacle or pair[1].redis_obstacle
         for each in pair:
             joined = replace(
                 each, is_shared=True, families=families, prefixes=prefixes, sessions=sessions
             )
-            self._note(replace(joined, redis_fault=fault, redis_obstacle=obstacle))
+            joined = replace(
+                joined, redis_fault=worst.redis_fault, is_fault_doubtful=worst.is_fault_doubtful
+            )
+            self._note(replace(joined, redis_obstacle=obstacle))
 
     def _note_stop(self, slot: Slot) -> Slot:
         """Record that a slot stops, and return the empty slot."""

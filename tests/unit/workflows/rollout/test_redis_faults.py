@@ -59,6 +59,25 @@ def test_unserializable_class_refuses_every_swap(kind, host):
     assert "handover" not in refusal
 
 
+@pytest.mark.parametrize("hands_over", [True, False])
+@pytest.mark.parametrize("is_second_doubtful", [True, False])
+def test_only_a_lost_value_can_be_accepted(is_second_doubtful, hands_over):
+    def with_fault(server, fault, is_doubtful):
+        slots = (replace(s, redis_fault=fault, is_fault_doubtful=is_doubtful) for s in server.slots)
+        return replace(server, slots=tuple(slots))
+
+    found = sticky_site(servers=2).site()
+    first, second = found.servers
+    servers = with_fault(first, "Cart.total", True), with_fault(second, "X", is_second_doubtful)
+    revisions = dict.fromkeys(["app1", "app2"], ("new", Profile.CLUSTERED))
+    goal = Goal("run", PORTS, revisions, hands_over=hands_over)
+    planned = plan_rollout(replace(found, servers=servers), goal)
+    is_accepted = is_second_doubtful and not hands_over
+    assert bool(planned.refusal) != is_accepted
+    assert ("handover=false" in planned.refusal) == (is_second_doubtful and hands_over)
+    assert not is_accepted or "Cart.total" in next(redis_test(planned))
+
+
 def test_linger_does_not_skip_the_test():
     site = site_after("sticky", lingers=True)
     site.arrive(is_saveable=False)
@@ -145,6 +164,7 @@ def test_plan_says_that_there_was_nothing_to_test():
 
 
 UNSERIALIZABLE = "the class shop.Cart in the attribute cart cannot be serialized"
+LOST = "the transient field shop.Cart.total would lose its value"
 SHARED = "several sessions share one shop.Queue in the attribute queue, and would get copies"
 
 
@@ -154,6 +174,8 @@ SHARED = "several sessions share one shop.Queue in the attribute queue, and woul
         ("unchecked 0\nkilobytes 0\n", RedisFit("", "", True)),
         ("unchecked 2\nkilobytes 0\n", RedisFit()),
         (f"kilobytes 0\nunfit {UNSERIALIZABLE}\n", RedisFit(UNSERIALIZABLE, UNSERIALIZABLE, True)),
+        (f"kilobytes 0\nunfit {LOST}\n", RedisFit(LOST, LOST, True, is_fault_doubtful=True)),
+        ("tested 1\nunfit X\ndoubtful 1\n", RedisFit("X", "X", True, is_fault_doubtful=True)),
         (f"kilobytes 0\nunfit {SHARED}\n", RedisFit("", SHARED, False)),
     ],
     ids=["fit", "busy", "fault", "obstacle to moving"],

@@ -143,14 +143,16 @@ final class MoveReceiver {
     }
 
     /**
-     * Throws if the app's serializer can't store the session intact, and reports that reason to the kit in a separate
-     * file. Unlike the other reasons why a session can't move, this one also affects new visitors.
+     * Throws if the app's serializer can't store the session intact, and reports a certain fault to the kit in a
+     * separate file. Unlike the other reasons why a session can't move, such a fault also affects new visitors.
      */
     private void requireFit(MovingSession session, MoveOrder order) throws IOException {
         try {
             sessions.roundTrip.require(session.attributes);
         } catch (Obstacle fault) {
-            Report.replace(slot.runtimeFolder().orElseThrow().resolve("unfit"), order.attempt + "\nunfit " + fault.getMessage() + "\n");
+            if (!fault.mayBeHarmless) {
+                Report.replace(slot.runtimeFolder().orElseThrow().resolve("unfit"), order.attempt + "\nunfit " + fault.getMessage() + "\n");
+            }
             throw fault;
         }
     }

@@ -26,9 +26,9 @@ final class RedisFit {
         try {
             RoundTrip.byJava(slot, session.getManager().getContext().getLoader().getClassLoader()).require(Packing.attributesOf(session));
             // A DETACHED obstacle is left out, because it doesn't keep Redis from storing the session intact.
-            fault = fault.or(() -> obstacleOf(packing, Obstacle.Kind.INCOMPLETE));
+            obstacleOf(packing, Obstacle.Kind.INCOMPLETE).ifPresent(this::note);
         } catch (Obstacle found) {
-            fault = Optional.of(found);
+            note(found);
         } catch (ConcurrentModificationException changedByAnotherThread) {
             return;
         }
@@ -39,7 +39,11 @@ final class RedisFit {
     /** Returns the lines for Inspection's report. `all` includes the sessions outside the sample. */
     String lines(int all) {
         return "tested " + sessions + "\nkilobytes " + (sessions == 0 ? 0 : bytes * all / sessions / 1024) + "\n"
-                + fault.map(found -> "unfit " + found.getMessage() + "\n").orElse("");
+                + fault.map(found -> "unfit " + found.getMessage() + "\n" + (found.mayBeHarmless ? "doubtful 1\n" : "")).orElse("");
+    }
+
+    private void note(Obstacle found) {
+        fault = fault.filter(known -> !known.mayBeHarmless).or(() -> Optional.of(found));
     }
 
     private static Optional<Obstacle> obstacleOf(Packing packing, Obstacle.Kind kind) {

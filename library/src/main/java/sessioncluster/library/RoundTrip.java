@@ -100,21 +100,36 @@ final class RoundTrip {
         return witness.isWritten && !Tasks.attemptSilently(() -> serializer.copy(new NotSerializable()));
     }
 
+    /** Throws if Redis can't keep an attribute intact. A certain fault takes precedence over one that may be harmless. */
     void require(Map<String, Object> attributes) throws Obstacle {
         slot.singletons.update();
+        Obstacle doubt = null;
         for (Map.Entry<String, Object> each : attributes.entrySet()) {
-            String place = Packing.describe(each.getKey());
-            Object copy;
             try {
-                copy = copyOf(each.getValue(), place);
-            } catch (Obstacle failure) {
-                throw usesJava ? culpritIn(each.getValue(), place).orElse(failure) : failure;
+                requireIntact(each.getValue(), Packing.describe(each.getKey()));
+            } catch (Obstacle found) {
+                if (!found.mayBeHarmless) {
+                    throw found;
+                }
+                doubt = doubt == null ? found : doubt;
             }
-            if (usesJava) {
-                requireNothingSkipped(each.getValue(), place);
-            }
-            compare(each.getValue(), copy, place, Collections.newSetFromMap(new IdentityHashMap<>()));
         }
+        if (doubt != null) {
+            throw doubt;
+        }
+    }
+
+    private void requireIntact(Object value, String place) throws Obstacle {
+        Object copy;
+        try {
+            copy = copyOf(value, place);
+        } catch (Obstacle failure) {
+            throw usesJava ? culpritIn(value, place).orElse(failure) : failure;
+        }
+        if (usesJava) {
+            requireNothingSkipped(value, place);
+        }
+        compare(value, copy, place, Collections.newSetFromMap(new IdentityHashMap<>()));
     }
 
     /** Finds the object on which Java's serialization has failed. A singleton comes first, because its remedy differs. */
