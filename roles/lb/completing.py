@@ -238,6 +238,7 @@ def _location_values(each: AppProxyPass, settings: LbSettings) -> dict[str, obje
         "has_body_limit": bool(location.inherited("client_max_body_size")),
         "has_buffers": bool(location.inherited(*BUFFERS)),
         "has_buffering": bool(location.inherited("proxy_buffering", "proxy_cache", "proxy_store")),
+        "has_temp_file_limit": bool(location.inherited("proxy_max_temp_file_size")),
         "prefixes": None if "host" in stated else _redirected_prefix(each),
     }
 

@@ -8,6 +8,10 @@ from roles.lb.includes import NginxFiles
 # The first nginx version with the `http2` directive. From this version on, `listen ... http2` is
 # deprecated.
 HTTP2_DIRECTIVE_SINCE = (1, 25, 1)
+# An earlier nginx sets no timer for a buffered response if the data so far ends exactly at the end
+# of a buffer. After a reload, a worker exits as soon as it has no timers, and so truncates that
+# response (nginx ticket #2367). No directive avoids this.
+SAFE_BUFFERING_SINCE = (1, 23, 1)
 # Connections per megabyte of the host's memory. nginx preallocates half a kilobyte for each
 # possible connection, so 16 connections per megabyte take less than one percent of the memory.
 CONNECTIONS_PER_MEGABYTE = 16
@@ -25,7 +29,8 @@ class HostNginx:
     `has_http2_directive` tells whether nginx has the `http2` directive. `connections` and
     `open_files` are the limits of each worker. `files` are the host's other nginx configuration
     files. The operator's site configuration (the setting nginx_site) may include these files or
-    inherit directives from them.
+    inherit directives from them. `buffers_safely` tells whether buffered responses survive a
+    reload.
     """
 
     ipv6: bool
@@ -33,6 +38,7 @@ class HostNginx:
     connections: int
     open_files: int
     files: NginxFiles = field(default=(), repr=False)
+    buffers_safely: bool = False
 
 
 def host_nginx(facts: LbFacts) -> HostNginx:
@@ -44,6 +50,7 @@ def host_nginx(facts: LbFacts) -> HostNginx:
         has_http2_directive=_is_at_least(HTTP2_DIRECTIVE_SINCE, facts.nginx_version),
         connections=connections,
         open_files=max(needed, facts.worker_rlimit_nofile or 0),
+        buffers_safely=_is_at_least(SAFE_BUFFERING_SINCE, facts.nginx_version),
     )
 
 

@@ -40,6 +40,8 @@ class LbPaths(CertificatePaths):
     earlier_hold_script = AppPath("/usr/share/{app}/hold.pl")
     hold_pid_file = AppPath("/run/session-cluster-{app}-hold/pid")
     hold_socket = AppPath("/run/session-cluster-{app}-hold/socket")
+    # Exists while the disk of `nginx_temp_folder` is too full for buffering responses.
+    full_disk_marker = AppPath("/run/session-cluster-{app}-hold/disk-is-full")
     access_log = AppPath("/var/log/nginx/{app}.access.json.log")
     error_log = AppPath("/var/log/nginx/{app}.error.log")
     # The logrotate configuration and systemd units that rotate both logs when they are large.
@@ -51,6 +53,8 @@ class LbPaths(CertificatePaths):
     check_name = AppPath("{app}.invalid")
 
     nginx_conf = "/etc/nginx/nginx.conf"
+    # Where the nginx of Debian and Ubuntu buffers responses (proxy_temp_path).
+    nginx_temp_folder = "/var/lib/nginx/proxy"
     default_site_link = "/etc/nginx/sites-enabled/default"
     # Sets worker_shutdown_timeout. nginx includes this folder outside the http block.
     nginx_shutdown_file = "/etc/nginx/modules-enabled/90-session-cluster.conf"

@@ -28,6 +28,8 @@ ERROR_PAGES = (413, 429, 502, 503)
 WORKER_SHUTDOWN_FACTOR = 10
 # How long a WebSocket may be idle.
 STREAM_SECONDS = 3600
+# The most bytes of one response that nginx buffers on disk.
+BUFFER_LIMIT = 128 * 2**20
 # A name, an IPv4 address, or an IPv6 address in brackets.
 ANY_HOST = r"[\w.-]+|\[[0-9A-Fa-f:.]+\]"
 
@@ -193,6 +195,7 @@ def _values(
         tls_ciphers=TLS_CIPHERS,
         header_buffers=HEADER_BUFFERS,
         header_buffer_kb=HEADER_BUFFER_KB,
+        buffer_limit=BUFFER_LIMIT,
         streams_bodies=False,
         body_limit_mb=settings.upload_limit_mb + 2 * FORM_ALLOWANCE_MB,
         retry_after=RETRY_AFTER_SECONDS,

@@ -19,6 +19,10 @@ LOSSES = {
         "Tomcat's connector",
         "requests that have waited during a restart can overflow Tomcat's queue",
     ),
+    "buffering": (
+        "Tomcat's output buffer",
+        "nginx buffers no response, and slow downloads can occupy all of the app's threads",
+    ),
     "handover": (
         "Tomcat's responses or sessions",
         "a release can't hand in-memory sessions over to the new JVM",

@@ -1,7 +1,8 @@
 """The service on a load balancer that holds (delays) requests while their JVM restarts.
 
 nginx queries this service over a Unix socket to learn where to send a request. The service holds
-the request by delaying its response to that query.
+the request by delaying its response to that query. It also tells nginx when the disk is too full
+for buffering responses.
 
 Reloading the service starts a new process, which takes over the socket. The previous process
 responds to its pending queries, and then exits.
@@ -16,6 +17,7 @@ from roles.agent.deploy_lock import is_alive
 from roles.agent.earlier_formats.perl_hold import PerlHoldProcess
 from roles.agent.hold.backends import backends_in
 from roles.agent.hold.choosing import ANY, RoutingQuery, address_for, rerouted
+from roles.agent.hold.disk import update_full_disk_marker
 from roles.agent.hold.holds import HoldContext, Holds, held, next_holds
 from roles.agent.hold.probes import Probes
 from roles.agent.hold.questions import RoutingQueryServer, listen
@@ -31,6 +33,8 @@ class HoldSettings(NamedTuple):
     upstream_file: str
     announced_file: str
     lock_file: str
+    nginx_temp_folder: str
+    full_disk_marker: str
     readiness_timeout: int
 
 
@@ -49,6 +53,7 @@ def main(machine: Machine, site: HoldSettings) -> None:
         is_replaced = _inode(machine, site.hold_socket) != own_inode
         questions.receive()
         holds = _poll_and_respond(machine, site, questions, probes, holds)
+        update_full_disk_marker(machine.files, site.nginx_temp_folder, site.full_disk_marker)
         perl_process.end_if_idle()
 
 

@@ -169,8 +169,9 @@ def _nginx_upgrade_warnings(run: Run) -> list[str]:
         )
     if any(facts.buffers_responses for facts in all_facts):
         warnings.append(
-            "From now on, nginx doesn't buffer responses, so a slow visitor can occupy an app "
-            "thread for longer: `session-cluster docs nginx`."
+            "From now on, nginx buffers a response only if the app asks for it. This version's "
+            "library does so on Tomcat, from the next release on. Otherwise a slow visitor can "
+            "occupy an app thread for longer: `session-cluster docs nginx`."
         )
     return warnings
 

@@ -13,6 +13,8 @@ LETS_GO_WITHIN_SECONDS = 20
 # An app is held up if its client accepts no data for this long.
 HELD_UP_SECONDS = 0.5
 PART = b"word" * 16_384
+NGINX_BUFFER_BYTES = 65_536
+OFFER = "SessionClusterBufferLimit"
 
 
 class EdgeApp(ThreadingHTTPServer):
@@ -21,7 +23,8 @@ class EdgeApp(ThreadingHTTPServer):
     It sets the cookies that a request names in X-Set-Cookie.
 
     A test sets `let_go` to complete the delayed responses. The app sets `held_up` if a client reads
-    a large response too slowly.
+    a large response too slowly, and `has_sent` once it has written that response. Like the kit's
+    library, it asks nginx to buffer a large response if nginx offers that.
     """
 
     daemon_threads = True
@@ -32,6 +35,7 @@ class EdgeApp(ThreadingHTTPServer):
         self.begun = Counter[str]()
         self.let_go = Event()
         self.held_up = Event()
+        self.has_sent = Event()
         # It has got the header of a request, and perhaps not yet its body.
         self.asked = Event()
 
@@ -70,6 +74,8 @@ class _Handler(BaseHTTPRequestHandler):
             self._respond(200, b"", {"X-Large": "a" * int(query)})
         elif path == "/parts":
             self._send_parts(int(query))
+        elif path == "/paused":
+            self._pause_at_end_of_buffer()
         elif path == "/lines":
             self._send_lines(query or "text/plain")
         else:
@@ -98,11 +104,23 @@ class _Handler(BaseHTTPRequestHandler):
         """Send a large response in `count` parts, as fast as the client reads."""
         self.send_response(200)
         self.send_header("Content-Length", str(count * len(PART)))
+        if OFFER in self.headers:
+            self.send_header("X-Accel-Buffering", "yes")
         self.end_headers()
         for _ in range(count):
             if not select([], [self.connection], [], HELD_UP_SECONDS)[1]:
                 self.server.held_up.set()
             self.wfile.write(PART)
+        self.server.has_sent.set()
+
+    def _pause_at_end_of_buffer(self) -> None:
+        """Send two parts, and wait for `let_go` when exactly one of nginx's buffers is full."""
+        buffering = "X-Accel-Buffering: yes\r\n" if OFFER in self.headers else ""
+        header = f"HTTP/1.1 200 OK\r\nContent-Length: {2 * len(PART)}\r\n{buffering}\r\n"
+        response = header.encode() + 2 * PART
+        self.wfile.write(response[:NGINX_BUFFER_BYTES])
+        self.server.let_go.wait(LETS_GO_WITHIN_SECONDS)
+        self.wfile.write(response[NGINX_BUFFER_BYTES:])
 
     def _send_lines(self, kind: str) -> None:
         """Send one line at once, and another when the test sets `let_go`."""

@@ -31,7 +31,8 @@ from tests.unit.doubles.lb import SERVERS, lb_settings, nginx, site_text, upstre
 from tests.unit.doubles.loopback_nginx import reload_nginx, running_nginx, unused_port
 
 LOGS_WITHIN_SECONDS = 10
-# The features of this machine's nginx, which is Debian 12's.
+# This machine's nginx is Debian 12's. The site offers buffering all the same, so that tests cover
+# it: that version's fault only shows if it reloads during a buffered response.
 HERE = nginx(ipv6=False, has_http2_directive=False)
 
 
@@ -145,6 +146,7 @@ def edge(
             site += "".join(render_default(settings, on, at) for at in settings.listen_ports)
         site = site.replace(settings.paths.nginx_secrets, str(folder))
         site = site.replace(settings.paths.hold_socket, f"{folder}/hold")
+        site = site.replace(settings.paths.full_disk_marker, f"{folder}/disk-is-full")
         site = site.replace(settings.paths.outdated_routings, f"{folder}/outdated")
         site = site.replace(settings.paths.error_pages, f"{folder}/errors")
         (folder / "errors").mkdir()

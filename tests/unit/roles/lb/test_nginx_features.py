@@ -17,6 +17,14 @@ def test_nginx_uses_ipv6_if_host_has_it(ipv6: bool) -> None:
 
 
 @pytest.mark.parametrize(
+    ("version", "is_safe"),
+    [("1.18.0", False), ("1.22.1", False), ("1.23.0", False), ("1.23.1", True), ("1.24.0", True)],
+)
+def test_buffering_is_safe_once_nginx_keeps_its_timers(version: str, is_safe: bool) -> None:
+    assert host_nginx(facts(nginx_version=version)).buffers_safely is is_safe
+
+
+@pytest.mark.parametrize(
     ("memory", "processors", "connections"),
     [
         (2000, 1, 16384),

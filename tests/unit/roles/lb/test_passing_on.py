@@ -7,7 +7,6 @@ from pathlib import Path
 import httpx
 import pytest
 
-from tests.unit.doubles.edge_app import LETS_GO_WITHIN_SECONDS, PART
 from tests.unit.doubles.loopback_site import edge, visitor
 
 pytestmark = pytest.mark.thorough
@@ -47,19 +46,6 @@ def test_headers_of_16_kb_pass_in_both_directions(tmp_path: Path) -> None:
         in_response = client.get(f"/large-header?{size}")
     assert in_request.status_code == 200 and len(in_request.json()["X-Large"][0]) == size
     assert in_response.status_code == 200 and len(in_response.headers["X-Large"]) == size
-
-
-def test_large_response_is_read_at_the_speed_of_the_visitor(tmp_path: Path) -> None:
-    # Otherwise nginx would write up to a gigabyte to its disk, and the app would time out before
-    # nginx reads more.
-    count = 1000
-    with (
-        edge(tmp_path, down=("app2",)) as site,
-        visitor(site) as client,
-        client.stream("GET", f"/parts?{count}") as response,
-    ):
-        assert site.apps[0].held_up.wait(LETS_GO_WITHIN_SECONDS)
-        assert sum(map(len, response.iter_bytes())) == count * len(PART)
 
 
 @pytest.mark.parametrize("path", ["/assets/", "/그림/", "/%EA%B7%B8%EB%A6%BC/"])

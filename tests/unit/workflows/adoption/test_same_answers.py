@@ -32,6 +32,7 @@ from roles.lb.syntax import files_in
 from roles.lb.upstream import ProxiedApp, render_upstream
 from roles.profile import Profile
 from session_cluster.adoption.old_site.finding import find_site
+from tests.unit.doubles.edge_app import OFFER
 from tests.unit.doubles.lb import lb_settings
 from tests.unit.doubles.loopback_nginx import unused_port, wait_until
 from tests.unit.doubles.role import role_facts
@@ -92,7 +93,7 @@ class Recorder(BaseHTTPRequestHandler):
         return body
 
     def _answer(self):
-        left_out = INCIDENTAL | FRAMING
+        left_out = INCIDENTAL | FRAMING | {OFFER.lower()}
         headers = [f"{n}: {v[:99]}" for n, v in self.headers.items() if n.lower() not in left_out]
         request = self.requestline.rpartition(" ")[0]
         self.server.received.append((request, sorted(headers), f"{len(self._body())} bytes"))

@@ -83,4 +83,4 @@ def test_upgrade_warns_of_new_limits_and_ignored_proxies(hosts: AnsweringHosts) 
     assert (
         "(connections_per_address, uploads_per_address)" in message and "trusted_proxies" in message
     )
-    assert "doesn't buffer responses" in message
+    assert "buffers a response only if" in message

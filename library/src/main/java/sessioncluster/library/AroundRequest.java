@@ -48,6 +48,7 @@ final class AroundRequest extends ValveBase {
 
     @Override
     public void invoke(Request request, Response response) throws IOException {
+        Tasks.attempt(Hook.BUFFERING.task, () -> NginxBuffering.addTo(request));
         // An asynchronous request passes this valve on each dispatch. NOTE holds the state from the first dispatch.
         OpenRequests.Open open = (OpenRequests.Open) request.getNote(NOTE);
         if (open == null && slot.id().isPresent()) {

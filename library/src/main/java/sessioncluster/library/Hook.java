@@ -10,6 +10,7 @@ enum Hook {
     SPRING("hook into this version of Spring"),
     TOMCAT("hook into this version of Tomcat"),
     ACCEPT_COUNT("raise Tomcat's accept-count"),
+    BUFFERING("ask nginx to buffer large responses"),
     HANDOVER("hand over sessions with this version of Tomcat"),
     SECURITY("hook into this version of Spring Security"),
     REPOSITORY("wrap the repository of Spring Session"),

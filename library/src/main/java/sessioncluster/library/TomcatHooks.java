@@ -54,6 +54,7 @@ final class TomcatHooks implements LifecycleListener {
         Context context = (Context) event.getLifecycle();
         if (Lifecycle.BEFORE_START_EVENT.equals(event.getType())) {
             slot.install(Hook.ACCEPT_COUNT, () -> raiseAcceptCount(context));
+            slot.install(Hook.BUFFERING, NginxBuffering::enable);
             slot.attempt(Hook.TOMCAT, "watch requests", () -> watchRequests(context));
             slot.sessionFolder().ifPresent(folder -> Tasks.attempt("find saved sessions", () -> SavedSessions.setAside(folder)));
             slot.attempt(Hook.TOMCAT, "wait for the start", () -> beforePortOpens(context, () -> {
