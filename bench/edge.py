@@ -1,8 +1,6 @@
 """Compares the kit's load balancer with alternatives."""
 
-from bench.edge_readers import slow_readers
 from bench.edge_sites import Edge, additional_sites
-from bench.edge_threads import free_threads
 from bench.figures import Aim, Figure
 from bench.load import load
 from bench.pictures import cookie_with_picture
@@ -14,15 +12,13 @@ ROUNDS = 4
 WARM_UP_SECONDS, SECONDS = 8, 5
 # With one connection, no request waits for a processor.
 ONE_CONNECTION, MANY_CONNECTIONS = 1, 64
-SMALL_PICTURE, PICTURE, LARGE_PICTURE = 12_000, 400_000, 1_000_000
-SLOW_READERS, SLOW_BYTES_A_SECOND = 60, 50_000
+SMALL_PICTURE, PICTURE = 12_000, 400_000
 
 
 def edge_figures(site: Site, phases: Phases) -> list[Figure]:
     """Measure on a site deployed as `clustered`; the additional sites are removed afterwards."""
     with additional_sites(site) as edge:
-        sizes = (SMALL_PICTURE, PICTURE, LARGE_PICTURE)
-        small, usual, large = (cookie_with_picture(edge.kit, size) for size in sizes)
+        small, usual = (cookie_with_picture(edge.kit, size) for size in (SMALL_PICTURE, PICTURE))
         with phases.phase("Warm up the app"):
             load(f"{edge.tutorials}/image", small, MANY_CONNECTIONS, WARM_UP_SECONDS)
         return [
@@ -37,7 +33,6 @@ def edge_figures(site: Site, phases: Phases) -> list[Figure]:
                 phases,
             ),
             _throughput_figure("HTTPS", edge.tls, "HTTP", edge.kit, 0.8, small, phases),
-            *_slow_reader_figures(site, edge, small, large, phases),
         ]
 
 
@@ -90,27 +85,3 @@ def _throughput_figure(
     measure = alternating(lambda: per_second(base), lambda: per_second(floor))
     rounds = repeat(phases, f"{name}, and {floor_name}", ROUNDS, measure)
     return Figure(name, "answers/s", floor_name, rounds, Aim(least, "ratio", at_least=True))
-
-
-def _slow_reader_figures(
-    site: Site, edge: Edge, small: str, large: str, phases: Phases
-) -> tuple[Figure, Figure]:
-    def with_slow_readers(base: str) -> tuple[float, float]:
-        with slow_readers(f"{base}/image/raw", large, SLOW_READERS, SLOW_BYTES_A_SECOND):
-            free = free_threads(site)
-            return load(f"{base}/image/raw", small, MANY_CONNECTIONS, SECONDS).per_second, free
-
-    rounds = repeat(
-        phases,
-        "Slow readers, without and with buffering",
-        ROUNDS,
-        alternating_each(
-            lambda: with_slow_readers(edge.kit), lambda: with_slow_readers(edge.buffered)
-        ),
-    )
-    speeds, threads = zip(*rounds, strict=True)
-    name = f"Unbuffered next to {SLOW_READERS} slow readers"
-    return (
-        Figure(name, "answers/s", "buffered", speeds, None),
-        Figure(f"{name}: the app's free threads", "threads", "buffered", threads, None),
-    )

@@ -4,7 +4,7 @@ import asyncio
 import socket
 from collections.abc import AsyncIterator, Iterator
 from contextlib import contextmanager
-from threading import Event, Thread
+from multiprocessing import Event, Process, Value
 from urllib.parse import urlsplit
 
 from tenacity import RetryError, Retrying, retry_if_result, stop_after_delay, wait_fixed
@@ -13,25 +13,26 @@ from bench.measure import MeasurementError
 
 # A larger buffer would let the kernel read ahead of the visitor.
 RECEIVE_BUFFER = 32_768
-PIECES_A_SECOND = 10
-START_SECONDS = 30
+PIECES_A_SECOND = 2
+START_SECONDS = 90
 
 
 @contextmanager
-def slow_readers(url: str, cookie: str, count: int, bytes_a_second: int) -> Iterator[None]:
+def slow_readers(url: str, count: int, bytes_a_second: int) -> Iterator[None]:
     """Let several visitors download a URL repeatedly, each at `bytes_a_second`.
 
     The block runs once all downloads have started. Raises MeasurementError if some don't start.
     """
     parts = urlsplit(url)
-    headers = f"GET {parts.path} HTTP/1.1\r\nHost: {parts.netloc}\r\nCookie: {cookie}\r\n"
+    headers = f"GET {parts.path}?{parts.query} HTTP/1.1\r\nHost: {parts.netloc}\r\n"
     readers = _Readers(
         (parts.hostname or "", parts.port or 80),
         f"{headers}Connection: close\r\n\r\n".encode(),
         bytes_a_second // PIECES_A_SECOND,
     )
-    thread = Thread(target=lambda: asyncio.run(readers.read(count)), daemon=True)
-    thread.start()
+    # In a thread, the readers would delay the measurement, which needs Python's global lock too.
+    process = Process(target=readers.run, args=[count], daemon=True)
+    process.start()
     try:
         waiting = Retrying(
             retry=retry_if_result(lambda started: started < count),
@@ -39,24 +40,27 @@ def slow_readers(url: str, cookie: str, count: int, bytes_a_second: int) -> Iter
             wait=wait_fixed(0.1),
         )
         try:
-            waiting(lambda: readers.started)
+            waiting(lambda: readers.started.value)
         except RetryError:
             raise MeasurementError(
-                f"Only {readers.started} of {count} slow readers of {url} started within "
+                f"Only {readers.started.value} of {count} slow readers of {url} started within "
                 f"{START_SECONDS} s."
             ) from None
         yield
     finally:
         readers.ended.set()
-        thread.join()
+        process.join()
 
 
 class _Readers:
     def __init__(self, peer: tuple[str, int], request: bytes, piece: int) -> None:
         self._peer, self._request, self._piece = peer, request, piece
-        self.started, self.ended = 0, Event()
+        self.started, self.ended = Value("i", 0), Event()
 
-    async def read(self, count: int) -> None:
+    def run(self, count: int) -> None:
+        asyncio.run(self._read(count))
+
+    async def _read(self, count: int) -> None:
         await asyncio.gather(*(self._reader() for _ in range(count)))
 
     async def _reader(self) -> None:
@@ -64,7 +68,7 @@ class _Readers:
         while not self.ended.is_set():
             try:
                 async for _ in self._answer():
-                    self.started += not counted
+                    self.started.value += not counted
                     counted = True
             except OSError:
                 # Reconnect after an interruption. slow_readers reports readers that never start.

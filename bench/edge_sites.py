@@ -13,14 +13,14 @@ from bench.measure import measure_together
 from bench.site import Site
 from roles.engine.member import Member
 from roles.lb.backends import Backend
-from roles.lb.nginx_features import HTTP2_DIRECTIVE_SINCE, HostNginx
+from roles.lb.nginx_features import HTTP2_DIRECTIVE_SINCE, SAFE_BUFFERING_SINCE, HostNginx
 from roles.lb.site import SiteState, render_own_site, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
 from roles.profile import Profile
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
 
-TUTORIALS_PORT, BUFFERED_PORT, TLS_PORT, UNUSED_PORT, ALONE_PORT = 8081, 8082, 8443, 8083, 8084
+TUTORIALS_PORT, TLS_PORT, UNUSED_PORT, ALONE_PORT = 8081, 8443, 8083, 8084
 OWN_SITE_PORT = 8085
 TUTORIALS = "bench-tutorials"
 
@@ -29,9 +29,8 @@ TUTORIALS = "bench-tutorials"
 class Edge:
     """The URLs of the sites on a load balancer.
 
-    `direct` is an app server, and `alone` the kit's site with only that server. `buffered` is the
-    kit's site with nginx's default of buffering responses. `own_site` is the kit's site behind a
-    server block of the operator's.
+    `direct` is an app server, and `alone` the kit's site with only that server. `own_site` is the
+    kit's site behind a server block of the operator's.
     """
 
     kit: str
@@ -39,7 +38,6 @@ class Edge:
     alone: str
     tutorials: str
     tls: str
-    buffered: str
     own_site: str
 
 
@@ -55,8 +53,8 @@ def additional_sites(site: Site) -> Iterator[Edge]:
         has_http2_directive=release >= HTTP2_DIRECTIVE_SINCE,
         connections=0,
         open_files=0,
+        buffers_safely=release >= SAFE_BUFFERING_SINCE,
     )
-    plain: dict[str, Any] = {"app_name": "bench-buffered", "http_port": BUFFERED_PORT}
     alone: dict[str, Any] = {"app_name": "bench-alone", "http_port": ALONE_PORT}
     tls: dict[str, Any] = {
         "app_name": "bench-tls",
@@ -67,7 +65,6 @@ def additional_sites(site: Site) -> Iterator[Edge]:
     }
     files = {
         f"/etc/nginx/conf.d/{TUTORIALS}.conf": _tutorial_configuration(cluster),
-        **_with_buffering(_kit_files(cluster, lb, nginx, plain)),
         **_kit_files(cluster, lb, nginx, alone, cluster.app[:1]),
         **_kit_files(cluster, lb, nginx, tls),
         **_own_site_files(cluster, lb, nginx),
@@ -90,7 +87,6 @@ def additional_sites(site: Site) -> Iterator[Edge]:
             alone=f"http://{host}:{ALONE_PORT}",
             tutorials=f"http://{host}:{TUTORIALS_PORT}",
             tls=f"https://{host}:{TLS_PORT}",
-            buffered=f"http://{host}:{BUFFERED_PORT}",
             own_site=f"http://{host}:{OWN_SITE_PORT}",
         )
     finally:
@@ -98,10 +94,6 @@ def additional_sites(site: Site) -> Iterator[Edge]:
 
 
 RELOAD = "systemctl reload nginx"
-
-
-def _with_buffering(files: dict[str, str]) -> dict[str, str]:
-    return {path: text.replace("proxy_buffering off;", "") for path, text in files.items()}
 
 
 def _tutorial_configuration(cluster: Cluster) -> str:

@@ -32,7 +32,7 @@ class Figure:
     """
 
     name: str
-    unit: Literal["s", "ms", "MB", "answers/s", "threads", "requests", "% of a core"]
+    unit: Literal["s", "ms", "MB", "answers/s", "requests", "% of a core"]
     floor_name: str
     rounds: Sequence[Round]
     aim: Aim | None = None

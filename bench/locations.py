@@ -1,18 +1,15 @@
 """Measures how the time to read and complete nginx_site grows with its locations."""
 
 from pathlib import Path
-from runpy import run_path
 from tempfile import TemporaryDirectory
 from time import process_time
 
+from bench.defaults import default_data
 from bench.figures import Aim, Figure
 from bench.repeating import alternating, repeat
 from lab.phases import Phases
-from roles.engine.folders import KIT
 from roles.lb.nginx_features import HostNginx
 from roles.lb.site import SiteState, render_own_site, render_site
-from session_cluster.shared.cluster.cluster import GROUPS
-from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import build_settings
 
 ROUNDS = 5
@@ -30,13 +27,10 @@ def location_figures(phases: Phases) -> list[Figure]:
 
 def _milliseconds_each(count: int) -> float:
     locations = (f"location /{number}/ {{ proxy_pass http://shop; }}" for number in range(count))
-    files = [KIT / f"group_data/{group}.py" for group in ("all", *GROUPS)]
-    found = {name: value for file in files for name, value in run_path(str(file)).items()}
-    defaults = {name: found[name] for name in Settings.model_fields if name in found}
     with TemporaryDirectory() as folder:
         file = Path(folder, "site.conf")
         file.write_text("\n".join(["server {", *locations, "}"]))
-        data = {**defaults, "app_name": "shop", "nginx_site": str(file)}
+        data = {**default_data(), "app_name": "shop", "nginx_site": str(file)}
         began = process_time()
         settings = build_settings(data)
         settings.public_path("/")

@@ -8,6 +8,7 @@ from bench import floors, rounds
 from bench.against_ansible import four_hosts_figures, twelve_hosts_figures
 from bench.changed_attributes import changed_attribute_figures
 from bench.edge import edge_figures, second_hop_figures
+from bench.edge_downloads import slow_download_figures
 from bench.figures import Aim, Figure, Round
 from bench.growth import growth_figures
 from bench.handover import handover_figures
@@ -118,6 +119,7 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "site": site_figures,
     "requests": request_figures,
     "own-site": own_site_figures,
+    "slow-readers": slow_download_figures,
     "locations": location_figures,
     "release": release_figures,
     "rehearsal": rehearsal_figures,
