@@ -9,7 +9,7 @@ from typing import NamedTuple
 # reject some lines, because nginx logs arbitrary bytes and statuses like 009.
 TEXT = rb'"([^"\\]*(?:\\.[^"\\]*)*)"'
 FIELD = re.compile(
-    rb'"(visitor_request_id|test|client|method|uri|status|seconds|content_type'
+    rb'"(visitor_request_id|test|client|method|uri|status|seconds|header_seconds|content_type'
     rb'|upstream|upstream_seconds|upstream_header_seconds)":(?:%b|(\d+(?:\.\d+)?))' % TEXT
 )
 TIME = re.compile(rb'\{"time":"(\d{4}-[\d-]{5}T[\d:]{8}[+-][\d:]{5})"')
@@ -67,6 +67,9 @@ def _parse(line: bytes) -> LoggedRequest | None:
     earlier, _, upstream = fields.get(b"upstream", b"").rpartition(b" ")
     # For a WebSocket, nginx logs the lifetime of the connection, which is not a response time.
     seconds = 0 if status == WEBSOCKET else float(fields.get(b"seconds", 0))
+    # A buffered download goes on after the app has ended it. A previous kit version's log lacks
+    # this field.
+    until_header = float(fields.get(b"header_seconds", seconds))
     return LoggedRequest(
         time=datetime.fromisoformat(time[1].decode()),
         client=_percent_encoded(_unescaped(fields.get(b"client", b""))),
@@ -75,7 +78,7 @@ def _parse(line: bytes) -> LoggedRequest | None:
         group=_percent_encoded(ID.sub(b"*", path)),
         status=status,
         seconds=seconds,
-        wait_seconds=max(seconds - _streaming_seconds(fields), 0),
+        wait_seconds=min(until_header, max(seconds - _streaming_seconds(fields), 0)),
         upstream=_percent_encoded(upstream),
         was_retried=bool(earlier),
     )

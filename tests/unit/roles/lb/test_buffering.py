@@ -3,6 +3,7 @@
 tests/apps/test_buffering.py tests which responses the library wants buffered.
 """
 
+import json
 import re
 import subprocess
 from contextlib import contextmanager, suppress
@@ -13,6 +14,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from roles.agent.access_log.requests import requests_after
 from roles.agent.hold.disk import is_nearly_full, update_full_disk_marker
 from roles.agent.machine.files import Files
 from roles.lb.facts import LbFacts
@@ -66,6 +68,16 @@ def test_app_finishes_a_download_before_the_visitor_reads_it(tmp_path, own):
     with edge(tmp_path, down=("app2",), own=own) as site, unread_download(site) as app:
         assert app.has_sent.wait(LETS_GO_WITHIN_SECONDS)
         assert 0 < bytes_on_disk(site) <= PARTS * len(PART)
+
+
+def test_slow_download_does_not_count_as_a_wait(tmp_path):
+    with edge(tmp_path, down=("app2",)) as site:
+        with unread_download(site) as app:
+            assert app.has_sent.wait(LETS_GO_WITHIN_SECONDS)
+        (entry,) = site.log(1)
+    (request,) = requests_after(0, [json.dumps(entry, separators=(",", ":")).encode()])
+    after_header = float(entry["upstream_seconds"]) - float(entry["upstream_header_seconds"])
+    assert request.wait_seconds == entry["header_seconds"] < request.seconds - after_header
 
 
 @with_either_site
