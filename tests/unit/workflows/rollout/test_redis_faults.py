@@ -178,7 +178,6 @@ SHARED = "several sessions share one shop.Queue in the attribute queue, and woul
         ("tested 1\nunfit X\ndoubtful 1\n", RedisFit("X", "X", True, is_fault_doubtful=True)),
         (f"kilobytes 0\nunfit {SHARED}\n", RedisFit("", SHARED, False)),
     ],
-    ids=["fit", "busy", "fault", "obstacle to moving"],
 )
 def test_answer_of_a_released_library_is_understood(answer, expected):
     assert redis_fit_in(answer, Counts(live=2)) == expected
