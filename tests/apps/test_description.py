@@ -9,7 +9,7 @@ from tests.apps.old_boot import notes
 from tests.lab.mirror import JAR as MIRROR
 
 pytestmark = pytest.mark.thorough
-TOMCAT = ["server Tomcat", "sessions memory", "cookie JSESSIONID"]
+TOMCAT = ["server Tomcat", "sessions memory", "cookie JSESSIONID", "inspects 1"]
 ACTUATOR = "actuator :0/actuator"
 
 
@@ -34,7 +34,8 @@ def test_other_web_server_and_store(tmp_path):
 @pytest.mark.parametrize("server", ["Tomcat", "Jetty", "Undertow"])
 def test_cookie_that_the_app_has_named(tmp_path, server):
     jar = notes(tmp_path, "2.7", server.lower())
-    lines = [f"server {server}", "sessions memory", "cookie NOTES", "memoryonly 1", ACTUATOR]
+    flags = ["memoryonly 1", *(["inspects 1"] if server == "Tomcat" else [])]
+    lines = [f"server {server}", "sessions memory", "cookie NOTES", *flags, ACTUATOR]
     assert_described(tmp_path, jar, lines, **{"server.servlet.session.cookie.name": "NOTES"})
 
 

@@ -156,13 +156,18 @@ def test_apps_own_repository_and_cookie_are_used(boot, options, tmp_path):
         assert_login_and_token_move(swap)
 
 
-@pytest.mark.parametrize("ends_by", ["logout", "order"])
-def test_request_finishes_although_its_session_has_ended_meanwhile(swap, ends_by):
-    visitor = Visitor(swap.new, f"ada-{ends_by}")
+@pytest.mark.parametrize(
+    ("ends_by", "field", "status"),
+    [("logout", "unused", 200), ("order", "unused", 200), ("logout", "text", 500)],
+)
+def test_request_whose_session_has_ended_fails_only_if_it_loses_a_change(
+    swap, ends_by, field, status
+):
+    visitor = Visitor(swap.new, f"ada-{ends_by}-{field}")
     swap.redis.ask("CONFIG", "RESETSTAT")
 
     def form_after_logout():
-        yield b"text="
+        yield f"{field}=".encode()
         eventually(lambda: "cmdstat_hgetall" in swap.redis.ask("INFO", "commandstats"))
         if ends_by == "logout":
             visitor.ask(swap.new, "/logout", "POST")
@@ -172,7 +177,7 @@ def test_request_finishes_although_its_session_has_ended_meanwhile(swap, ends_by
 
     headers = {"Cookie": visitor.cookie, "Content-Type": "application/x-www-form-urlencoded"}
     late = httpx.post(f"{swap.new}/note", content=form_after_logout(), headers=headers, timeout=60)
-    assert late.text == "late" and "Set-Cookie" not in late.headers
+    assert late.status_code == status and "Set-Cookie" not in late.headers
     assert visitor.ask(swap.new).text == "nobody"
 
 

@@ -20,6 +20,7 @@ SEED = int(os.environ.get("HISTORY_SEED", "1"))
 HISTORIES = int(os.environ.get("HISTORIES", "40"))
 REDIS = "--spring.session.data.redis"
 INDEXED = f"{REDIS}.repository-type=indexed"
+IMMEDIATE = f"{REDIS}.flush-mode=immediate"
 
 
 def during(slow, *others):
@@ -107,18 +108,22 @@ class Comparison:
             # finish without an error, unless that would confirm a change that is lost.
             assert is_same or after == before, request
             sets_attribute = request.action in ("add", "note", "clear", "logout-in-session")
-            assert outcome == plain_outcome or (outcome == "done" and not sets_attribute), request
+            may_finish = plain_outcome == "failed" and not sets_attribute
+            assert outcome == plain_outcome or may_finish, request
             return is_same
         if self.apps.in_redis and overlap.waits > 1 and not overlap.session_id and after == {}:
             # Improvement: the request's new session has expired, and is not left half-written.
-            assert is_same or request.style != "plain", request
+            was_stored = request.style != "plain" or self.apps.flushes_at_once
+            assert is_same or was_stored, request
             return is_same
-        if self.apps.in_redis and overlap.waits and overlap.session_id and not plain_after:
+        saves_late = self.apps.in_redis and not self.apps.flushes_at_once
+        if saves_late and overlap.waits and overlap.session_id and not plain_after:
             # Improvement: a slow request doesn't end a session that other requests have kept alive.
             assert bool(after) == (request.action != "logout"), request
             return is_same
         assert (outcome, self.content(after)) == (plain_outcome, self.content(plain_after)), request
-        if overlap.session_id and request.action.startswith("add") and self.is_alone(overlap):
+        has_session = overlap.session_id and overlap.session_id == before.get("id")
+        if has_session and request.action.startswith("add") and self.is_alone(overlap):
             assert request.name in after["items"], request
         return True
 
@@ -139,6 +144,7 @@ class Apps:
     kit: str
     plain: str
     in_redis: bool
+    flushes_at_once: bool
     skips_unchanged: bool
 
 
@@ -148,8 +154,10 @@ def two_apps(folder, profile, boot, options):
         site, _ = stack.enter_context(local_swap(folder, counter_jar(boot), *options))
         kit = stack.enter_context(site.running(profile, NEW_ID))
         plain = stack.enter_context(site.running(profile, OLD_ID, has_library=False))
-        writes_each_set = any("sealed" in each or "immediate" in each for each in options)
-        yield Apps(kit, plain, profile.in_redis, profile.in_redis and not writes_each_set)
+        is_immediate = IMMEDIATE in options
+        writes_each_set = is_immediate or any(each.startswith("--sealed") for each in options)
+        skips_unchanged = profile.in_redis and not writes_each_set
+        yield Apps(kit, plain, profile.in_redis, is_immediate, skips_unchanged)
 
 
 def in_redis(boot, *options, name, marks=()):
@@ -163,7 +171,7 @@ def in_redis(boot, *options, name, marks=()):
         in_redis("4", INDEXED, "--sealed=encrypted", name="Boot 4, indexed, encrypted"),
         in_redis("2.7", "--json=plain", name="Boot 2.7, indexed, JSON"),
         in_redis("4", "--sealed=timestamped", name="Boot 4, JSON with a timestamp"),
-        in_redis("4", f"{REDIS}.flush-mode=immediate", name="immediate", marks=pytest.mark.sweep),
+        in_redis("4", IMMEDIATE, name="immediate", marks=pytest.mark.sweep),
         pytest.param(Profile.STICKY, "4", (), id="Tomcat"),
     ],
 )

@@ -121,7 +121,12 @@ def test_shiro_keeps_a_login_in_tomcats_session_but_hides_its_own(slot):
         assert client.get("/").text == "User: ada"
         slot.await_report("hidden Shiro keeps the sessions")
         slot.await_description(
-            "ready 1", "server Tomcat", "sessions Shiro", "cookie JSESSIONID", "memoryonly 1"
+            "ready 1",
+            "server Tomcat",
+            "sessions Shiro",
+            "cookie JSESSIONID",
+            "memoryonly 1",
+            "inspects 1",
         )
     assert "sessions is unknown, because Shiro keeps the sessions" in slot.log
     assert not (slot.sessions / "SESSIONS.count").exists()

@@ -127,7 +127,8 @@ final class AttributeChanges {
         Attribute(String name) {
             this.name = name;
             value = ReflectionUtils.invokeMethod(GET_ATTRIBUTE, session, name);
-            markStored(content(), read.of(value));
+            // An app's own repository may have put the attribute into a new session, so that Redis doesn't have it yet.
+            markStored(pending.has(name) ? new Content(value, null) : content(), read.of(value));
             if (storedChecksum != null && storedVersion == null) {
                 store.reportUnknownVersion();
             }

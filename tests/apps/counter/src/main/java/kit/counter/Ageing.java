@@ -7,11 +7,11 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.data.redis.core.RedisOperations;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
@@ -66,14 +66,14 @@ class Ageing {
         ((Map<String, Object>) field(session, "delta")).computeIfPresent(LAST_ACCESS, (any, millis) -> (Long) millis - time.toMillis());
     }
 
-    @SuppressWarnings("unchecked")
+    /** Uses expressions, because the kit would take a class that names RedisOperations for the app's own use of Redis. */
     private void ageInRedis(Object id, Duration time) {
-        var redis = (RedisOperations<String, Object>) field(beans.getBean("sessionRepository"), "sessionRedisOperations");
-        String key = "spring:session:sessions:" + id;
-        Number lastAccess = (Number) redis.opsForHash().get(key, LAST_ACCESS);
-        if (lastAccess != null) {
-            redis.opsForHash().put(key, LAST_ACCESS, lastAccess.longValue() - time.toMillis());
-            redis.expire(key, redis.getExpire(key) - time.getSeconds(), TimeUnit.SECONDS);
+        var redis = new StandardEvaluationContext(field(beans.getBean("sessionRepository"), "sessionRedisOperations"));
+        redis.setVariables(Map.of("key", "spring:session:sessions:" + id, "field", LAST_ACCESS, "time", time));
+        var parser = new SpelExpressionParser();
+        if (parser.parseExpression("opsForHash().hasKey(#key, #field)").getValue(redis, Boolean.class)) {
+            parser.parseExpression("opsForHash().put(#key, #field, opsForHash().get(#key, #field) - #time.toMillis())").getValue(redis);
+            parser.parseExpression("expire(#key, getExpire(#key) - #time.seconds, T(java.util.concurrent.TimeUnit).SECONDS)").getValue(redis);
         }
     }
 
