@@ -1,7 +1,7 @@
 """Which responses the library has nginx buffer, with the oldest and the newest Tomcat."""
 
-import time
 from contextlib import ExitStack, contextmanager
+from pathlib import Path
 
 import httpx
 import pytest
@@ -11,6 +11,7 @@ from roles.lb.backends import Backend
 from roles.lb.upstream import ProxiedApp, render_upstream
 from roles.profile import Profile
 from tests.apps.local_swap import NEW_ID, OLD_ID, local_swap
+from tests.apps.test_move_into_redis import eventually
 from tests.unit.doubles.edge_app import OFFER
 from tests.unit.doubles.lb import lb_settings, site_text
 from tests.unit.doubles.loopback_nginx import running_nginx, unused_port
@@ -106,6 +107,20 @@ def test_more_slow_visitors_than_threads_block_nobody(swap, jvm, tmp_path):
         assert {sum(map(len, each.iter_bytes())) for each in downloads} == {LARGE_KB * 1024}
 
 
+def is_connected_to(port):
+    """Return whether a local socket has an established connection to this port."""
+    tables = Path("/proc/net").glob("tcp*")
+    return any(f":{port:04X} 01 " in table.read_text() for table in tables)
+
+
+def await_write_timeout(app):
+    """Leave an unbuffered download unread, and return once Tomcat has given up on it."""
+    with httpx.stream("GET", f"{app}/download?kilobytes={LARGE_KB}", timeout=60) as control:
+        port = control.extensions["network_stream"].get_extra_info("client_addr")[1]
+        assert is_connected_to(port)
+        eventually(lambda: not is_connected_to(port))
+
+
 @pytest.mark.parametrize("jvm", ["new", "old"], ids=["direct", "forwarded"])
 def test_download_above_the_limit_outlasts_tomcats_timeout(swap, jvm, tmp_path, monkeypatch):
     monkeypatch.setattr("roles.lb.site.BUFFER_LIMIT", LIMIT)
@@ -113,6 +128,7 @@ def test_download_above_the_limit_outlasts_tomcats_timeout(swap, jvm, tmp_path, 
         through_nginx(tmp_path, getattr(swap, jvm)) as client,
         client.stream("GET", f"/download?kilobytes={LARGE_KB}") as response,
     ):
-        # The test is about a timeout that must not expire, so there is no condition to wait for.
-        time.sleep(2 * TIMEOUT_SECONDS)
+        # This download may stall later than the first control, but not later than the second.
+        for _ in range(2):
+            await_write_timeout(swap.new)
         assert sum(map(len, response.iter_bytes())) == LARGE_KB * 1024

@@ -162,13 +162,13 @@ def test_change_in_place_is_saved_if_redis_forbids_transactions(site, shopper):
     assert "lacks +@transaction" in (site.folder / NEW_ID / "app.log").read_text()
 
 
-def test_index_follows_a_user_who_is_changed_in_place(site, shopper):
-    if not site.is_indexed:
-        pytest.skip("The default repository has no index.")
+def test_user_who_is_changed_in_place_is_saved_and_indexed(site, shopper):
     old, new = uuid4().hex, uuid4().hex
     shopper.log_in(old)
     shopper.ask("become", user=new)
-    assert [shopper.ask("sessions", user=each) for each in (old, new)] == ["0", "1"]
+    assert shopper.client.get("/").text == f"Hello {new}"
+    if site.is_indexed:
+        assert [shopper.ask("sessions", user=each) for each in (old, new)] == ["0", "1"]
 
 
 @pytest.mark.parametrize("item", ["unwritable", "unreadable"])

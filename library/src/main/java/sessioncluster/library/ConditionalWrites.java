@@ -76,6 +76,10 @@ final class ConditionalWrites {
             for (int attempt = 0; attempt < MAX_ATTEMPTS && outcome == Outcome.ABORTED; attempt++) {
                 outcome = attempt(connection, write);
             }
+            if (outcome == Outcome.ABORTED) {
+                Tasks.logOnce("cannot save a change in place, because other requests have saved the session during all " + MAX_ATTEMPTS
+                        + " attempts. Call setAttribute after the change");
+            }
             isIdle = keepsConnections && idle.offer(connection);
             return outcome == Outcome.WRITTEN;
         } finally {
