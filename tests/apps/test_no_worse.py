@@ -123,7 +123,8 @@ class Comparison:
             return is_same
         assert (outcome, self.content(after)) == (plain_outcome, self.content(plain_after)), request
         has_session = overlap.session_id and overlap.session_id == before.get("id")
-        if has_session and request.action.startswith("add") and self.is_alone(overlap):
+        has_added = request.action.startswith("add") and plain_outcome != "failed"
+        if has_session and has_added and self.is_alone(overlap):
             assert request.name in after["items"], request
         return True
 

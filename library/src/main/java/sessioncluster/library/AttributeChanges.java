@@ -32,6 +32,8 @@ final class AttributeChanges {
     private final PendingWrites pending;
     private final AttributeVersions read;
     private final Map<String, Attribute> used = new ConcurrentHashMap<>();
+    // With `flush-mode=immediate`, setAttribute writes at once, and only the next save checks that the session exists.
+    private volatile boolean hasUncheckedWrite;
 
     /** `read` has the versions with which the repository has loaded the session. */
     AttributeChanges(Object session, SessionStore store, AttributeVersions read) {
@@ -60,6 +62,11 @@ final class AttributeChanges {
         return used.containsKey(name) && pending.has(name);
     }
 
+    /** Returns whether the app has set or removed an attribute since the last successful save. */
+    boolean hasUnconfirmedSet() {
+        return hasUncheckedWrite || pending.hasAnyAttribute();
+    }
+
     /** Runs the repository's save, and then saves the changes in place. */
     void saveWith(Supplier<?> repositorySave) {
         Map<Attribute, Content> set = new HashMap<>();
@@ -67,6 +74,7 @@ final class AttributeChanges {
         Tasks.attempt(TRACK, () -> findChanges(set, changedInPlace));
         AttributeVersions written = new AttributeVersions();
         written.recordDuring(repositorySave);
+        hasUncheckedWrite = false;
         set.forEach((attribute, content) -> attribute.markStored(content, written.of(content.value)));
         changedInPlace.forEach(Attribute::writeUnlessOutdated);
     }
@@ -152,6 +160,7 @@ final class AttributeChanges {
             // With `flush-mode=immediate`, setAttribute has already written the value.
             if (!pending.has(name)) {
                 markStored(content(), written.of(newValue));
+                hasUncheckedWrite = true;
             }
         }
 

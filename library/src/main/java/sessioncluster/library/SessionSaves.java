@@ -89,7 +89,7 @@ final class SessionSaves {
      * connection from nginx, and the next request on that connection would get status 502.
      */
     private boolean mustFailIfEnded(boolean isResponseCommitted) {
-        return !isResponseCommitted && id().equals(storedId) && pending.hasAnyAttribute();
+        return !isResponseCommitted && id().equals(storedId) && changes.hasUnconfirmedSet();
     }
 
     /**
