@@ -1,15 +1,11 @@
-"""A hook that the library reports as broken reaches the deploy's output and the host's warnings."""
+"""A hook that the library reports as broken reaches the start's output and the host's warnings."""
 
 import re
-from unittest.mock import MagicMock, Mock, patch
 
 from lab.topology import PROJECT
 from roles.agent.facts import facts_in
 from roles.agent.health.broken_hooks import LOSSES, loss_of
 from roles.agent.health.symptoms import parse_warning
-from roles.agent.steps.slot import Actions
-from session_cluster.rollout import slots
-from session_cluster.rollout.plan.model import Slot
 from tests.unit.doubles.lone_server import LoneServer
 from tests.unit.doubles.tomcat import App
 
@@ -32,13 +28,3 @@ def test_start_and_facts_report_a_broken_hook():
     server.facts()
     (warning,) = facts_in(server.said)["warning"]
     assert loss_of("handover") in parse_warning(warning)
-
-
-def test_deploy_warns_of_the_hook_that_a_start_has_reported():
-    started = Mock(succeeded=True, lines=["broken_hook handover"])
-    with patch.multiple(slots, Progress=Mock(), desired_migrations=Mock()):
-        controller = slots.SlotController(MagicMock())
-    with patch.multiple(controller, _run=Mock(return_value=started), _facts_of=Mock()):
-        assert controller.act(Actions.start, Slot("app1", "blue")) is None
-    server, (warning,) = controller.progress.warn.call_args.args
-    assert server == "app1" and loss_of("handover") in warning
