@@ -1,4 +1,4 @@
-"""Writes each result to NAME.log as it arrives, and each test's time to NAME.durations."""
+"""Writes each result to a log as it arrives, with its time and the machine's load."""
 
 import os
 import time
@@ -7,18 +7,16 @@ from pathlib import Path
 
 import pytest
 
-from tests.durations import as_text
-
 
 class Progress:
     """A plugin for the process that receives the reports of all workers."""
 
-    def __init__(self, name: Path) -> None:
-        self._log, self._durations = Path(f"{name}.log"), Path(f"{name}.durations")
+    def __init__(self, log: Path) -> None:
+        self._log = log
         self._seconds: dict[str, float] = Counter()
         self._outcomes: dict[str, str] = {}
         self._began, self._ended, self._total = time.monotonic(), 0, 0
-        name.parent.mkdir(parents=True, exist_ok=True)
+        log.parent.mkdir(parents=True, exist_ok=True)
         self._log.write_text("")
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
@@ -47,9 +45,6 @@ class Progress:
                 f"  load {os.getloadavg()[0]:4.1f}  {getattr(report, 'worker_id', '')}"
                 f"  {self._outcomes.get(test, 'passed')} in {self._seconds[test]:.1f} s  {test}"
             )
-
-    def pytest_sessionfinish(self) -> None:
-        self._durations.write_text(as_text(self._seconds), encoding="utf-8")
 
     def _write(self, text: str) -> None:
         with self._log.open("a", encoding="utf-8", errors="backslashreplace") as log:

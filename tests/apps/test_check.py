@@ -15,13 +15,13 @@ from lab.counting import counter_jar
 from lab.topology import PROJECT
 from session_cluster.commands.check.processes import wait_until
 from tests.apps.old_boot import notes
+from tests.lab.guestbook import GUESTBOOK
 from tests.lab.guides import Reader
 from tests.lab.installed import InstalledKit
 from tests.lab.redis_logins import REFUSED_LOGIN
 from tests.lab.rig import JAR_BOOT4
+from tests.lab.shop import SHOP
 from tests.lab.stranger import journey
-from tests.lab.test_guestbook import GUESTBOOK
-from tests.lab.test_shop import SHOP
 
 FAULTS = "tests/apps/faults/target/faults.jar"
 NOTES = journey(

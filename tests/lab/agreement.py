@@ -1,12 +1,12 @@
 """Compares what a test's visitors have seen with the plan and the last line of each run."""
 
-import json
 import re
 from dataclasses import dataclass
 from datetime import datetime
 from time import monotonic, time
 
 from lab.topology import PROJECT
+from tests.lab.reports import PAGE, report_in
 
 SUMMARY = re.compile(
     r"Requests: \d+ served, (?P<failed>\d+) failed.*?, longest wait (?P<wait>[\d.]+) s"
@@ -39,8 +39,8 @@ class Run:
 
 
 def note_run(output, exit_code, began, folder=PROJECT):
-    if SUMMARY.search(output) and (page := re.search(r"Report: (.+)\.html", output)):
-        report = json.loads((folder / f"{page[1]}.json").read_text())
+    if SUMMARY.search(output) and PAGE.search(output):
+        report = report_in(output, folder)
         start = datetime.fromisoformat(report["began"]).timestamp() - time() + monotonic()
         counted = start + START_SECONDS, start + report["seconds"] - END_SECONDS
         RUNS.append(Run(output, exit_code == 0, began, monotonic(), *counted))

@@ -1,12 +1,11 @@
-"""Provide labs for the tests: new hosts, and clusters after a first deploy.
+"""Runs the stories. A story is a file or class with its own `rig` fixture; its tests are its steps.
 
-A fixture with the scope `session` lasts for one batch of tests (tests/batches.py).
+The steps run in the order in which they are written, and each begins where the last one ended.
 """
 
 import os
 from collections.abc import Generator, Iterator
 from time import monotonic
-from typing import cast
 from unittest.mock import patch
 
 import httpx
@@ -23,92 +22,30 @@ from tests.lab.findings import write_findings
 from tests.lab.host_logs import last_lines, rigs_among
 from tests.lab.knocking import MATRIX
 from tests.lab.regulars import PATIENCE_SECONDS
-from tests.lab.rig import VISITORS, WORKER, Rig, Seen
-from tests.lab.settled import Settled
-from tests.lab.sharing import lab_of, needs_bare_hosts
+from tests.lab.rig import VISITORS, Rig, Seen
 from tests.lab.warm import WarmStarts
 
 SEEN = "what visitors saw"
 THINK_SECONDS = 3
-STARTING_TEST = pytest.StashKey[pytest.Item]()
-# `make test-all` runs only the second one.
-EITHER = [
-    pytest.param("settled", id="lb=1", marks=pytest.mark.sweep),
-    pytest.param("settled_two", id="lb=2"),
-]
+FAILED_STEP = pytest.StashKey[str]()
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """With --from-step, leave out the steps that a kept lab has already been through."""
+    if step := config.getoption("--from-step"):
+        names = [item.name for item in items]
+        if step not in names:
+            raise pytest.UsageError(f"The story has no step {step}. It has: {', '.join(names)}")
+        del items[: names.index(step)]
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Say how the hosts must be, in case this test is the one that creates them."""
-    item.config.stash[STARTING_TEST] = item
+    """Skip the rest of a story after a failure, which has left the site in an unknown state."""
+    if step := item.parent.stash.get(FAILED_STEP, None):
+        pytest.skip(f"the story has failed at {step}")
     # Making a class archive takes as much CPU time as two starts of the app.
     os.environ["ARCHIVES"] = "" if item.get_closest_marker("archives") else "no"
-
-
-def _lab(config: pytest.Config, suite: str, lbs: int = 1, light: bool = False) -> Iterator[Rig]:
-    first = config.stash[STARTING_TEST]
-    name = f"session-test-{suite}-{lbs}{'light' * light}{WORKER}"
-    servers = 1 if first.get_closest_marker("one_server") else 2
-    rig = Rig.of(name, suite, lbs, servers, light=light, bare=int(needs_bare_hosts(first)))
-    with rig.running():
-        yield rig
-
-
-@pytest.fixture(scope="session")
-def bookworm(pytestconfig: pytest.Config) -> Iterator[Rig]:
-    """Provide hosts with Debian 12; a bare one of each group for the tests of the first deploy."""
-    yield from _lab(pytestconfig, "bookworm")
-
-
-@pytest.fixture(scope="session")
-def light(pytestconfig: pytest.Config) -> Iterator[Rig]:
-    """Provide hosts with Debian 12 and light app servers."""
-    yield from _lab(pytestconfig, "bookworm", light=True)
-
-
-@pytest.fixture(scope="module")
-def trixie(pytestconfig: pytest.Config) -> Iterator[Rig]:
-    """Provide hosts with Debian 13."""
-    yield from _lab(pytestconfig, "trixie")
-
-
-@pytest.fixture(scope="session")
-def two_lbs(pytestconfig: pytest.Config) -> Iterator[Rig]:
-    """Provide Debian 13, two load balancers and light app servers."""
-    yield from _lab(pytestconfig, "trixie", lbs=2, light=True)
-
-
-@pytest.fixture(scope="session")
-def settled_spring(bookworm: Rig) -> Settled:
-    """Provide the lab with Spring on its app servers, deployed again only if needed."""
-    return Settled(bookworm)
-
-
-@pytest.fixture(scope="session")
-def settled_light(light: Rig) -> Settled:
-    """Provide the lab with light app servers, deployed again only if needed."""
-    return Settled(light)
-
-
-@pytest.fixture(scope="module")
-def settled(request: pytest.FixtureRequest) -> Settled:
-    """Provide the lab of a test file: with light app servers if it is marked `light`."""
-    kind = "light" if request.node.get_closest_marker("light") else "spring"
-    return cast(Settled, request.getfixturevalue(f"settled_{kind}"))
-
-
-@pytest.fixture(scope="session")
-def settled_two(two_lbs: Rig) -> Settled:
-    """Provide the lab with two load balancers, deployed again only if needed."""
-    return Settled(two_lbs)
-
-
-@pytest.fixture(scope="module", params=EITHER)
-def either(request: pytest.FixtureRequest) -> Settled:
-    """Provide one load balancer with Debian 12, then two with Debian 13."""
-    settled: Settled = request.getfixturevalue(request.param)
-    return settled
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -129,8 +66,10 @@ def _warm_starts() -> Iterator[None]:
 def pytest_runtest_makereport(
     item: pytest.Item,
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Add the hosts' logs to the report of a failed test, because they are deleted with the lab."""
+    """Note a failed step, and add the hosts' logs to its report: they are deleted with the lab."""
     report = yield
+    if report.failed:
+        item.parent.stash[FAILED_STEP] = item.name
     if report.failed and report.when == "call":
         for rig in rigs_among(getattr(item, "funcargs", {}).values()):
             report.sections.append((f"logs of {rig.topology.name}", last_lines(rig)))
@@ -162,46 +101,19 @@ def _compared_runs(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture(autouse=True)
-def _no_other_inventory(request: pytest.FixtureRequest) -> Iterator[None]:
-    """After a test on a shared lab, make its hosts forget the test's own inventory."""
-    yield
-    if lab_of(request.node) != "own":
-        for rig in rigs_among(request.node.funcargs.values()):
-            rig.forget_other_inventories()
-
-
-@pytest.fixture(autouse=True)
 def _restarts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Let app servers restart in place, for tests with that marker."""
     if request.node.get_closest_marker("in_place"):
         monkeypatch.setenv("RESTARTS", "in_place")
-    if any(map(request.node.get_closest_marker, ("in_place", "one_server"))):
-        # Requests may be held for a whole start, which is slow next to other labs.
+    if any(map(request.node.get_closest_marker, ("in_place", "holds_requests"))):
+        # Requests may be held for a whole start, which is slow next to another lab.
         monkeypatch.setattr(exchange, "TIMEOUT", httpx.Timeout(PATIENCE_SECONDS, connect=10))
 
 
 @pytest.fixture
-def cluster(settled: Settled) -> Rig:
-    """Provide a cluster in `clustered`, as its last successful deploy left it."""
-    return settled.after_a_deploy()
-
-
-@pytest.fixture(scope="module")
-def deployed(settled: Settled) -> Rig:
-    """Provide the same cluster once per file, for tests that don't change it."""
-    return settled.after_a_deploy()
-
-
-@pytest.fixture
-def sticky(settled: Settled) -> Rig:
-    """Provide a cluster in `sticky`, as its last successful deploy left it."""
-    return settled.after_a_deploy("session_profile=sticky")
-
-
-@pytest.fixture
-def target(settled: Settled) -> Iterator[Target]:
+def target(rig: Rig) -> Iterator[Target]:
     """Provide the hosts as a target for visitors."""
-    environment = commands.lab_environment(settled.rig.topology)
+    environment = commands.lab_environment(rig.topology)
     with open_target(str(PROJECT / commands.LAB_INVENTORY), environment=environment) as target:
         yield target
 
@@ -221,30 +133,10 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     write_findings(terminalreporter, SEEN, MATRIX)
 
 
-def _reported(request: pytest.FixtureRequest, seen: Seen, target: Target) -> Iterator[Traffic]:
+@pytest.fixture
+def traffic(request: pytest.FixtureRequest, seen: Seen, target: Target) -> Iterator[Traffic]:
+    """Provide the ledger's visitors; `with traffic:` starts and stops them."""
     traffic = Traffic(target, VISITORS)
     yield traffic
     if traffic.is_over:
         seen(request.node.name, traffic)
-
-
-@pytest.fixture
-def traffic(
-    request: pytest.FixtureRequest,
-    seen: Seen,
-    cluster: Rig,
-    target: Target,
-) -> Iterator[Traffic]:
-    """Provide visitors for a cluster in `clustered`; `with traffic:` starts and stops them."""
-    yield from _reported(request, seen, target)
-
-
-@pytest.fixture
-def sticky_traffic(
-    request: pytest.FixtureRequest,
-    seen: Seen,
-    sticky: Rig,
-    target: Target,
-) -> Iterator[Traffic]:
-    """Provide visitors for a cluster in `sticky`."""
-    yield from _reported(request, seen, target)

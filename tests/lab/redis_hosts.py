@@ -12,7 +12,7 @@ from lab.commands import LAB_INVENTORY
 from lab.errors import LabError
 from lab.topology import PROJECT, Topology
 from session_cluster.shared.cluster.paths import Paths
-from tests.lab.rig import WORKER, Rig
+from tests.lab.rig import Rig
 
 # Commands for Sentinel add its port, which overrides this one.
 TLS = f"--tls --insecure --cacert {Paths.redis_certificate} -p 6380"
@@ -34,7 +34,7 @@ def three_redis_hosts(
 ) -> Iterator[Rig]:
     """Provide a lab without a deploy; hosts in `newer` always run Debian 13."""
     counts = {"lb": lbs, "app": servers, "redis": 3}
-    name = f"session-test-redis{WORKER}"
+    name = "session-test-redis"
     rig = Rig(
         Topology(name, suite, counts, light=light, newer=newer, memory_gb=memory_gb, bare=bare)
     )

@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from lab.lifecycle import bring_down, bring_up
 from lab.topology import PROJECT, Topology
-from tests.lab.rig import WORKER, Rig
-from tests.lab.test_virtual_ip import settings
+from tests.lab.rig import Rig
+from tests.lab.virtual_ip import settings
 
 
 def redundant_site(servers: int = 2, light: bool = True) -> Iterator[Rig]:
     counts = {"lb": 2, "app": servers, "redis": 3}
-    name = f"session-test-ha{'light' * light}{WORKER}"
+    name = f"session-test-ha{'light' * light}"
     rig = Rig(Topology(name, "bookworm", counts, light=light))
     bring_down(rig.topology)
     bring_up(rig.topology)

@@ -2,7 +2,7 @@
 
 import os
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -19,26 +19,24 @@ from tenacity import (
 from lab import commands
 from lab.cloud import apply_cloud
 from lab.commands import LAB_INVENTORY, Outcome
-from lab.errors import LabError
 from lab.lab import Lab, print_app_port
 from lab.ledger.traffic import Traffic
 from lab.lifecycle import bring_down, bring_up
-from lab.topology import PROJECT, Cloud, Topology
+from lab.topology import Cloud, Topology
 from session_cluster.commands.deploy.rollout import ROLLOUT_STEP
 from session_cluster.shared.cluster.paths import Paths
-from session_cluster.shared.comparison.inventories import name_of
 from session_cluster.shared.visits.clients import trusting
 
 # Adds the results of visitors to the report at the end, under a title.
 Seen = Callable[[str, Traffic], None]
-# The end of the names of this process's labs, since other processes have their own: one of xdist's
-# workers, or a part of the tests.
-WORKER = os.environ.get("PYTEST_XDIST_WORKER", "") + os.environ.get("LABS_OF", "")
+# Keeps a story's hosts after the run, and uses those that an earlier run has kept.
+KEEPS_LAB = bool(os.environ.get("KEEP_LAB"))
 APP = "image-studio"
 # A provider's usual rules.
 CLOUD = Cloud(nat=True, open_ports=(22, 80))
 ROLLOUT = ROLLOUT_STEP
 ACTIVE_UNIT = Paths(APP).active_unit
+STICKY = "session_profile=sticky"
 # Enables HTTPS, with a self-signed certificate on each load balancer.
 SELF_SIGNED = ("tls=self_signed", 'server_names=["studio.example"]')
 # The lab's own JVM options, for tests that add others.
@@ -81,11 +79,15 @@ class Rig(Lab):
     @contextmanager
     def running(self) -> Iterator["Rig"]:
         """Start new hosts, and remove them at the end."""
-        bring_down(self.topology)
+        self._remove_unless_kept()
         try:
             bring_up(self.topology)
             yield self
         finally:
+            self._remove_unless_kept()
+
+    def _remove_unless_kept(self) -> None:
+        if not KEEPS_LAB:
             bring_down(self.topology)
 
     @contextmanager
@@ -155,18 +157,9 @@ class Rig(Lab):
         return found
 
     def stop_draining(self, *data: str) -> None:
-        """Empty the draining slots that earlier tests have left."""
+        """Empty the draining slots that earlier steps have left."""
         if any("draining" in self.slots(name) for name in self.members("app")):
             self.deploy_well(*data, "allow_session_loss=true", script="drain.py")
-
-    def forget_other_inventories(self) -> None:
-        """Otherwise the lab's inventory may not rename a site that another one has deployed."""
-        record = f"{Paths(APP).state}/site"
-        script = f"grep -qsx 'site_inventory {name_of(PROJECT / LAB_INVENTORY)}' {record}"
-        for host in self.topology.hosts:
-            # The test may have left a host switched off.
-            with suppress(LabError):
-                self.run(host.name, f"{script} || rm -f {record}")
 
     def app_url(self, name: str) -> str:
         """Return the URL of an app server, at the port that it uses now."""

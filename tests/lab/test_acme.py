@@ -17,7 +17,7 @@ from session_cluster.shared.cluster.paths import Paths
 from session_cluster.verify.target import open_target
 from tests.lab.authority import DIRECTORY, Authority
 from tests.lab.rig import APP, VISITORS, WORKER, Rig, Seen
-from tests.lab.test_status import read_rows
+from tests.lab.status_table import read_rows
 
 NAME, ADDED, ELSEWHERE = "studio.example", "www.studio.example", "elsewhere.example"
 REQUEST_STEP = "Request the site's certificate from the CA"

@@ -3,8 +3,8 @@
 import pytest
 
 from roles.app.spring import SHUTDOWN_SECONDS, SPARE_SECONDS
+from tests.lab.host_faults import wait_until_ready
 from tests.lab.rig import ACTIVE_UNIT, APP, Rig, wait_until
-from tests.lab.test_faults import wait_until_ready
 
 pytestmark = [pytest.mark.light, pytest.mark.one_server]
 

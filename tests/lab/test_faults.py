@@ -1,43 +1,27 @@
 """Visitors' errors after killed servers, reboots, lost hosts and Redis outages."""
 
 from base64 import b64encode
-from collections.abc import Iterator
-from contextlib import contextmanager
 from uuid import uuid4
 
-import httpx
 import pytest
-from tenacity import retry, retry_if_exception_type, retry_if_result, stop_after_delay, wait_fixed
+from tenacity import retry, retry_if_exception_type, stop_after_delay, wait_fixed
 
 from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
-from session_cluster.shared.visits.clients import trusting
 from session_cluster.verify.access_log import parse_log
 from session_cluster.verify.target import Target
+from tests.lab.host_faults import UNUSED_MAC, rebooted, wait_until_ready
 from tests.lab.rig import ACTIVE_UNIT, APP, VISITORS, Rig
 
 REDIS_DOWN_SECONDS = 20
 # Three times as long as a request waits for Redis; Lettuce's default is 60 s.
 MAX_RESPONSE_SECONDS = 15
-# Packets to this address are lost without any error, as if the host had vanished.
-UNUSED_MAC = "02:00:00:00:00:01"
 # By then, Linux's next retransmission would by default be 20 s away.
 VANISHED_SECONDS = 32
 # A session ID that the site has to look up in Redis.
 COOKIE = f"SESSION={b64encode(str(uuid4()).encode()).decode()}"
 BROWSER_HEADERS = {"Cookie": COOKIE, "Accept": "text/html"}
 RECOVERY_SECONDS = 5
-
-
-@retry(
-    stop=stop_after_delay(60), wait=wait_fixed(0.2), retry=retry_if_result(lambda ready: not ready)
-)
-def wait_until_ready(cluster: Rig, server: str) -> bool:
-    url = f"{cluster.app_url(server)}/actuator/health/readiness"
-    try:
-        return httpx.get(url, timeout=2, verify=trusting(None)).status_code == 200
-    except httpx.TransportError:
-        return False
 
 
 @retry(stop=stop_after_delay(60), wait=wait_fixed(0.2), retry=retry_if_exception_type())
@@ -48,21 +32,6 @@ def wait_until_in_rotation(cluster: Rig, target: Target, server: str) -> None:
         client.get("/image", headers={"X-Request-ID": request})
     log = cluster.run("lb1", f"grep -F {request} {target.paths.access_log}")
     assert parse_log(log.splitlines(), target.cluster)[0].servers == (server,)
-
-
-@retry(stop=stop_after_delay(60), wait=wait_fixed(0.2), retry=retry_if_exception_type())
-def wait_until_running(cluster: Rig, host: str, unit: str, boot: str) -> None:
-    assert cluster.run(host, "cat /proc/1/stat | cut -d' ' -f22") != boot
-    assert cluster.run(host, f"systemctl is-active {unit}").strip() == "active"
-
-
-@contextmanager
-def rebooted(cluster: Rig, host: str, unit: str) -> Iterator[None]:
-    """Reboot a host with systemctl, and wait until its unit has started by itself."""
-    boot = cluster.run(host, "cat /proc/1/stat | cut -d' ' -f22")
-    cluster.container(host).exec_run("systemctl reboot", detach=True)
-    yield
-    wait_until_running(cluster, host, unit, boot)
 
 
 def assert_only_requests_in_progress_failed(totals: Totals, server: str) -> None:

@@ -5,17 +5,17 @@ from collections.abc import Callable
 from pathlib import Path
 
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
+from tests.lab.settled import Settled
 
 from lab import commands
 from lab.topology import PROJECT
 from roles.engine.steps.changes import TRIAL_SECONDS
 from session_cluster.verify.target import open_target
 from tests.lab import leaving_by
+from tests.lab.host_faults import rebooted
 from tests.lab.knocking import ELSEWHERE, MATRIX, Way, open_ways, table, ways
 from tests.lab.mirror import sources
 from tests.lab.rig import APP, JAVA_OPTS, Rig, Seen
-from tests.lab.settled import Settled
-from tests.lab.test_faults import rebooted
 from tests.lab.watched import Watched
 
 FIREWALL_ON = "firewall=on"

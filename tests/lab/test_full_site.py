@@ -11,8 +11,8 @@ from tests.lab.redis_faults import kill
 from tests.lab.redis_hosts import RedisHosts, three_redis_hosts
 from tests.lab.redis_visits import OVER, assert_over_in_time
 from tests.lab.rig import Rig, Seen
+from tests.lab.shop import SHOP
 from tests.lab.stranger import Stranger, alone
-from tests.lab.test_shop import SHOP
 
 REDIS_TLS = "redis_tls=true"
 # A JVM's start and its first TLS connections take long while other labs install their packages.

@@ -11,16 +11,21 @@ from tenacity import retry, stop_after_delay, wait_fixed
 
 from session_cluster.shared.visits.clients import lb_client
 from session_cluster.shared.visits.walk import StepFailedError
+from tests.lab.guestbook import (
+    APP,
+    GUEST,
+    GUESTBOOK,
+    KEEPER,
+    logged_events,
+)
 from tests.lab.mirror import SECONDS, sources
 from tests.lab.public_lb import public_lb
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig, Seen
-from tests.lab.stranger import Stranger, Written, journey, stranger
+from tests.lab.stranger import Stranger, journey, stranger
 
 pytestmark = pytest.mark.light
 
-APP = "guestbook"
-SESSION_STARTED, SESSION_ENDED = "Visitors that have come", "Visitors that have left"
 PRINCIPAL_NAME = "FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME"
 USER_INDEX = f"guestbook:index:org.springframework.session.{PRINCIPAL_NAME}:"
 # Java's serialization puts a few bytes before the session ID.
@@ -31,30 +36,6 @@ PROXY_HEADERS = {
     "X-Forwarded-Host": "guests.example",
     "X-Forwarded-Port": "443",
 }
-
-
-def journey_of(name: str) -> Written:
-    login = {"username": name, "password": "{env:GUESTBOOK_PASSWORD}"}
-    return [
-        {"get": "/"},
-        {"post": "/login", "form": login},
-        {"post": "/", "form": {"text": "{unique}"}},
-        {"get": "/", "shows": "{unique}", "attribute": "entries"},
-    ]
-
-
-# The keeper's account allows one session: health checks and the verification use it one after the
-# other. All visitors of the traffic use the guest's account at the same time.
-KEEPER, GUEST = journey_of("keeper"), journey_of("guest")
-GUESTBOOK = (
-    f"app_name={APP}",
-    "app_jar=tests/apps/guestbook/target/guestbook.jar",
-    "session_namespace=guestbook",
-    "app_port=9091",
-    "http_port=8091",
-    'app_secrets=["GUESTBOOK_PASSWORD"]',
-    journey(KEEPER),
-)
 
 
 @pytest.fixture
@@ -76,17 +57,6 @@ def login_page(app: Stranger) -> str:
     settings = app.target.cluster.settings
     with lb_client(settings, app.rig.address("lb1"), sources(app.rig)[-1], SECONDS) as client:
         return str(client.get("/", headers=PROXY_HEADERS).headers["Location"])
-
-
-def logged_events(app: Stranger) -> dict[str, int]:
-    """Return how many starts and ends of sessions each server has logged."""
-    show = f"journalctl -q -u {APP} -o cat"
-    journals = {server: app.rig.run(server, show) for server in app.rig.members("app")}
-    return {
-        f"{server}: {event}": journal.count(event)
-        for server, journal in journals.items()
-        for event in (SESSION_STARTED, SESSION_ENDED)
-    }
 
 
 @retry(stop=stop_after_delay(20), wait=wait_fixed(0.2))

@@ -14,7 +14,7 @@ from session_cluster.verify.target import Target
 from tests.lab import releases
 from tests.lab.agreement import NO_LOSS
 from tests.lab.rig import VISITORS, Rig, Seen
-from tests.lab.test_unnoticed import assert_nothing_lost
+from tests.lab.totals import assert_nothing_lost
 
 pytestmark = pytest.mark.light
 IN_PLACE = pytest.mark.in_place

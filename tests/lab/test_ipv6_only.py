@@ -10,7 +10,7 @@ from lab.network import machine_has_ipv6
 from lab.topology import PROJECT, Topology
 from session_cluster.verify.target import open_target
 from tests.lab.rig import JAR_BOOT3, VISITORS, WORKER, Rig, Seen
-from tests.lab.test_status import read_rows
+from tests.lab.status_table import read_rows
 
 STICKY = "session_profile=sticky"
 

@@ -11,7 +11,7 @@ from lab.ledger.traffic import Traffic
 from tests.lab import releases
 from tests.lab.interrupting import started_deploy
 from tests.lab.rig import APP, JAVA_OPTS, Rig
-from tests.lab.test_unnoticed import assert_nothing_lost
+from tests.lab.totals import assert_nothing_lost
 
 pytestmark = [pytest.mark.light, pytest.mark.in_place]
 

@@ -5,8 +5,8 @@ from collections.abc import Iterator
 import pytest
 from tenacity import retry, retry_if_exception_type, stop_after_delay, wait_fixed
 
+from tests.lab.host_faults import wait_until_ready, wait_until_running
 from tests.lab.rig import APP, Rig
-from tests.lab.test_faults import wait_until_ready, wait_until_running
 
 pytestmark = [pytest.mark.light, pytest.mark.one_server]
 

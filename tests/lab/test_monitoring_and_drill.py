@@ -16,7 +16,7 @@ from tests.lab.prometheus import FOLDER, PATHS, RULES, start_prometheus
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.redundant_site import check_status, redundant_site
 from tests.lab.rig import APP, Rig
-from tests.lab.test_virtual_ip import settings
+from tests.lab.virtual_ip import settings
 
 pytestmark = pytest.mark.light
 

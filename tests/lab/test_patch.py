@@ -8,8 +8,8 @@ from tests.lab.agreement import KEPT
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.redundant_site import redundant_site
 from tests.lab.rig import APP, WORKER, Rig, Seen
-from tests.lab.test_virtual_ip import settings, wait_for_owner
 from tests.lab.updates import offer_kernel, outdate, without_debians_updates
+from tests.lab.virtual_ip import settings, wait_for_owner
 from tests.lab.watched import unnoticed_at
 
 PATCH = {"script": "patch.py"}

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from tests.lab.rig import ROLLOUT, Rig
-from tests.lab.test_status import read_rows
+from tests.lab.status_table import read_rows
 
 CONTEXT_PATH = '"server.servlet.context-path": "/shop"'
 JOURNEY = [

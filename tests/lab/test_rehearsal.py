@@ -7,10 +7,10 @@ from secrets import token_hex
 import pytest
 
 from tests.lab import releases
+from tests.lab.guestbook import GUEST, GUESTBOOK, SESSION_STARTED, logged_events
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig, Seen, wait_until
 from tests.lab.stranger import Stranger, Written, journey, stranger
-from tests.lab.test_guestbook import GUEST, GUESTBOOK, SESSION_STARTED, logged_events
 
 pytestmark = pytest.mark.light
 

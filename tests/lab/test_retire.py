@@ -9,7 +9,7 @@ from lab.commands import Outcome
 from lab.topology import PROJECT
 from tests.lab.polling import polling
 from tests.lab.rig import APP, Rig
-from tests.lab.test_status import rows
+from tests.lab.status_table import rows
 
 pytestmark = pytest.mark.light
 

@@ -13,33 +13,16 @@ from session_cluster.shared.cluster.paths import Paths
 from tests.lab.releases import with_renamed_class
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig, Seen
-from tests.lab.stranger import Stranger, Written, journey, stranger
+from tests.lab.shop import JAR, JOURNEY, SHOP
+from tests.lab.stranger import Stranger, Written, stranger
 
 pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
-JAR = "tests/apps/shop/target/shop.jar"
 DATABASE = "/var/lib/shop/data/shop.mv.db"
-JOURNEY: Written = [
-    {"get": "/shop/cart"},
-    {"post": "/shop/login", "form": {"username": "smoke", "password": "{env:SHOP_PASSWORD}"}},
-    {"post": "/shop/cart", "form": {"item": "{unique}"}},
-    {"get": "/shop/cart", "shows": "{unique}"},
-]
 PRODUCT: Written = [
     *JOURNEY[:3],
     {"get": "/shop/products/{unique}", "shows": "Put into a cart here: 1"},
 ]
-SHOP = (
-    "app_name=shop",
-    f"app_jar={JAR}",
-    "session_namespace=shop",
-    'redis_key_prefixes=["prices::"]',
-    "app_port=9090",
-    "http_port=8090",
-    "readiness_path=/shop/actuator/health/readiness",
-    'app_secrets=["SHOP_PASSWORD"]',
-    journey(JOURNEY),
-)
 
 
 @pytest.fixture

@@ -10,12 +10,12 @@ from lab.ledger.traffic import Traffic
 from lab.topology import PROJECT
 from session_cluster.verify.target import Target
 from tests.lab import releases
+from tests.lab.host_faults import rebooted
 from tests.lab.interrupting import converge, killed_at
 from tests.lab.regulars import regulars
 from tests.lab.rig import APP, VISITORS, Rig, Seen, wait_until
-from tests.lab.test_faults import rebooted
 from tests.lab.test_health_checks import IMPATIENT
-from tests.lab.test_unnoticed import assert_nothing_lost
+from tests.lab.totals import assert_nothing_lost
 
 pytestmark = pytest.mark.light
 

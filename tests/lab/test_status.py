@@ -1,6 +1,5 @@
 """The status shows the state of every host, and detects manual changes, which a deploy reverts."""
 
-import json
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -10,23 +9,14 @@ import pytest
 
 from lab import commands
 from tests.lab.rig import APP, ROLLOUT, Rig
+from tests.lab.status_table import read_rows, rows
 
 pytestmark = pytest.mark.light
-
-
-def rows(cluster: Rig) -> dict[str, dict[str, Any]]:
-    return read_rows(cluster.status("--json").output)
 
 
 def without_session_counts(found: dict[str, dict[str, Any]]) -> dict[str, dict[str, Any]]:
     """Remove the session counts, which change when sessions of other tests expire."""
     return {host: row | {"sessions": None} for host, row in found.items()}
-
-
-def read_rows(output: str) -> dict[str, dict[str, Any]]:
-    # pyinfra's own messages follow it, from standard error.
-    found, _ = json.JSONDecoder().raw_decode(output)
-    return {row["host"]: row for row in found}
 
 
 @contextmanager

@@ -5,8 +5,8 @@ from shlex import join
 import pytest
 
 from session_cluster.shared.cluster.paths import Paths
+from tests.lab.host_faults import UNUSED_MAC
 from tests.lab.rig import APP, WORKER, Rig, wait_until
-from tests.lab.test_faults import UNUSED_MAC
 
 pytestmark = pytest.mark.light
 SWITCH = "/proc/sys/net/ipv4/tcp_retries2"

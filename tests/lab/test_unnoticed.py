@@ -8,21 +8,16 @@ from pathlib import Path
 
 import pytest
 
-from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
 from session_cluster.verify.target import Target
 from tests.lab import releases
 from tests.lab.agreement import NO_LOSS
 from tests.lab.rig import VISITORS, Rig, Seen
+from tests.lab.totals import assert_nothing_lost
 
 STICKY = "session_profile=sticky"
 # Ends the turn of a release that never gets ready, and limits the start of the restored one.
 READINESS = "readiness_timeout=45"
-
-
-def assert_nothing_lost(totals: Totals) -> None:
-    assert totals.clean, str(totals)
-    assert totals.requests > 3 * VISITORS
 
 
 # test_one_vm.py has this with one server.

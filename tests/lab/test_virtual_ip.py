@@ -4,14 +4,12 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
+from tests.lab.settled import Settled
 
 from lab import commands
 from lab.commands import LAB_INVENTORY
-from lab.engine import engine
 from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
-from lab.network import host_addresses
 from session_cluster.verify.target import open_target
 from tests.lab import releases
 from tests.lab.lb_faults import (
@@ -30,49 +28,17 @@ from tests.lab.lb_faults import (
     unfreeze_host,
 )
 from tests.lab.rig import VISITORS, Rig, Seen
-from tests.lab.settled import Settled
+from tests.lab.virtual_ip import (
+    hosts_with_address,
+    settings,
+    virtual_ip,
+    wait_for_owner,
+)
 from tests.lab.watched import unnoticed_at
 
-# No host of a lab has this number.
-UNUSED_NUMBER = 100
 # The longest acceptable outage in seconds, and a time after which the address must have moved.
 GOAL, OVER = 3, 8
 unnoticed = partial(unnoticed_at, "a virtual address")
-
-
-def virtual_ip(rig: Rig) -> str:
-    network = engine().networks.get(rig.topology.name)
-    return host_addresses(network, UNUSED_NUMBER)[rig.topology.family]
-
-
-def settings(rig: Rig) -> tuple[str, str]:
-    """Return the settings; the firewall must let the load balancers reach each other."""
-    return f"virtual_ip={virtual_ip(rig)}", "firewall=on"
-
-
-def hosts_with_address(rig: Rig) -> list[str]:
-    """Return the load balancers that have the address."""
-    shown = f"ip -o address show to {virtual_ip(rig)}"
-    return [host for host in rig.members("lb") if rig.run(host, shown)]
-
-
-def wait_for_owner(rig: Rig) -> str:
-    """Wait until one load balancer has the address and the other one could take it over."""
-
-    @retry(
-        stop=stop_after_delay(60),
-        wait=wait_fixed(0.2),
-        retry=retry_if_result(lambda host: not host),
-    )
-    def find() -> str:
-        units = [
-            rig.run(host, "systemctl is-active nginx keepalived || true").split()
-            for host in rig.members("lb")
-        ]
-        hosts = hosts_with_address(rig)
-        return hosts[0] if len(hosts) == 1 and units == [["active"] * 2] * len(units) else ""
-
-    return find()
 
 
 @pytest.fixture(scope="module")
