@@ -1,21 +1,13 @@
-"""Play sequences of the state machine's events on a lab and in its model, and compare the slots."""
+"""Play the state machine's events on a lab and in its model, and compare the slots."""
 
 from tests.lab import releases
 from tests.lab.agreement import NO_LOSS
-from tests.lab.regulars import regulars
-from tests.lab.rig import wait_until
+from tests.lab.rig import STICKY, wait_until
 from tests.unit.doubles.tomcat import App
 from tests.unit.workflows.rollout.model import LINGER, Model
 
-STICKY = "session_profile=sticky"
 # Requests are held for one start, or two if it fails. These are slow next to other labs.
 PATIENT = "readiness_timeout=280"
-SEQUENCES = [
-    ("sticky", "sticky sticky fail sticky sticky rollback rollback"),
-    ("sticky", "linger sticky drain"),
-    ("sticky", "clustered clustered sticky"),
-    ("clustered", "linger rollback"),
-]
 
 
 def play(event, model, rig, store, folder):
@@ -53,26 +45,21 @@ def label_of(revision):
     return revision.partition(".")[0].partition("-")[2] or "r1"
 
 
-def assert_sessions_survive_and_slots_match(settled, store, events, folder):
-    rig = settled.after_a_deploy(*[STICKY] * (store == "sticky"))
+def model_of(rig, store):
+    """Return the model of a lab after its first deploy, which had this session profile."""
     model = Model({name: {} for name in rig.members("app")})
     for host in model.hosts.values() if rig.topology.light else ():
         # The light app can't take part in a handover.
         host.systemd.usual_app = App(knows_handover=False)
     model.deploy(store)
-    with regulars(rig) as visitors:
-        for event in events.split():
-            model.arrive()
-            play(event, model, rig, model.history[-1][1], folder)
-            visitors.assert_unharmed()
-            visitors.join()
-            in_lab = {
-                (name, state, label_of(slot["revision"]), slot["store"])
-                for name in model.hosts
-                for state, slot in rig.slots(name).items()
-            }
-            in_model = {
-                (s.server, s.state, s.revision, s.profile) for s in model.slots() if s.revision
-            }
-            assert in_lab == in_model, f"after {event}: {sorted(in_lab)} != {sorted(in_model)}"
-    rig.verify_well(f"session_profile={model.history[-1][1]}", only="not test_hosts")
+    return model
+
+
+def assert_slots_match(rig, model):
+    in_lab = {
+        (name, state, label_of(slot["revision"]), slot["store"])
+        for name in model.hosts
+        for state, slot in rig.slots(name).items()
+    }
+    in_model = {(s.server, s.state, s.revision, s.profile) for s in model.slots() if s.revision}
+    assert in_lab == in_model
