@@ -1,7 +1,7 @@
 """Find the open ports of a lab's hosts, from each of them and from outside."""
 
 import subprocess
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from itertools import product
 from pathlib import Path
@@ -32,7 +32,9 @@ PORTS = {
 Way = tuple[str, str, str, str]
 
 
-def ways(rig: Rig, sources: Sequence[str], targets: Sequence[str]) -> list[Way]:
+def ways(
+    rig: Rig, sources: Sequence[str], targets: Sequence[str], ports: Mapping[str, object] = PORTS
+) -> list[Way]:
     """Return the connections to try, from each source to each target.
 
     VRRP is only tried towards load balancers, and between two of them only in one direction: the
@@ -41,13 +43,13 @@ def ways(rig: Rig, sources: Sequence[str], targets: Sequence[str]) -> list[Way]:
     lbs = rig.members("lb")
     return [
         (source, target, family, service)
-        for source, target, family, service in product(sources, targets, FAMILIES, PORTS)
+        for source, target, family, service in product(sources, targets, FAMILIES, ports)
         if service != "VRRP"
         or (target in lbs and source != ELSEWHERE and (source not in lbs or source <= target))
     ]
 
 
-def open_ways(rig: Rig, tried: Sequence[Way]) -> set[Way]:
+def open_ways(rig: Rig, tried: Sequence[Way], ports: Mapping[str, object] = PORTS) -> set[Way]:
     """Return the connections that are open; all sources try at the same time."""
     network = engine().networks.get(rig.topology.name)
     addresses = {
@@ -57,7 +59,7 @@ def open_ways(rig: Rig, tried: Sequence[Way]) -> set[Way]:
 
     def try_from(source: str) -> list[Way]:
         ways_by_target = {
-            f"{family} {addresses[target][family]} {PORTS[service]}": (
+            f"{family} {addresses[target][family]} {ports[service]}": (
                 source,
                 target,
                 family,

@@ -53,6 +53,17 @@ def let_back(rig: Rig, host: str) -> None:
         rig.run(host, f"ip route del unreachable {rig.address(other)}/32")
 
 
+def delay_next_election(rig: Rig, port: int) -> None:
+    """Stop the other Sentinels when the primary dies, until systemd would have restarted it."""
+    primary = RedisHosts(rig).leading()
+    stall = (
+        f"while (: </dev/tcp/{rig.address(primary)}/{port}); do sleep 0.2; done; "
+        "systemctl stop redis-sentinel; sleep 7; systemctl start redis-sentinel"
+    )
+    for host in set(rig.members("redis")) - {primary}:
+        rig.run(host, f"systemd-run --quiet bash -c '{stall}'")
+
+
 def cut_power_of_all(rig: Rig, host: str) -> None:
     _on_all_hosts(rig, cut_power)
 

@@ -8,6 +8,9 @@ from typing import ClassVar
 from lab import commands
 from lab.commands import LAB_INVENTORY
 from lab.ledger.traffic import Traffic
+from session_cluster.shared.cluster.secrets import journey_secrets
+from session_cluster.shared.visits.clients import lb_client
+from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.verify.target import Target, open_target
 from tests.lab.rig import VISITORS, Rig, Seen
 
@@ -66,3 +69,16 @@ def unnoticed_at(title: str, rig: Rig, seen: Seen, event: str, *data: str) -> It
     """Send traffic to the site with these settings, and check that visitors notice nothing."""
     with watched_at(title, rig, seen, *data) as watched, watched.unnoticed(event):
         yield
+
+
+@contextmanager
+def visitor_with_session(target: Target) -> Iterator[Visitor]:
+    """Provide a visitor who has completed the journey; `look()` fails if the session is lost."""
+    settings, lb = target.cluster.settings, target.cluster.lb[0]
+    address, trusted = target.visitors_address(lb), target.visitors_certificate(lb)
+    with lb_client(settings, address, None, 30, trusted) as client:
+        # nginx closes idle connections at a reload, and unlike a browser, httpx doesn't retry.
+        client.headers["Connection"] = "close"
+        visitor = Visitor(client, settings.public_journey, journey_secrets(settings.journey))
+        visitor.arrive()
+        yield visitor
