@@ -92,6 +92,19 @@ def test_slot_stops_after_its_last_session_and_then_the_supervisor_rests():
     assert not server.jvm("blue") and server.jvm("green")
 
 
+def test_slot_is_vacant_only_by_a_report_from_after_the_cutover():
+    server = LoneServer()
+    server.release("blue", "old")
+    server.visit("blue")
+    server.jvm("blue").expire_sessions()
+    server.release("green", "new")
+    server.drain("blue")
+    # A visitor may have logged in since the JVM's last report.
+    assert not server.slot("blue").is_vacant
+    server.wait(2)
+    assert server.slot("blue").is_vacant
+
+
 def test_slot_without_sessions_stays_while_a_run_may_want_it_back():
     server = draining()
     server.has_live_run = True

@@ -40,6 +40,7 @@ class Model(RunningSite):
         self.in_watch = None
         # Sessions couldn't move into Redis, or out of it, in this run.
         self.has_refused = False
+        self._checked = set()
         for name in servers:
             self.add_host(name)
 
@@ -85,9 +86,12 @@ class Model(RunningSite):
             event, self.in_watch = self.in_watch, None
             self.arrive()
             event(slot)
+        if action == "check":
+            self._checked.add(unit.jvm)
         if action in ("check", "recheck", "watch"):
             return bool(unit.jvm and unit.jvm.listens) or action == "recheck"
         if action == "accept":
+            assert unit.jvm not in self.unchecked - self._checked, "a candidate skips its checks"
             self.passed.add((slot.server, slot.revision))
         is_kept = any(each.name == slot.revision for each in facts.revisions)
         earlier_jvm = unit.jvm

@@ -7,7 +7,7 @@ from session_cluster.rollout.goals import batch_size_and_min_serving
 from session_cluster.rollout.plan.model import Goal
 from session_cluster.rollout.progress import phase_title
 from tests.unit.doubles.examples import cluster
-from tests.unit.workflows.rollout.model import LINGER, Model
+from tests.unit.workflows.rollout.model import LINGER, PORTS, Model
 
 
 def site_after(*stores, servers=1, lingers=False, **host):
@@ -116,6 +116,22 @@ def test_previous_release_ends_by_itself_if_the_run_dies_during_the_watch():
 
 def actions(planned):
     return [(step.action, len(step.slots)) for step in planned.steps if step.action != "route"]
+
+
+def test_draining_slot_is_checked_before_it_serves_the_active_release():
+    site = site_after("sticky", "sticky", lingers=True)
+    planned = site.plan(Goal("run", PORTS, draining="move", hands_over=False))
+    assert actions(planned) == [("start", 1), ("check", 1), ("accept", 1), ("drain", 1)]
+
+
+def test_slot_whose_sessions_could_not_be_inspected_is_not_restarted():
+    site = site_after(lingers=True)
+    site.deploy("sticky", answers_questions=False)
+    site.arrive()
+    site.deploy("sticky")
+    planned = site.plan(Goal("run", PORTS, draining="move", hands_over=False))
+    assert [slot.unchecked for slot in planned.unmoved] == [1]
+    assert not planned.slots("start") and not planned.losses
 
 
 def test_compatible_migration_runs_on_one_server_and_the_previous_release_is_checked_again():
