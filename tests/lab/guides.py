@@ -80,11 +80,16 @@ class Reader:
                 names[f"10.0.0.{number}"] = rig.address(host)
         return cls(kit, names, (f"--ssh-key={rig.topology.state}/id_ed25519", "--add-host-keys"))
 
-    def follow(self, place, exit_codes=None):
-        """Do what a part of a guide says, and return the output; `exit_codes` are by command."""
+    def follow(self, place, exit_codes=None, unnamed_hosts=()):
+        """Do what a part of a guide says, and return the output; `exit_codes` are by command.
+
+        The guide's output calls `unnamed_hosts` by name, whereas this site has only addresses.
+        """
         outputs = []
         for language, text in blocks(place):
             if language == "console":
+                for name in unnamed_hosts:
+                    text = text.replace(name, "203.0.113.10")
                 outputs += [self._type(*step, exit_codes or {}) for step in session(text)]
             elif file := re.match(r"# (\S+)\n", self._for_lab(text)):
                 self.add(file[1], file.string)

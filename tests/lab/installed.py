@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from time import monotonic
 
+import pytest
+
 from lab.topology import PROJECT
 from tests.lab.agreement import note_run
 from tests.lab.rig import APP, JAR_BOOT4, Rig
@@ -23,6 +25,11 @@ class InstalledKit:
 
     command: Path
     folder: Path
+
+    @classmethod
+    def installed_in(cls, folder: Path) -> "InstalledKit":
+        """Return the kit that `install` puts into a folder."""
+        return cls(folder / "Application Support/bin/session-cluster", folder / "100% my site")
 
     def run(self, *arguments: str, exit_code: int = 0, **environment: str) -> str:
         """Run the command and return its output."""
@@ -66,12 +73,21 @@ def install(folder: Path, is_pinned: bool = True) -> InstalledKit:
     )
     versions = folder / "versions.txt"
     versions.write_text("\n".join(pinned) if is_pinned else "")
-    environment, site = folder / "Application Support", folder / "100% my site"
+    kit = InstalledKit.installed_in(folder)
+    environment = kit.command.parents[1]
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", environment], check=True)
     target = [*PIP, "--python", environment / "bin/python", "install", "--constraint", versions]
     subprocess.run([*target, build_wheel(folder)], check=True)
-    site.mkdir()
-    return InstalledKit(environment / "bin/session-cluster", site)
+    kit.folder.mkdir()
+    return kit
+
+
+def folder_of_lab(rig: Rig, folders: pytest.TempPathFactory) -> Path:
+    """Return a new folder for the user's files, or the one that a kept lab has."""
+    link = rig.topology.state / "folder"
+    if not link.is_symlink():
+        link.symlink_to(folders.mktemp("user"))
+    return link.resolve()
 
 
 def write_site(kit: InstalledKit, rig: Rig) -> None:

@@ -47,7 +47,7 @@ def test_settings_are_valid(block):
 
 
 def test_every_guides_command_is_followed_by_a_test():
-    tests = "".join(file.read_text("utf-8") for file in PROJECT.glob("tests/*/test_*.py"))
+    tests = "".join(file.read_text("utf-8") for file in PROJECT.glob("tests/**/test_*.py"))
     places = re.findall(r'\.follow\("(.+?)"', tests)
     followed = {text for place in places for _, text in blocks(place)}
     shown = (block for page in PAGES[1:] for block in blocks(page.stem))

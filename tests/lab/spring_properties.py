@@ -1,0 +1,52 @@
+"""Ask a Spring app on app1 for its properties, and read which of them docs/apps.md explains."""
+
+import json
+import re
+import tarfile
+from io import BytesIO
+
+from lab.topology import PROJECT
+from roles.app.spring import canonical
+from tests.lab.rig import wait_until
+
+PLAIN_PORT = 7000
+
+
+def documented_differences():
+    page = (PROJECT / "docs/apps.md").read_text(encoding="utf-8")
+    section = page.partition("### What differs from `java -jar`")[2].partition("\n#")[0]
+    first_cells = " ".join(re.findall(r"(?m)^\|(.*?)\|", section))
+    return [canonical(name) for name in re.findall("`(.*?)`", first_cells)]
+
+
+def effective_properties(rig, url):
+    """Return each property's value and source, as Spring itself reports them."""
+    sources = json.loads(rig.run("app1", f"curl -sf {url}/actuator/env"))["propertySources"]
+    return {
+        canonical(name): (json.dumps(found["value"]).strip('"'), source["name"])
+        for source in reversed(sources)
+        for name, found in source["properties"].items()
+        # Java sets it with the first picture, which only the kit's test visitor uploads.
+        if name != "sun.font.fontmanager"
+    }
+
+
+def properties_without_the_kit(rig, jar):
+    rig.container("app1").put_archive("/srv", _archive_of(jar))
+    options = f"--server.port={PLAIN_PORT} --spring.profiles.active=prod"
+    rig.run(
+        "app1",
+        f"systemd-run --unit=plain java -XX:TieredStopAtLevel=1 -jar /srv/{jar.name} {options}",
+    )
+    url = f"http://127.0.0.1:{PLAIN_PORT}"
+    wait_until(lambda: effective_properties(rig, url))
+    found = effective_properties(rig, url)
+    rig.run("app1", "systemctl stop plain")
+    return found
+
+
+def _archive_of(file):
+    content = BytesIO()
+    with tarfile.open(fileobj=content, mode="w") as archive:
+        archive.add(file, file.name)
+    return content.getvalue()
