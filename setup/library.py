@@ -9,6 +9,9 @@ PROJECT = Path(__file__).resolve().parent.parent
 SOURCES = PROJECT / "library"
 COMMITTED = PROJECT / "roles/app/library"
 BUILT_AS = {"library.jar": "library.jar", "loader.jar": "library-loader.jar"}
+# The library's tests mostly wait for its timers, so several JVMs share the test classes. In
+# alphabetical order, the two slowest classes are among the first to start.
+PARALLEL_TESTS = ("-DforkCount=4", "-Dsurefire.runOrder=alphabetical")
 
 
 def sources_checksum() -> str:
@@ -23,7 +26,7 @@ def sources_checksum() -> str:
 def build_command(folder: Path) -> list[str]:
     """Return the command that tests the sources in a folder, and builds them into its target/."""
     options = ["--file", str(folder / "pom.xml"), f"-Dsources.checksum={sources_checksum()}"]
-    return [str(PROJECT / "setup/maven.sh"), *options, "clean", "package"]
+    return [str(PROJECT / "setup/maven.sh"), *options, *PARALLEL_TESTS, "clean", "package"]
 
 
 def build() -> None:
