@@ -14,16 +14,15 @@ COUNTER_JARS := $(foreach boot,2.7.18 4.1.2,tests/apps/counter/target/$(boot)/co
 HABITS_JARS := $(foreach boot,2.7.18 4.1.2,tests/apps/habits/target/$(boot)/habits.jar)
 # Let Python cache its bytecode: compiling takes half of a short run.
 unexport PYTHONDONTWRITEBYTECODE
-# The tests of one kind of lab.
-REST_LABS := rest-own rest-two-lbs rest-spring rest-light
-# A log to follow during the run, each test's time, and the report that setup/timed.sh reads.
-REPORT = --progress=.lab/reports/$@ $(if $(REPORTS),--junitxml=$(REPORTS)/$@.xml -o junit_family=xunit1)
-# One queue of batches (tests/batches.py). There are more workers than processors, since lab tests often wait.
-WORKERS := 3
-QUEUE = $(PYTEST) -q -n $(WORKERS) --dist loadscope -m "not sweep" $(REPORT)
-TESTS := tests/lab tests/apps tests/browser tests/unit
+# A log to follow during the run, and the report that setup/timed.sh reads.
+REPORT = --progress=.lab/reports/$@.log $(if $(REPORTS),--junitxml=$(REPORTS)/$@.xml -o junit_family=xunit1)
+# Each worker takes the next story or file. Two labs keep two processors busy, and more make their JVMs time out.
+WORKERS := 2
+PARALLEL = $(PYTEST) -q -n $(WORKERS) --dist loadscope --no-loadscope-reorder $(REPORT)
+# The longest files come first, so that all workers end at about the same time.
+TESTS := tests/lab tests/apps tests/unit
 
-.PHONY: history help demo test test-all test-rest core-tests all-tests rest-tests lint unit core-unit site full-site upgrade rest-set-up $(REST_LABS) rest-local jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
+.PHONY: history help demo test test-all test-rest core-tests rest-tests sweep-tests lint unit site full-site upgrade jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
 
 help: ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 14
@@ -31,17 +30,20 @@ help: ## Show this list
 demo: ## Start a cluster on this machine and verify it
 	@setup/demo.sh
 
-SET_UP := packages python -- engine lint
-REST_NEEDS := browser jars
+CORE := packages python -- engine core-jars -- lint core-tests
+REST := engine browser jars -- rest-tests
 
-test: history ## Tests of the main features: 15 to 20 minutes, including the set-up
-	@PART=core setup/timed.sh $(SET_UP) core-jars -- core-tests
+test: history ## Lint, the quick tests, and the main job on a lab
+	@PART=core setup/timed.sh $(CORE)
 
-test-all: history ## All tests except the sweep
-	@PART=core setup/timed.sh $(SET_UP) $(REST_NEEDS) -- all-tests
+test-all: history ## Everything that CI runs: test and test-rest
+	@PART=core setup/timed.sh $(CORE) -- $(REST)
 
-test-rest: history ## The tests that `make test` leaves out; SHARE=1 to 6 runs a sixth of them
-	@setup/timed.sh rest-set-up -- rest-tests
+test-rest: history ## What test-all adds to test: the other stories, local JVMs and slower unit tests
+	@PART=core setup/timed.sh packages python -- $(REST)
+
+sweep: history ## Rare environments and faults, and older upgrades
+	@PART=core setup/timed.sh packages python -- engine browser jars -- sweep-tests
 
 # The tests of upgrades run released versions of the kit, back to this commit.
 history:
@@ -49,14 +51,16 @@ history:
 	    echo "The tests need the commits of earlier releases: in a shallow clone, run 'git fetch --unshallow'." >&2; \
 	    exit 1; }
 
+# Only one of these workers has a lab.
+core-tests: WORKERS := 3
 core-tests:
-	@$(QUEUE) --part=core $(filter-out tests/browser,$(TESTS))
-
-all-tests:
-	@$(QUEUE) $(TESTS)
+	@$(PARALLEL) -m "not thorough and not sweep" $(TESTS)
 
 rest-tests:
-	@$(QUEUE) --part=rest$(SHARE:%=/%) $(TESTS)
+	@$(PARALLEL) -m "thorough and not sweep" $(TESTS)
+
+sweep-tests:
+	@$(PARALLEL) -m sweep tests/lab tests/apps
 
 lint: set-up ## Check style, types, shell scripts and licences
 	@.venv/bin/ruff format --check --quiet
@@ -86,40 +90,26 @@ audit: supply-chain-tools ## Check the pinned Python packages for known vulnerab
 supply-chain-tools:
 	@setup/venv.sh $(SUPPLY_CHAIN) setup/requirements/supply-chain.txt
 
-app-tests: browser $(SAMPLE_JAR) $(APP_JARS) $(OLD_BOOT_JARS) ## Test the sample app with Spring Boot 3 and 4, and in a browser
-	@$(PYTEST) -q -m "not sweep" $(REPORT) tests/apps tests/browser
+app-tests: set-up jars ## The tests with local JVMs
+	@$(PARALLEL) -m "not sweep" tests/apps
 
 unit: browser ## The tests that need no hosts
-	@$(PYTEST) -q -n 4 $(REPORT) tests/unit
+	@$(PARALLEL) tests/unit
 
-core-unit: set-up core-jars
-	@$(PYTEST) -q -n 2 --part=core $(REPORT) tests/apps tests/unit
+site: set-up engine core-jars ## The story of the main job: deploy, both swaps, verify
+	@$(PYTEST) -q $(REPORT) tests/lab/test_main_job.py
 
-site: set-up engine core-jars ## Test deploys, releases, rollbacks and profile switches on Debian 12 lab hosts
-	@$(PYTEST) -q --part=core --ignore=tests/lab/test_upgrade.py $(REPORT) tests/lab
+full-site: set-up engine core-jars ## The story of a site with TLS, a firewall and several hosts of each kind
+	@$(PYTEST) -q $(REPORT) tests/lab/test_high_availability.py
 
-full-site: set-up engine core-jars ## Test Debian 13 with TLS, a firewall and several hosts of each kind
-	@$(PYTEST) -q $(REPORT) tests/lab/test_full_site.py
-
-upgrade: engine core-jars ## Test the upgrade from the last release, with visitors
-	@$(PYTEST) -q --part=core $(REPORT) tests/lab/test_upgrade.py
-
-rest-set-up: engine $(REST_NEEDS)
-
-$(REST_LABS):
-	@LABS_OF=$(@:rest-%=%) $(PYTEST) -q -m "not sweep" --part=rest$(SHARE:%=/%) --lab=$(@:rest-%=%) $(REPORT) tests/lab
-
-rest-local:
-	@$(PYTEST) -q -n 2 --dist worksteal -m "not sweep" --part=rest$(SHARE:%=/%) $(REPORT) tests/apps tests/browser tests/unit
+upgrade: history set-up engine jars ## The story of the upgrade from the last release, with visitors
+	@$(PYTEST) -q $(REPORT) tests/lab/test_upgrade.py
 
 lab-images: set-up engine ## Build the images of the lab's hosts
 	@$(PYTHON) -m lab images
 
-lab-tests: browser engine jars ## The tests that need lab hosts
-	@$(QUEUE) tests/lab
-
-sweep: history browser engine jars ## Exhaustive tests, such as a kill at every step; takes hours
-	@$(PYTEST) -q -m sweep $(REPORT) tests/lab tests/apps
+lab-tests: history browser engine jars ## All stories of test-all
+	@$(PARALLEL) -m "not sweep" tests/lab
 
 define app-jar
 tests/apps/$(1)/target/$(1).jar: tests/apps/$(1)/pom.xml $$(shell find tests/apps/$(1)/src -type f)

@@ -14,6 +14,7 @@ from lab.commands import BIN, lab_environment, run_process
 from session_cluster.verify.access_log import parse_log
 from tests.lab import releases
 from tests.lab.guides import blocks, missing_lines, session
+from tests.lab.host_faults import wait_until_ready
 from tests.lab.only_apt import only_apt_downloads
 from tests.lab.polling import polling
 from tests.lab.reports import report_in
@@ -106,9 +107,13 @@ def test_visitors_never_meet_a_release_that_does_not_start(rig, traffic, tmp_pat
 
 
 def test_killed_jvm_fails_only_its_requests_in_progress(rig, target, traffic):
+    started = rig.started()
     with traffic:
         rig.run("app1", f"systemctl kill --signal=KILL {ACTIVE_UNIT}")
+        wait_until_ready(rig, "app1")
+        # nginx avoids a failed server for a while.
         wait_until(lambda: servers_of_a_request(rig, target) == ("app1",))
+    assert rig.started()["app1"] != started["app1"]
     totals = traffic.totals
     assert (totals.wrong, totals.lost) == (0, 0), str(totals)
     # They may have taken effect, so nginx doesn't retry them. Each visitor has at most one.
