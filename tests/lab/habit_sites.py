@@ -1,42 +1,46 @@
-"""Two sites with tests/apps/habits: one where nothing happens, and one that the kit changes."""
+"""Two sites with tests/apps/habits: one that nobody touches, and one that the kit changes."""
 
 import json
-import re
 import subprocess
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
+from dataclasses import dataclass
+from difflib import unified_diff
+from functools import partial
 from zipfile import ZipFile
 
-import httpx
-from tenacity import RetryError
+from lab.counting import BOOT_VERSIONS
+from lab.topology import PROJECT
+from tests.apps.local_app import local_app
+from tests.lab.counters import edition
+from tests.lab.habit_visitors import OPEN_SECONDS, OpenRequests, Visitor
+from tests.lab.rig import APP, STICKY, wait_until
 
-from tests.lab.habit_visitors import OPEN_SECONDS, Visitor
-from tests.lab.rig import APP, wait_until
-
+JAR = PROJECT / f"tests/apps/habits/target/{BOOT_VERSIONS['4']}/habits.jar"
 JOURNEY = [
     {"get": "/login"},
     {"post": "/login", "login": ["{unique}", "secret"]},
     {"get": "/basket"},
     {"get": "/", "shows": "{unique}"},
 ]
-COUNTS = re.compile(r"Sessions: (\d+) moved, (\d+) still on the old release, (\d+) ended\.")
+SETTINGS = (
+    STICKY,
+    f"app_jar={JAR}",
+    f"journey={json.dumps(JOURNEY)}",
+    "readiness_timeout=280",
+    f"read_timeout={OPEN_SECONDS}",
+    # Two JVMs write the effects to one file, which "auto" might see.
+    "restarts=side_by_side",
+)
 
 
-class Undisturbed(ExitStack):
-    """The app without the kit. It skips all runs, and what is expected of them."""
+@dataclass(frozen=True)
+class Site:
+    """`run` runs a script in the folder that the app writes its side effects to."""
 
-    def __init__(self, url, folder):
-        super().__init__()
-        self.url, self.folder, self.visitors = url, folder, []
-
-    def visitor(self, name, obstacle=""):
-        self.visitors.append(visitor := Visitor(self.url, name, obstacle))
-        self.callback(visitor.client.close)
-        return visitor
-
-    def run(self, script):
-        """Run a script in the folder that the app writes to."""
-        return subprocess.check_output(["sh", "-c", script], cwd=self.folder, text=True)
+    url: str
+    run: Callable[[str], str]
 
     def effects(self):
         return self.run("cat effects.log").splitlines()
@@ -44,110 +48,122 @@ class Undisturbed(ExitStack):
     def wait_for_effect(self, effect, times=1):
         wait_until(lambda: self.effects().count(effect) >= times)
 
-    @contextmanager
-    def after_cutover(self, *_, **__):
-        yield
 
-    def _skip(self, *_, **__):
-        pass
+class Both:
+    """A visitor, or some open requests, on each site. Calling a method calls it on both."""
 
-    plan = release = roll_back = _skip
-    expect = expect_end_of = expect_fresh_start = expect_one_jvm = _skip
+    def __init__(self, untouched, deployed):
+        self.untouched, self.deployed = untouched, deployed
+
+    def __getattr__(self, method):
+        def call(*arguments):
+            getattr(self.untouched, method)(*arguments)
+            getattr(self.deployed, method)(*arguments)
+
+        return call
 
 
-class Deployed(Undisturbed):
-    """The app in a lab. It collects `surprises`, so that one slow test shows all of them."""
+class HabitSites:
+    def __init__(self, rig, untouched, folder):
+        self.rig, self.untouched, self._folder = rig, untouched, folder
+        self.deployed = Site(rig.url, lambda s: rig.run("app1", f"cd /var/log/{APP} && {s}"))
+        self.visitors, self._ended = [], set()
 
-    def __init__(self, rig, jar, folder):
-        super().__init__(rig.url, folder)
-        self.rig, self.jar, self.surprises = rig, jar, []
-        self._title = self._output = ""
+    def visitor(self, name, obstacle=""):
+        sites = (self.untouched, self.deployed)
+        self.visitors.append(Both(*(Visitor(site.url, name, obstacle) for site in sites)))
+        return self.visitors[-1]
 
-    def run(self, script):
-        return self.rig.run("app1", f"cd /var/log/{APP} && {script}")
+    def open_requests(self, topic, visitors):
+        return Both(
+            OpenRequests(self.untouched, topic, *(each.untouched for each in visitors)),
+            OpenRequests(self.deployed, topic, *(each.deployed for each in visitors)),
+        )
 
-    def app_log(self):
-        """Return the app's and the library's complaints, which go with the lab."""
-        journal = f"journalctl -q -u {APP}@blue -u {APP}@green"
-        complaints = "grep -E ' (WARN|ERROR) |Exception:|session-cluster: '"
-        return self.rig.run("app1", f"{journal} | {complaints} | cut -c 1-400 | tail -n 60")
-
-    def _kit(self, title, *data, **options):
-        app = f"app_jar={self.jar}", f"journey={json.dumps(JOURNEY)}", "session_profile=sticky"
-        patience = "readiness_timeout=280", f"read_timeout={OPEN_SECONDS}"
-        # Two JVMs write the effects to one file, which "auto" might see.
-        outcome = self.rig.deploy_well(*app, *patience, "restarts=side_by_side", *data, **options)
-        # Only what the run tells its user counts, not pyinfra's JSON.
-        self._title, self._output = title, re.sub(r"(?m)^\{.*\n", "", outcome.output)
-        print(f"===== {title} ({outcome.seconds:.0f} s)\n{self._output}")
-
-    def plan(self, edition):
-        self._kit(f"plan for {edition}", *_labelled(edition), flags=["--dry"])
-
-    def release(self, edition, *data, changes_coupon=False):
-        jar = [_with_changed_coupon(self.jar, self.folder)] if changes_coupon else []
-        self._kit(f"release {edition}", *_labelled(edition), *jar, *data)
+    def release(self, name, *data, **options):
+        return self.rig.deploy_well(*SETTINGS, *edition(name), *data, **options).output
 
     def roll_back(self):
-        self._kit(f"rollback after {self._title}", script="rollback.py")
+        return self.rig.deploy_well(*SETTINGS, script="rollback.py").output
 
     @contextmanager
-    def after_cutover(self, run, visitor):
-        """Enter as soon as the run has moved that visitor, and leave when it has ended."""
-        before = visitor.edition
+    def releasing(self, name, *data, until_moved):
+        """Enter when the run has moved a visitor, and leave when it has ended; yield its future."""
         with ThreadPoolExecutor(1) as thread:
-            running = thread.submit(run)
-            wait_until(lambda: running.done() or visitor.edition != before, OPEN_SECONDS)
-            yield
-            running.result()
+            run = thread.submit(self.release, name, *data)
+            wait_until(lambda: run.done() or until_moved.deployed.edition == name, OPEN_SECONDS)
+            yield run
 
-    def _check(self, is_right, surprise):
-        if not is_right:
-            self.surprises.append(f"{self._title}: {surprise}")
+    def jar_with_changed_coupon(self):
+        file = self._folder / "changed.jar"
+        with ZipFile(JAR) as old, ZipFile(file, "w") as new:
+            for item in old.infolist():
+                content = old.read(item)
+                if item.filename.endswith("/Coupon.class"):
+                    # A name of the same length keeps the class file valid.
+                    content = content.replace(b"percent", b"portion")
+                new.writestr(item, content)
+        return f"app_jar={file}"
 
-    def expect(self, *patterns, counts=(), **editions):
-        """Check the last run's output, its possible counts, and who is on which edition."""
-        for pattern in patterns:
-            self._check(re.search(pattern, self._output), f"the output lacks {pattern}")
-        if counts:
-            said = (line := COUNTS.search(self._output)) and tuple(map(int, line.groups()))
-            self._check(said in counts, f"moved, still there, ended: {said}, not one of {counts}")
-        for edition, visitors in editions.items():
-            found = {each.name: each.edition for each in visitors}
-            self._check({*found.values()} == {edition}, f"not all are on {edition}: {found}")
+    def wait_for_one_jvm(self):
+        wait_until(lambda: self.rig.run("app1", "pgrep -c java") == "1\n", 120)
 
-    def expect_end_of(self, stream):
-        try:
-            stream.read()
-        except httpx.TransportError as error:
-            self._check(False, f"the idle stream has not ended properly: {error!r}")
-
-    def expect_fresh_start(self, visitors):
+    def assert_fresh_start(self, visitors):
         """A session that counts as ended may lack an attribute, but must not have a broken one."""
-        for visitor in visitors:
-            page = visitor.answer(f"POST /{visitor.obstacle}")
-            self._check(page.startswith("200"), f"{visitor.name} counts as ended, and gets {page}")
+        for visitor in (each.deployed for each in visitors):
+            assert visitor.answer(f"POST /{visitor.obstacle}").startswith("200"), visitor.name
             # Later runs must not find this visitor.
             visitor.answer("POST /logout", headers={"X-CSRF-TOKEN": visitor.token()})
+            self._ended.add(visitor.name)
 
-    def expect_one_jvm(self):
-        try:
-            wait_until(lambda: self.rig.run("app1", "pgrep -c java") == "1\n", 120)
-        except RetryError:
-            self._check(False, "the old slot keeps running without visitors")
+    def assert_same_as_untouched(self):
+        """Compare all responses and side effects so far."""
+        expected = self._record(self.untouched, [each.untouched for each in self.visitors])
+        found = self._record(self.deployed, [each.deployed for each in self.visitors])
+        differences = unified_diff(expected, found, "untouched", "deployed", n=0, lineterm="")
+        assert not (text := "\n".join(differences)), text
+
+    def _record(self, site, visitors):
+        lines, effects = [], site.effects()
+        for visitor in visitors:
+            own = [each for each in effects if each.startswith(f"{visitor.name} ")]
+            # The callbacks of one logout come in any order.
+            endings = sorted(each for each in own if " ends: " in each)
+            in_order = iter(endings)
+            own = [next(in_order) if each in endings else each for each in own]
+            lines += [f"{visitor.name} #{n} {each}" for n, each in enumerate(visitor.seen)]
+            # How a session ends that a run has counted as ended is not specified.
+            unspecified = [*endings, f"{visitor.name} logs out"] * (visitor.name in self._ended)
+            lines += [each for each in own if each not in unspecified]
+        return lines
 
 
-def _labelled(edition):
-    return f"release_label={edition}", f"app_environment={json.dumps({'EDITION': edition})}"
+def browse(*visitors):
+    for visitor in visitors:
+        visitor.browse()
 
 
-def _with_changed_coupon(jar, folder):
-    file = folder / "changed.jar"
-    with ZipFile(jar) as old, ZipFile(file, "w") as new:
-        for item in old.infolist():
-            content = old.read(item)
-            if item.filename.endswith("/Coupon.class"):
-                # A name of the same length keeps the class file valid.
-                content = content.replace(b"percent", b"portion")
-            new.writestr(item, content)
-    return f"app_jar={file}"
+def log_out(*visitors):
+    for visitor in visitors:
+        visitor.log_out()
+
+
+def editions_of(*visitors):
+    """Return the releases that serve these visitors in the lab."""
+    return {visitor.deployed.edition for visitor in visitors}
+
+
+def _run_in(folder, script):
+    return subprocess.check_output(["sh", "-c", script], cwd=folder, text=True)
+
+
+@contextmanager
+def habit_sites(rig, folder):
+    """Start the untouched site; the lab gets no deploy."""
+    options = "--server.address=127.0.0.1", "--server.shutdown=immediate"
+    with local_app(folder, JAR, *options, environment={"LOGS_DIRECTORY": str(folder)}) as url:
+        sites = HabitSites(rig, Site(url, partial(_run_in, folder)), folder)
+        yield sites
+        for visitor in sites.visitors:
+            visitor.untouched.client.close()
+            visitor.deployed.client.close()

@@ -1,74 +1,196 @@
-"""Logged-in visitors count up while their sessions move from release to release."""
+"""Sessions in memory survive releases, rollbacks, restarts and a release that crashes.
 
-import json
+The first site's app has the habits that make sessions hard to move: session-scoped beans, locks,
+listeners, long polls. Its visitors do everything also on a copy that nobody touches. They must get
+the same responses and cause the same side effects, unless a run has counted their session as ended.
+The second site's visitors count up with parallel requests, which shows any lost update.
+"""
+
+from contextlib import closing
 
 import pytest
 
 from lab.counting import User, counter_data
-from tests.lab.conftest import SEEN
-from tests.lab.counters import counting
-from tests.lab.rig import WORKER, Rig
+from tests.lab.counters import assert_all_have_moved, assert_unharmed, counting, edition
+from tests.lab.habit_sites import browse, editions_of, habit_sites, log_out
+from tests.lab.rig import APP, Rig
+from tests.lab.summaries import Sessions, sessions_in
 
+# The pages that keep a session from moving, and the class or field that is to blame.
+OBSTACLES = {
+    "note": "kit.habits.Note.text",
+    "upload": "kit.habits.Upload.rows",
+    "product": "kit.habits.Product",
+    "customer": "kit.habits.Customer.addresses",
+}
+COUNTER = counter_data("2.7")
 FIVE_MB = 5 * 2**20
-# The requests that were open at one crash fail at about the same time.
+# The requests that were open at a crash fail at about the same time.
 SAME_CRASH_SECONDS = 0.5
 
 
-def edition(name, **more):
-    return f"release_label={name}", f"app_environment={json.dumps({'EDITION': name, **more})}"
+def visitors_with(site, obstacle, prefix):
+    # A product is an obstacle only if two sessions share it.
+    numbers = range(2 if obstacle == "product" else 1)
+    return [site.visitor(f"{prefix}-{obstacle}{number}", obstacle) for number in numbers]
 
 
-def crashes_behind(failures):
-    """Return the fewest moments at which all of these requests were open."""
-    moments = []
-    for began, ended, _ in sorted(failures, key=lambda each: each[1]):
-        if not moments or began > moments[-1] + SAME_CRASH_SECONDS:
-            moments.append(ended)
-    return len(moments)
+def assert_all_go_on(site, name, visitors):
+    """Check that the visitors carry on with this release, and that the other JVM stops."""
+    site.wait_for_one_jvm()
+    assert editions_of(*visitors) == {name}
+    browse(*visitors)
+    for visitor in visitors:
+        visitor.ask("GET /account")
+    site.assert_same_as_untouched()
 
 
-def assert_all_have_moved(rig, visitors, name):
-    assert {user.ask("POST", "/count").split()[-1] for user in visitors.users} == {name}
-    for server in rig.members("app"):
-        assert list(rig.slots(server)) == ["active"]
-        assert rig.run(server, "pgrep -c java") == "1\n"
-        assert rig.run(server, "ls -A /var/lib/session-cluster-sessions/*@both") == ""
-    assert (visitors.lost_sessions, visitors.lost_updates) == (0, 0), str(visitors)
+class TestSameSessions:
+    """Spring Boot 4. The releases are named a to f."""
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def rig(cls):
+        with Rig.of("story-handover", "bookworm", servers=1).running() as rig:
+            yield rig
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def site(cls, rig, tmp_path_factory):
+        with habit_sites(rig, tmp_path_factory.mktemp("habits")) as site:
+            yield site
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def regulars(cls, site):
+        return [site.visitor("ann"), site.visitor("ben")]
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def busy(cls, site):
+        return [site.visitor(name) for name in ("payer", "poller", "listener")]
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def stuck(cls, site):
+        return [each for obstacle in OBSTACLES for each in visitors_with(site, obstacle, "stuck")]
+
+    def test_site_opens(self, rig, site):
+        site.release("a")
+        assert rig.slots()["active"]["store"] == "sticky"
+
+    def test_release_moves_visitors_whose_requests_end_during_the_watch(self, site, regulars, busy):
+        requests = site.open_requests("tea", busy)
+        with site.releasing("b", "watch_seconds=10", until_moved=regulars[0]) as run:
+            requests.use_other_tabs()
+            browse(*regulars)
+            requests.finish()
+            browse(*regulars, *busy)
+        # On a busy machine, the requests end after the watch.
+        assert sessions_in(run.result()) in [Sessions(5 - late, late) for late in range(4)]
+        assert_all_go_on(site, "b", regulars + busy)
+
+    def test_rollback_leaves_visitors_until_their_requests_have_ended(self, site, regulars, busy):
+        requests = site.open_requests("cake", busy)
+        with closing(regulars[1].deployed.open_stream("idle")) as idle_stream:
+            output = site.roll_back()
+            # This raises an error unless the old JVM has ended the stream properly.
+            idle_stream.read()
+        assert sessions_in(output) == Sessions(moved=2, staying=3)
+        assert (editions_of(*regulars), editions_of(*busy)) == ({"a"}, {"b"})
+        requests.use_other_tabs()
+        browse(*regulars)
+        requests.finish()
+        assert_all_go_on(site, "a", regulars + busy)
+
+    def test_restart_in_place_keeps_every_session(self, site, regulars, busy):
+        assert sessions_in(site.release("c", "restarts=in_place")) == Sessions(moved=5)
+        assert_all_go_on(site, "c", regulars + busy)
+        log_out(*busy)
+
+    @pytest.mark.parametrize("obstacle", OBSTACLES)
+    def test_dry_run_names_what_keeps_a_session_from_moving(self, site, obstacle):
+        visitors = visitors_with(site, obstacle, "planned")
+        assert OBSTACLES[obstacle] in site.release("d", flags=["--dry"])
+        browse(*visitors)
+        log_out(*visitors)
+        site.assert_same_as_untouched()
+
+    def test_release_and_its_rollback_leave_such_sessions_alone(self, site, regulars, stuck):
+        assert sessions_in(site.release("d")) == Sessions(staying=7)
+        newcomer = site.visitor("newcomer")
+        assert (editions_of(*regulars, *stuck), editions_of(newcomer)) == ({"c"}, {"d"})
+        browse(*regulars, *stuck)
+
+        assert sessions_in(site.roll_back()) == Sessions(moved=1)
+        assert editions_of(*regulars, *stuck, newcomer) == {"c"}
+        browse(*regulars, *stuck, newcomer)
+        log_out(newcomer)
+        site.assert_same_as_untouched()
+
+    def test_restart_in_place_ends_only_those_sessions_and_counts_them(self, site, regulars, stuck):
+        assert sessions_in(site.release("e", "restarts=in_place")) == Sessions(moved=2, ended=5)
+        site.assert_fresh_start(stuck)
+        assert_all_go_on(site, "e", regulars)
+
+    def test_releases_that_cannot_load_each_others_class_keep_their_visitors(self, site, regulars):
+        early = site.visitor("early", "coupon")
+        output = site.release("f", site.jar_with_changed_coupon())
+        assert sessions_in(output) == Sessions(staying=3) and "kit.habits.Coupon" in output
+        late = site.visitor("late", "coupon")
+        assert (editions_of(early), editions_of(late)) == ({"e"}, {"f"})
+        browse(*regulars, early, late)
+
+        output = site.roll_back()
+        assert sessions_in(output) == Sessions(staying=1) and "kit.habits.Coupon" in output
+        assert (editions_of(*regulars, early), editions_of(late)) == ({"e"}, {"f"})
+        browse(*regulars, early, late)
+        log_out(early, late)
+        site.assert_same_as_untouched()
+
+    def test_listeners_hear_of_each_logout_once_even_if_the_jvms_stop(self, rig, site, regulars):
+        log_out(*regulars)
+        rig.run("app1", f"systemctl stop {APP}@blue {APP}@green")
+        site.assert_same_as_untouched()
+
+        # Two equally broken sites would prove nothing.
+        seen = [line for visitor in site.visitors for line in visitor.deployed.seen if "/" in line]
+        assert {line.partition(": ")[2][:3] for line in seen} == {"200", "302", "403"}
+        effects = site.deployed.effects()
+        assert sum("is charged" in each for each in effects) == 2
+        callbacks = [each.split()[2] for each in effects if each.startswith("ann ends: ")]
+        assert set(callbacks) == {"@PreDestroy", "sessionDestroyed", "valueUnbound"}
 
 
-@pytest.mark.parametrize(
-    ("boot", "servers"),
-    [
-        ("4", 2),
-        pytest.param("4", 1, marks=pytest.mark.sweep),
-        pytest.param("2.7", 1, marks=pytest.mark.sweep),
-        pytest.param("2.7", 2, marks=pytest.mark.sweep),
-    ],
-)
-def test_releases_a_crash_and_rollbacks_lose_nothing(boot, servers, request):
-    app = counter_data(boot)
-    with Rig.of(f"session-handover{WORKER}", "bookworm", servers=servers).running() as rig:
-        rig.deploy_well(*app)
-        with counting(rig.address("lb1"), users=40) as visitors:
-            large = User(visitors.address).log_in()
-            large.ask("GET", f"/ballast?bytes={FIVE_MB}")
-            for name, watch in zip("abcde", (0, 3, 0, 0, 0), strict=True):
-                output = rig.deploy_well(*app, *edition(name), f"watch_seconds={watch}").output
-                assert "wait for one restart" not in output and ", 0 ended." in output
-                assert_all_have_moved(rig, visitors, name)
-                visitors.join(users=1, parallel=2)
-            assert not visitors.failures
+class TestParallelRequests:
+    """Spring Boot 2.7. Each visitor sends two requests at the same moment, every second."""
 
-            crashed = rig.deploy(*app, *edition("bad", CRASH_AFTER="400"), "watch_seconds=120")
-            assert "has crashed" in crashed.output and "Rolled back: " in crashed.output
-            assert_all_have_moved(rig, visitors, "e")
-            at_crash = list(visitors.failures)
-            assert 1 <= crashes_behind(at_crash) <= servers, at_crash
+    @pytest.fixture(scope="class")
+    @classmethod
+    def rig(cls):
+        with Rig.of("story-handover-counting", "bookworm", servers=1).running() as rig:
+            yield rig
 
-            for name in "dc":
-                rig.deploy_well(*app, script="rollback.py")
-                assert_all_have_moved(rig, visitors, name)
-        request.node.user_properties.append((SEEN, f"Boot {boot} on {servers}: {visitors}"))
-        assert visitors.failures == at_crash
-        assert (visitors.lost_sessions, visitors.lost_updates) == (0, 0), str(visitors)
+    def test_site_opens(self, rig):
+        rig.deploy_well(*COUNTER)
+        assert User(rig.address("lb1")).log_in().is_logged_in()
+
+    def test_release_loses_no_update_and_moves_a_large_session(self, rig):
+        large = User(rig.address("lb1")).log_in()
+        large.ask("GET", f"/ballast?bytes={FIVE_MB}")
+        with counting(large.address, users=20) as visitors:
+            output = rig.deploy_well(*COUNTER, *edition("good"), "watch_seconds=3").output
+            assert_all_have_moved(rig, visitors, "good")
+        assert_unharmed(visitors)
+        assert sessions_in(output).ended == 0
         assert large.ask("GET", "/ballast?bytes=1") == str(FIVE_MB)
+
+    def test_crash_of_the_next_release_fails_only_the_requests_that_it_had_open(self, rig):
+        crashing = edition("bad", CRASH_AFTER="200")
+        with counting(rig.address("lb1"), users=20) as visitors:
+            outcome = rig.deploy(*COUNTER, *crashing, "watch_seconds=120")
+            assert outcome.exit_code == 1, outcome.output
+            assert_all_have_moved(rig, visitors, "good")
+        assert (visitors.lost_sessions, visitors.lost_updates) == (0, 0), str(visitors)
+        starts, ends, _ = zip(*visitors.failures, strict=True)
+        assert max(starts) <= min(ends) + SAME_CRASH_SECONDS, visitors.failures

@@ -1,24 +1,140 @@
-"""One setting switches the session profile of each version of Spring Boot."""
+"""The flag works in both directions, and visitors can't tell.
+
+Two shops begin in `sticky`, with a JAR that lacks Spring Session. Their visitors log in, fill a
+cart and send CSRF tokens. They send each request also to a copy of the shop that nobody touches,
+and must get the same response from both. A visitor who has logged out must stay logged out.
+"""
+
+import signal
 
 import pytest
 
-from tests.lab.rig import JAR_BOOT3, JAR_BOOT4, Rig
+from lab.topology import Topology
+from tests.lab.counters import assert_unharmed, counting, environment
+from tests.lab.interrupting import started_deploy
+from tests.lab.rig import STICKY, Rig
+from tests.lab.summaries import Sessions, failed_requests_in, returning_visitors_in, sessions_in
+from tests.lab.twin_sites import CLUSTERED, assert_one_jvm_per_server, twin_sites
 
-STICKY = "session_profile=sticky"
+# The visitors who arrive for each killed swap, and count up.
+COUNTERS = 6
 
 
-# With visitors, test_sequences.py covers this for Boot 4, and test_guestbook.py for 3.5.
-@pytest.mark.sweep
-@pytest.mark.parametrize(
-    "jar", [pytest.param(JAR_BOOT4, id="Boot 4"), pytest.param(JAR_BOOT3, id="Boot 3.5")]
-)
-def test_profile_switches_to_sticky_and_back(cluster: Rig, jar: str) -> None:
-    cluster.deploy_well(f"app_jar={jar}")
-    cluster.verify_well()
-    cluster.deploy_well(f"app_jar={jar}", STICKY)
-    evidence = cluster.verify_well(STICKY).output
-    assert "Redis has no key for the test session" in evidence
-    assert "of 16 source networks, app1 serves 8, app2 serves 8" in evidence
-    assert cluster.deploy_well(f"app_jar={jar}", STICKY).changed == {}
-    cluster.deploy_well(f"app_jar={jar}")
-    cluster.verify_well()
+def kill_deploy_during_the_move(site, profile):
+    """Kill the run as soon as a JVM has the order to move sessions into or out of Redis."""
+    order = "move" if profile == CLUSTERED else "take"
+    has_order = f"grep -qs '^{order} ' /etc/*/move"
+    with started_deploy(site.rig, *site.settings, profile, until="Move the sessions") as deploy:
+        site.rig.run("app1", f'timeout 60 sh -c "until {has_order}; do sleep 0.02; done"')
+        deploy.send(signal.SIGKILL)
+    assert "draining" in site.rig.slots()
+
+
+def assert_run_reports_no_harm(outcome, moved):
+    assert sessions_in(outcome.output) == Sessions(moved, staying=0, ended=0)
+    assert failed_requests_in(outcome.output) == 0
+    assert set(returning_visitors_in(outcome.output)) == {True}
+
+
+class TestOneVm:
+    """Spring Boot 2.7 restarts in place. It has a context path, its own cookie name, and JSON."""
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def rig(cls):
+        with Rig(Topology("story-swap-one-vm", "bookworm", {"app": 1})).running() as rig:
+            yield rig
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def site(cls, rig, tmp_path_factory):
+        app = ("2.7", "json=with-logins", "server.servlet.session.cookie.name=DESK")
+        folder = tmp_path_factory.mktemp("shop")
+        with twin_sites(rig, folder, *app, context_path="/shop", restarts="in_place") as site:
+            yield site
+
+    def test_shop_opens_on_one_vm(self, rig, site):
+        site.deploy_well(site.jar_without_spring_session)
+        assert_one_jvm_per_server(rig, "sticky")
+
+    def test_one_deploy_adds_spring_session_and_moves_everybody_into_redis(self, rig, site):
+        site.log_in(8)
+        site.log_out(1)
+        with site.busy_shoppers():
+            outcome = site.deploy_well(CLUSTERED)
+        assert_run_reports_no_harm(outcome, moved=len(site.logged_in))
+        assert_one_jvm_per_server(rig, "clustered")
+        site.assert_visitors_notice_nothing()
+
+    def test_rollback_moves_everybody_back_to_the_jar_without_spring_session(self, rig, site):
+        site.log_in(4)
+        site.log_out(1)
+        with site.busy_shoppers():
+            outcome = site.deploy_well(CLUSTERED, script="rollback.py")
+        assert_run_reports_no_harm(outcome, moved=len(site.logged_in))
+        assert_one_jvm_per_server(rig, "sticky")
+        site.assert_visitors_notice_nothing()
+
+    def test_release_that_would_log_everybody_out_is_undone(self, rig, site):
+        # The new JVM loads every session, so only a visitor notices that it finds none.
+        other_cookie = environment(SERVER_SERVLET_SESSION_COOKIE_NAME="OTHER")
+        revision = rig.slots()["active"]["revision"]
+        outcome = site.failed_deploy(site.jar_without_spring_session, other_cookie)
+        assert False in returning_visitors_in(outcome.output), outcome.output
+        assert rig.slots()["active"]["revision"] == revision
+        site.assert_visitors_notice_nothing()
+
+
+class TestTwoServers:
+    """Spring Boot 4 runs side by side, and names its cookie in a bean. Both swaps get killed.
+
+    Further visitors count up in their sessions, and keep only the first cookie that they get.
+    """
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def rig(cls):
+        with Rig.of("story-swap", "bookworm").running() as rig:
+            yield rig
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def site(cls, rig, tmp_path_factory):
+        folder = tmp_path_factory.mktemp("shop")
+        with twin_sites(rig, folder, "4", "cookie.bean=DESK_SESSION") as site:
+            yield site
+
+    def test_shop_opens_on_two_servers(self, rig, site):
+        site.deploy_well(site.jar_without_spring_session)
+        assert_one_jvm_per_server(rig, "sticky")
+
+    def test_next_deploy_finishes_a_killed_swap_to_clustered(self, rig, site):
+        site.log_in(40)
+        with site.busy_shoppers(), counting(rig.address("lb1"), COUNTERS, parallel=1) as counters:
+            kill_deploy_during_the_move(site, CLUSTERED)
+            site.log_out(4)
+            site.log_in(4)
+            site.deploy_well(CLUSTERED)
+        assert_unharmed(counters)
+        assert_one_jvm_per_server(rig, "clustered")
+        site.assert_visitors_notice_nothing()
+
+    def test_next_deploy_finishes_a_killed_swap_back_to_sticky(self, rig, site):
+        with site.busy_shoppers(), counting(rig.address("lb1"), COUNTERS, parallel=1) as counters:
+            kill_deploy_during_the_move(site, STICKY)
+            site.log_out(4)
+            site.log_in(4)
+            site.deploy_well(STICKY)
+        assert_unharmed(counters)
+        assert_one_jvm_per_server(rig, "sticky")
+        assert rig.session_keys() == set()
+        for server in rig.members("app"):
+            rig.run(server, "grep -q 'live [1-9]' /run/*@*/sessions")
+        site.assert_visitors_notice_nothing()
+
+    def test_rollback_returns_to_redis_although_the_settings_say_sticky(self, rig, site):
+        with site.busy_shoppers():
+            outcome = site.deploy_well(STICKY, script="rollback.py")
+        assert_run_reports_no_harm(outcome, moved=len(site.logged_in) + 2 * COUNTERS)
+        assert_one_jvm_per_server(rig, "clustered")
+        site.assert_visitors_notice_nothing()
