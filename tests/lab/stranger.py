@@ -12,6 +12,7 @@ from pydantic import TypeAdapter
 
 from lab import commands
 from lab.commands import LAB_INVENTORY, Outcome
+from lab.lab import print_app_port
 from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.clients import trusting
@@ -57,7 +58,7 @@ class Stranger(Watched):
     @contextmanager
     def visitor_at(self, server: str, steps: Written) -> Iterator[Visitor]:
         """Provide a visitor who sends requests to one app server, without the load balancer."""
-        port = self.target.cluster.settings.app_port
+        port = self.rig.run(server, print_app_port(self.target.cluster.settings.paths)).strip()
         url = f"http://{self.rig.address(server)}:{port}"
         journey_steps = TypeAdapter(list[JourneyStep]).validate_python(steps)
         # Draining the server would wait for an idle connection.
