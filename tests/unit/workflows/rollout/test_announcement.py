@@ -136,3 +136,9 @@ def test_swap_to_sticky_warns_if_nginx_may_not_recognize_the_sessions(plan, fact
     said = plan("clustered", "sticky", facts, **data)
     assert (f"The name of the session cookie on {BOTH} is unknown" in said) == warns
     assert ("None will end" in said) == (not warns)
+
+
+@pytest.mark.parametrize("unchecked", [0, 2])
+def test_restart_in_place_warns_of_sessions_that_were_not_inspected(plan, unchecked):
+    said = plan("sticky", "sticky", [f"blue_unchecked {unchecked}"], restarts="in_place")
+    assert ("of the sessions on app1 (blue) could not be inspected" in said) == bool(unchecked)

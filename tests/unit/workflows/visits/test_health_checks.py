@@ -56,9 +56,10 @@ class Site:
         (folder / "behaviour").write_text(behaviour)
         (self.folder / "running").write_text(f"{release} {self.release.server_port}")
 
-    def visits(self, **settings: object) -> Visits:
+    def visits(self, *facts: str, **settings: object) -> Visits:
         port = self.release.server_port
-        self.hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "active active", f"port {port}"]
+        running = ["active active", f"port {port}"]
+        self.hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *running, *facts]
         jar = str(write_jar(self.folder / "site.jar"))
         defaults = {
             "smoke_timeout": 1,
@@ -110,6 +111,22 @@ def test_failing_release_reports_the_failed_check_and_its_error(site: Site, beha
     gate = visitors.find_health_check_error(keeps_in_redis=True)
     assert gate and NUMBER.sub("#", gate) == FAILURES[behaviour]
     assert site.forgotten == {f"spring:session:sessions:{each}" for each in site.release.sessions}
+
+
+@pytest.mark.parametrize(("facts", "is_first_deploy"), [([], True), (["healthy sum1"], False)])
+def test_only_a_first_deploy_is_advised_to_go_live_without_its_refused_user(
+    site, monkeypatch, facts, is_first_deploy
+):
+    def refuse(handler):
+        handler.rfile.read(int(handler.headers["Content-Length"]))
+        handler._answer(401)
+
+    monkeypatch.setattr(ReleaseHandler, "do_POST", refuse)
+    journey = [{"post": "/login", "login": ["ada", "secret"]}, {"get": "/image"}]
+    visitors = site.visits(*facts, journey=journey)
+    error = visitors.find_health_check_error(keeps_in_redis=False)
+    assert visits.CHECK_THE_USER in error
+    assert (visits.NO_USER_YET in error) == is_first_deploy
 
 
 def test_checks_are_repeated_if_a_release_is_slow_at_first(site: Site) -> None:
