@@ -2,7 +2,6 @@
 
 import os
 import re
-import shutil
 import subprocess
 import sys
 from dataclasses import dataclass
@@ -88,21 +87,6 @@ def folder_of_lab(rig: Rig, folders: pytest.TempPathFactory) -> Path:
     if not link.is_symlink():
         link.symlink_to(folders.mktemp("user"))
     return link.resolve()
-
-
-def write_site(kit: InstalledKit, rig: Rig) -> None:
-    """Write an inventory with `init`, and the lab's settings below those that it writes."""
-    shutil.copy(PROJECT / JAR_BOOT4, kit.folder / "studio.jar")
-    shutil.copy(rig.topology.state / "id_ed25519", kit.folder / "key")
-    hosts = [
-        f"--{host.group}={host.name}={rig.visible_address(host.name)}"
-        for host in rig.topology.hosts
-    ]
-    answers = ["--jar=studio.jar", f"--name={APP}", "--ssh-user=admin", "--ssh-key=key"]
-    output = kit.run("init", *answers, *hosts, "--add-host-keys")
-    assert output.endswith("and the journey.\nDeploy: session-cluster deploy production.py\n")
-    # The lab's own inventory deploys the same site, and has no copies of the app's properties.
-    add_lab_settings(kit, "spring_properties = {}")
 
 
 def add_lab_settings(kit: InstalledKit, *more: str) -> None:

@@ -7,6 +7,7 @@ sweep/test_further_guides.py follows the guides to more VMs, the recipes and the
 """
 
 import os
+import re
 import shutil
 from dataclasses import replace
 
@@ -76,7 +77,8 @@ class TestFirstSite:
         with rig.in_cloud(replace(CLOUD, open_ports=(22,))):
             assert "Allow TCP port 80 from your visitors" in reader.kit.run("deploy", "-y", SITE)
             assert len(failed_checks(reader)) == 1
-            assert "port 80" in reader.kit.run("status", "--check", SITE, exit_code=1)
+            status = reader.kit.run("status", "--check", SITE, exit_code=1)
+        assert re.search(r"port 80\b", status)
 
     def test_release_is_watched_and_visitors_notice_nothing(self, rig, reader):
         build(reader, "1.1")
@@ -202,6 +204,10 @@ class TestSiteWithPostgresql:
         with visitors_of(rig, reader):
             reader.kit.run("deploy", "-y", SITE, **reader.variables)
         assert "book character" in self.schema(rig)
+
+    def test_journey_is_stored_with_the_release_but_without_its_password(self, rig):
+        stored = rig.run("app1", "cat /var/lib/session-cluster/shop/healthy/journey")
+        assert '"login": ["reader", "<withheld>"]' in stored
 
     def test_rollback_across_the_breaking_migration_fails_and_does_no_harm(self, rig, reader):
         with visitors_of(rig, reader):
