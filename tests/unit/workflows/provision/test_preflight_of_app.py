@@ -6,10 +6,12 @@ from zipfile import ZipFile
 
 import pytest
 
+from roles.app.redis_needs import RedisNeed
 from roles.engine.errors import RefusedError
 from session_cluster.commands.deploy.warnings import announced_app_warnings
+from session_cluster.shared.cluster import redis_use
 from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.examples import UPLOAD
+from tests.unit.doubles.examples import RUNNING, UPLOAD
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.role import FRESH_HOST
 
@@ -84,3 +86,15 @@ def test_upgrade_warns_of_new_limits_and_ignored_proxies(hosts: AnsweringHosts) 
         "(connections_per_address, uploads_per_address)" in message and "trusted_proxies" in message
     )
     assert "buffers a response only if" in message
+
+
+def test_annotation_that_forces_redis_stops_a_swap_to_sticky_but_no_release(hosts, monkeypatch):
+    need = RedisNeed("shop.Sessions", "EnableRedisHttpSession")
+    monkeypatch.setattr(redis_use, "_active_needs", lambda *_: [need])
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *RUNNING]
+    assert "shop.Sessions" in " ".join(announced_app_warnings(hosts.run(session_profile="sticky")))
+
+    in_redis = [line.replace("sticky", "clustered") for line in RUNNING]
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *in_redis]
+    with pytest.raises(RefusedError, match=r"shop\.Sessions"):
+        announced_app_warnings(hosts.run(session_profile="sticky"))

@@ -1,5 +1,6 @@
 """Returning visitors in a real plan and runner, on a site in memory that loses sessions on cue."""
 
+from contextlib import nullcontext
 from dataclasses import replace
 from http.cookies import SimpleCookie
 from unittest.mock import Mock
@@ -9,8 +10,13 @@ import httpx
 import pytest
 
 from roles.agent.machine.network import TEST_HEADER
+from roles.engine.errors import RefusedError
 from roles.lb.backends import Backend
 from roles.profile import Profile
+from session_cluster.commands.deploy import session_check
+from session_cluster.commands.deploy.session_check import SESSION_LOST
+from session_cluster.commands.patch import host_patch
+from session_cluster.commands.patch.facts import Updates
 from session_cluster.rollout.checks import Checks
 from session_cluster.rollout.plan.model import Goal, Problem, Server, Site, Slot, StepError
 from session_cluster.rollout.returning import followed_session, visitor_routes
@@ -311,3 +317,25 @@ def test_swap_is_watched_again_when_sessions_have_moved(rollout):
     rollout.plan("sticky", "clustered").runner.progress.record.moved_sessions["app1"] = 3
     rollout.checks.watch.side_effect = [[], [Problem("app1", "watch: errors")]]
     assert rollout.failure().stays is None and rollout.done[-1] == "stop"
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_patch_fails_if_the_update_has_ended_the_sessions(rollout, monkeypatch, is_lost):
+    run = rollout.plan("clustered", "clustered", work="patch").run
+    observer = Mock(**{"site.return_value": site_of(run.cluster.app[:1], Profile.CLUSTERED, 3)})
+    for module in (session_check, host_patch):
+        monkeypatch.setattr(module, "Observer", lambda run: observer)
+    monkeypatch.setattr(host_patch, "lasting_problems", lambda *_: [])
+    patch = host_patch.HostPatch(run, run.cluster.redis[0], Updates())
+    patch._update = lambda updates: is_lost and rollout.app.lose_sessions()
+    with pytest.raises(RefusedError, match=SESSION_LOST) if is_lost else nullcontext():
+        patch._update_and_resume_service()
+    assert rollout.last_line == (LOST if is_lost else KEPT)
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_handover_is_tried_with_a_test_session(rollout, is_lost):
+    rollout.plan()
+    (server,) = site_of(rollout.run.cluster.app[:1], Profile.STICKY, 3).servers
+    offer = rollout.app.lose_sessions if is_lost else lambda: None
+    assert bool(rollout.checks.try_handover(server.slots[0], server.slots[0], offer)) == is_lost

@@ -190,3 +190,10 @@ def test_skipped_server_stays_in_the_upstream_out_of_rotation(hosts):
     run = hosts.run(without="app1")
     backends = runner_of(run, goal_of(run)).plan.steps[-1].backends
     assert [each.in_rotation for each in backends] == [False, True]
+
+
+def test_sessions_are_inspected_only_on_servers_that_will_change(hosts):
+    set_facts(hosts, "app1", deployed(hosts.run(), "app1"))
+    run, inspected = hosts.run(), []
+    run.inspect_sessions = lambda servers, _: inspected.extend(each.name for each in servers)
+    assert started(run) == ("app2",) and inspected == ["app2"]
