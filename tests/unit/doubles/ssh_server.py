@@ -47,7 +47,7 @@ class Shell(RejectsForwarding):
 
     def _answer(self, channel: Channel) -> None:
         # The client may have disconnected, because another host refused the run.
-        with suppress(OSError):
+        with suppress(OSError, EOFError):
             channel.sendall(os.fsencode(self.answer(channel.makefile("rb").read())))
             channel.send_exit_status(self.exit_code)
             channel.close()
