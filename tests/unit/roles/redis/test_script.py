@@ -168,9 +168,7 @@ def test_users_of_other_apps_do_not_change(redis: FakeRedisHost) -> None:
     assert redis.run("apply").succeeded and redis.restarts() == 0
     for file in (users, running):
         lines = file.read_text().splitlines()
-        assert [line for line in lines if not line.startswith(("user default ", "user site "))] == (
-            others
-        )
+        assert [line for line in lines if line.split()[1] not in ("default", "site")] == others
         assert len(lines) == 4
 
 

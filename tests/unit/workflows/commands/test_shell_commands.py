@@ -6,6 +6,7 @@ from functools import partial
 import pytest
 
 from lab.commands import BIN
+from session_cluster.shared.output.quiet_run import STEP_ERROR
 from tests.unit.doubles.ssh_server import Shell
 from tests.unit.doubles.ssh_site import HOSTS, Site
 
@@ -65,7 +66,7 @@ def test_failures_are_named_with_their_cause(site):
         "The command failed on app1 (exit code 3), app2 (sudo asks for a password: set "
         "sudo_password_from)."
     )
-    assert "executed 0" not in ended.stderr
+    assert not STEP_ERROR.search(ended.stderr)
 
 
 def test_reader_may_stop_early(site):

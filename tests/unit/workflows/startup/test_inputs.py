@@ -25,7 +25,7 @@ def deploy(folder: Path, hosts: str, *data: str) -> str:
     ]
     result = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, timeout=60)
     assert result.returncode == 1
-    assert "Traceback" not in result.stderr and "internal exception" not in result.stderr
+    assert "Traceback" not in result.stderr and "pyinfra-debug.log" not in result.stderr
     return result.stderr.replace(f"{folder}/", "")
 
 
