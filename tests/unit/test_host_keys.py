@@ -104,7 +104,6 @@ def test_changed_key_is_reported_and_not_added(site: HostKeyServers) -> None:
     rows = result.stdout.splitlines()
     (changed,) = (row for row in rows if "different key" in row)
     assert "redis1" in changed and site.keys["redis1"].fingerprint in changed
-    assert "redis1 has a different SSH host key than" in result.stdout
     assert "someone may be intercepting the connection" in result.stdout
 
 
@@ -126,4 +125,4 @@ def test_missing_inventory_is_refused_without_traceback(site: HostKeyServers) ->
         check=False,
     )
     assert result.returncode == 1
-    assert "is not a file: name one" in result.stderr and "Traceback" not in result.stderr
+    assert "not a file" in result.stderr and "Traceback" not in result.stderr

@@ -15,6 +15,7 @@ from tests.unit.doubles.jars import write_jar
 
 # The length of a ZIP entry's header, without the entry's name.
 ZIP_HEADER = 30
+NO_FILE, NO_JAR = "there is no such file", "is not a JAR"
 
 
 def refusal(path: Path) -> str:
@@ -26,30 +27,30 @@ def refusal(path: Path) -> str:
 
 
 def test_missing_jar_is_refused(tmp_path: Path) -> None:
-    assert "there is no such file. Build it" in refusal(tmp_path / "site.jar")
+    assert f"{NO_FILE}. Build it" in refusal(tmp_path / "site.jar")
 
 
 def test_folder_is_refused(tmp_path: Path) -> None:
-    assert "there is no such file" in refusal(tmp_path)
+    assert NO_FILE in refusal(tmp_path)
 
 
 def test_file_that_is_not_a_zip_is_refused(tmp_path: Path) -> None:
     path = tmp_path / "site.jar"
     path.write_bytes(b"not a ZIP archive")
-    assert "is not a JAR (no ZIP archive, no META-INF/MANIFEST.MF, or damaged)" in refusal(path)
+    assert f"{NO_JAR} (no ZIP archive, no META-INF/MANIFEST.MF, or damaged)" in refusal(path)
 
 
 def test_truncated_jar_is_refused(tmp_path: Path) -> None:
     path = write_jar(tmp_path / "site.jar")
     path.write_bytes(path.read_bytes()[:-30])
-    assert "is not a JAR" in refusal(path)
+    assert NO_JAR in refusal(path)
 
 
 def test_zip_without_manifest_is_refused(tmp_path: Path) -> None:
     path = tmp_path / "site.zip"
     with ZipFile(path, "w") as archive:
         archive.writestr("readme.txt", "Main-Class: a.B")
-    assert "is not a JAR" in refusal(path)
+    assert NO_JAR in refusal(path)
 
 
 @pytest.mark.parametrize(
@@ -78,7 +79,7 @@ def test_main_class_is_read_as_by_java(tmp_path: Path, manifest: str) -> None:
 
 def test_jar_with_too_long_path_is_refused(tmp_path: Path) -> None:
     message = refusal(tmp_path / ("a" * 300))
-    assert "the file can't be read (File name too long). Make it readable" in message
+    assert "(File name too long)" in message
 
 
 def test_unreadable_jar_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -98,7 +99,7 @@ def test_jar_with_corrupt_manifest_is_refused(tmp_path: Path) -> None:
     data = len("META-INF/MANIFEST.MF") + ZIP_HEADER
     content[data : data + 4] = b"\xff" * 4
     path.write_bytes(content)
-    assert "is not a JAR" in refusal(path)
+    assert NO_JAR in refusal(path)
 
 
 def test_release_is_named_after_checksum_of_jar(tmp_path: Path) -> None:

@@ -6,6 +6,7 @@ from pyinfra.context import ctx_host
 
 from roles.engine.steps import locking
 from roles.engine.steps.run import LockedRun
+from tests.phrases import LOCK_IS_HELD
 from tests.unit.doubles.locked_hosts import LockedHosts
 from tests.unit.doubles.locking_runs import (
     OTHER,
@@ -26,7 +27,7 @@ def test_only_one_of_two_simultaneous_runs_locks_the_hosts(locked: LockedHosts) 
     refusals = [job.get(timeout=20) for job in [gevent.spawn(taken, run) for run in runs]]
     winner, loser = sorted(zip(refusals, runs, strict=True), key=lambda each: any(each[0]))
     assert winner[0] == WELL and loser[0][1:] == ["", "", ""]
-    assert loser[0][0].startswith("another run holds the deploy lock (")
+    assert loser[0][0].startswith(LOCK_IS_HELD)
     assert locked.holders(runs[0]) == {winner[1].lease.id}
     # A run that doesn't get the first host tries no other.
     assert [locked.asked[name, "take"] for name in NAMES] == [2, 1, 1, 1]

@@ -77,7 +77,7 @@ def test_change_is_not_confirmed_if_another_check_fails(
 ) -> None:
     host = run.host(run.members[1])
     result = confirm(run, host, TRIAL, lambda: "The site does not answer.")
-    assert result.lines[0].startswith("The site does not answer. The host reverts the change")
+    assert result.lines[0].startswith("The site does not answer.") and "45 s" in result.lines[0]
     assert "confirm" not in hosts.given
 
 

@@ -18,6 +18,7 @@ from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.role import FRESH_HOST
 
 HOSTS = ("redis1", "app1", "app2")
+NOTHING_TO_COPY = "There is nothing to back up: "
 
 
 @pytest.fixture
@@ -54,7 +55,7 @@ def test_backup_plan_names_its_sources_or_refuses_if_there_are_none(hosts: Answe
         "Copies the sessions from redis1 and the certificates of 192.0.2.1 to backups, "
         "not encrypted (backup_public_key)."
     )
-    with pytest.raises(RefusedError, match="There is nothing to back up: "):
+    with pytest.raises(RefusedError, match=NOTHING_TO_COPY):
         plan(BackupHosts(inventory(session_profile="sticky")))
     hosts.all_facts["redis1"] = FRESH_HOST.splitlines()
     with pytest.raises(RefusedError, match=r"No Redis responds on redis1\."):
@@ -71,7 +72,7 @@ def test_backup_leaves_out_a_certificate_whose_path_only_nginx_knows(hosts, tmp_
     planned = plan(BackupHosts(inventory(nginx_site=str(site))))
     assert planned.startswith("Copies the sessions from redis1 to backups")
     assert "The certificate is left out" in planned
-    with pytest.raises(RefusedError, match="There is nothing to back up: "):
+    with pytest.raises(RefusedError, match=NOTHING_TO_COPY):
         plan(BackupHosts(inventory(nginx_site=str(site), session_profile="sticky")))
 
 

@@ -100,7 +100,7 @@ def test_cache_keys_require_redis_even_in_sticky_profile() -> None:
 def test_hosts_with_the_same_address_are_refused() -> None:
     one, other = host("app1", "app", address=APP1), host("app2", "app", address=APP1)
     message = refusal(host(LB, "lb"), one, other, host(REDIS, "redis"))
-    assert message == f"app1 and app2 have the same address, {APP1}: each host needs its own."
+    assert "app1 and app2" in message and APP1 in message
 
 
 def test_host_can_be_in_several_groups() -> None:

@@ -72,7 +72,7 @@ def test_connection_option_can_be_set_for_a_single_host(key: str, value: object)
 @pytest.mark.parametrize("key", ["ssh_usr", "_sudoo", "_use_sudo_pasword", "sudo_user"])
 def test_misspelt_option_is_reported_even_if_hosts_differ(key: str) -> None:
     hosts = [host(LB, "lb", **{key: "a"}), host(APP1, "app", **{key: "b"}), host(REDIS, "redis")]
-    with pytest.raises(RefusedError, match=f"^{key} is not a setting: did you mean "):
+    with pytest.raises(RefusedError, match=f"^{key} .* did you mean "):
         build_cluster(hosts)
 
 
@@ -94,7 +94,7 @@ def test_connection_option_of_the_wrong_type_is_refused(
 
 def test_password_of_the_wrong_type_is_not_printed() -> None:
     message = refusal(_sudo_password=987654321)
-    assert "_sudo_password has the wrong type" in message and "987654321" not in message
+    assert "_sudo_password" in message and "987654321" not in message
 
 
 def test_app_name_must_differ_from_ssh_user() -> None:

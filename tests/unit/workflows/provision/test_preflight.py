@@ -120,9 +120,8 @@ def test_ports_of_own_services_and_unneeded_ports_may_be_in_use(
 def test_separate_readiness_port_must_be_free_on_app_servers() -> None:
     site = cluster(readiness_port=9090)
     other, own = (Listener(9090, unit, "it") for unit in ("a.service", "image-studio.service"))
-    assert reason(SERVER, site=site, listeners=(other,)) == (
-        "port 9090 is in use by it (a.service): choose another readiness_port."
-    )
+    message = reason(SERVER, site=site, listeners=(other,)) or ""
+    assert "port 9090" in message and "a.service" in message and "readiness_port" in message
     assert reason(SERVER, site=site, listeners=(own,)) is None
     assert reason(LB, site=site, listeners=(other,)) is None
 

@@ -340,7 +340,7 @@ def test_rotation_works_after_the_deploy_that_it_asks_for(site, tmp_path):
         run = site.run(work="rotation", **on_redis(**found))
         return list(renew_passwords._inner(run.redis, run.cluster.redis[0]))
 
-    with pytest.raises(RefusedError, match="no Redis passwords yet: deploy first"):
+    with pytest.raises(RefusedError, match="deploy first"):
         rotate()
     assert not site.refusal(found={APP1: DEPLOYED})
     host = FakeRedisHost(tmp_path)

@@ -4,6 +4,7 @@ import pytest
 from pyinfra.api.state import StateStage
 
 from roles.engine.steps.lock import new_lock
+from tests.phrases import LOCK_IS_HELD
 from tests.unit.doubles.retired_host import BLOG, SITE, RetiredHost
 from tests.unit.workflows.retire.test_retiring import DATA
 
@@ -84,7 +85,7 @@ def test_retiring_fails_if_another_run_holds_the_lock(
     host.write(SITE.lock_file, f"{new_lock('deploy of site').text()}\n")
     before = host.files()
     assert host.retire() == "failed"
-    assert "another run holds the deploy lock (" in caplog.text
+    assert LOCK_IS_HELD in caplog.text
     assert host.files() == before and host.commands == []
 
 

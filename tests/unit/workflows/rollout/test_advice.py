@@ -16,6 +16,7 @@ from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.catalog import DRAIN
 from tests.advice import command_in, settings_in
+from tests.phrases import NEW_VISITORS_WOULD_FAIL
 from tests.unit.doubles.examples import RUNNING, cluster
 from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.doubles.role import FRESH_HOST
@@ -104,7 +105,7 @@ def test_sessions_that_the_new_release_cannot_load_drain():
 def test_fault_of_the_apps_serializer_gets_no_advice_to_leave_the_sessions():
     fault = Problem("app1", "its serializer fails", is_refusal=True, breaks_new_visitors=True)
     refusal = refusal_of_runner(site_after("sticky"), "clustered", {Actions.try_move: fault})
-    assert "new visitors would fail" in refusal and "its serializer fails" in refusal
+    assert NEW_VISITORS_WOULD_FAIL in refusal and "its serializer fails" in refusal
     assert "handover" not in refusal
 
 

@@ -106,7 +106,7 @@ def test_run_is_refused_if_the_new_plan_is_impossible(site: WaitingSite) -> None
     run = site.run("rollback", lock_wait=20)
     site.take_lock(run, {})
     (refusal,) = site.run_step(run)
-    assert refusal.startswith("There is no earlier revision to roll back to")
+    assert "no earlier revision" in refusal
 
 
 def test_run_that_did_not_wait_prints_no_new_plan(

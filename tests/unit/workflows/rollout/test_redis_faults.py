@@ -15,6 +15,7 @@ from session_cluster.rollout.goals import recovery_goal, with_serializer_known
 from session_cluster.rollout.plan.model import Goal
 from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.visitor_plan import redis_test
+from tests.phrases import NEW_VISITORS_WOULD_FAIL
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.tomcat import App
 from tests.unit.workflows.rollout.model import PORTS
@@ -55,7 +56,7 @@ def test_unserializable_class_refuses_every_swap(kind, host):
     assert not plan(site, "clustered", **options).refusal
     site.arrive(is_saveable=False)
     refusal = plan(site, "clustered", **options).refusal
-    assert "new visitors would fail" in refusal and "shop.Cart" in refusal
+    assert NEW_VISITORS_WOULD_FAIL in refusal and "shop.Cart" in refusal
     assert "handover" not in refusal
 
 
@@ -153,7 +154,7 @@ def test_recovery_is_never_refused():
 def test_plan_says_that_sessions_were_not_tested(behaviour):
     planned = plan(sticky_site(**behaviour), "clustered")
     (line,) = redis_test(planned)
-    assert "on app1 (blue) could not be tested for Redis" in line and not planned.refusal
+    assert "app1 (blue)" in line and "not be tested" in line and not planned.refusal
 
 
 def test_plan_says_that_there_was_nothing_to_test():

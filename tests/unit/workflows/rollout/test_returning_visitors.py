@@ -27,6 +27,7 @@ from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits import health_checks, retrying, through_nginx
 from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from session_cluster.shared.visits.journeys import Journeys
+from tests.phrases import SESSIONS_NOT_CHECKED
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.examples import SENDING
 from tests.unit.doubles.mocked_runner import runner_for
@@ -272,7 +273,7 @@ def test_start_page_shows_a_loss_by_its_new_cookie(rollout, cookie):
 def test_last_line_says_why_sessions_were_not_checked(rollout, data, reason):
     rollout.events["cutover"] = rollout.app.lose_sessions
     assert rollout.plan(**data).go() == []
-    assert rollout.last_line.startswith("Sessions were not checked: ")
+    assert rollout.last_line.startswith(SESSIONS_NOT_CHECKED)
     assert reason in rollout.last_line
 
 

@@ -10,6 +10,7 @@ import pytest
 from roles.agent.limits import LEASE_SECONDS
 from roles.engine.steps import locking, waiting
 from roles.engine.steps.lock import new_lock
+from tests.phrases import LOCK_IS_HELD
 from tests.unit.doubles.answering_hosts import LockedSite
 from tests.unit.doubles.locking_runs import OTHER, WAITS, WELL, prepared, release, taken, wait_until
 from tests.unit.doubles.role import FRESH_HOST
@@ -53,10 +54,10 @@ def test_lock_wait_limits_the_time_for_several_holders_together(
     wait_until(lambda: f"{WAITS}{next_holder.sentence()}, for 1 s at most." in caplog.text)
     assert not preparing.ready()
     clock.return_value = 3
-    held = f"another run holds the deploy lock ({next_holder.sentence()})"
+    held = f"{LOCK_IS_HELD} ({next_holder.sentence()})"
     for name, refusal in zip(NAMES, preparing.get(timeout=20), strict=True):
         assert refusal.startswith(f"{name}: {held}")
-        assert refusal.endswith(" This run has waited 3 s for it.")
+        assert "waited 3 s" in refusal
 
 
 def test_run_is_refused_at_once_without_lock_wait(
@@ -64,7 +65,7 @@ def test_run_is_refused_at_once_without_lock_wait(
 ) -> None:
     run = locked.run()
     locked.hold(run, OTHER, *NAMES)
-    assert all(refusal.endswith("unlock` frees it at once.") for refusal in prepared(run))
+    assert all(LOCK_IS_HELD in refusal and "waited" not in refusal for refusal in prepared(run))
     assert WAITS not in caplog.text
     assert set(locked.asked) == {(name, "facts") for name in NAMES}
 

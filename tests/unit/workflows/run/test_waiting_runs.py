@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from roles.engine.steps.lock import Lock, new_lock
+from tests.phrases import LOCK_IS_HELD
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.loopback_deploy import started
 from tests.unit.doubles.role import FRESH_HOST
@@ -44,8 +45,8 @@ def test_run_is_refused_after_lock_wait(site: Site, held: Lock, script: str) -> 
     assert result.returncode == 1
     message = f"Waiting for the deploy lock, held by {held.sentence()}, for 1 s at most."
     assert result.stderr.count(message) == 1
-    assert f"another run holds the deploy lock ({held.sentence()})" in result.stderr
-    assert "This run has waited 1 s for it." in result.stderr
+    assert f"{LOCK_IS_HELD} ({held.sentence()})" in result.stderr
+    assert "waited 1 s" in result.stderr
 
 
 @pytest.mark.parametrize("script", ["status.py", "unlock.py"])

@@ -8,6 +8,7 @@ import pytest
 from lab.commands import BIN
 from session_cluster.verify.report import read_verification
 from tests.lab.installed import InstalledKit
+from tests.phrases import SESSIONS_NOT_CHECKED
 from tests.unit.doubles.examples import INVENTORY
 
 LOGIN = [{"get": "/account", "login": ["anna", "secret"]}, {"get": "/account", "shows": "anna"}]
@@ -51,7 +52,7 @@ def test_check_is_skipped_without_a_session_and_passes_with_the_suggested_journe
 ):
     settings, report = f"session_profile = {profile!r}\n", tmp_path / "report.xml"
     output = verify(settings, f"--junitxml={report}", **site)
-    assert last_line(output).startswith("Sessions were not checked: the start page has created no")
+    assert last_line(output).startswith(f"{SESSIONS_NOT_CHECKED}: the start page has created no")
     assert not re.search(proof, output)
     verification = read_verification(report, "verify")
     assert verification.checks == [] and verification.skipped
@@ -92,7 +93,7 @@ def test_sticky_check_knows_the_reported_cookie_and_admits_that_redis_is_down(ve
 @pytest.mark.thorough
 def test_profile_local_has_no_session_to_check(verify):
     output = verify("session_profile = 'local'\nallow_session_loss = True", profiles=["local"])
-    assert last_line(output).startswith("Sessions were not checked: the profile local")
+    assert last_line(output).startswith(f"{SESSIONS_NOT_CHECKED}: the profile local")
 
 
 def test_own_timeout_of_the_app_is_accepted_and_named(verify):
@@ -129,7 +130,7 @@ def test_servers_with_different_profiles_are_named(verify):
 @pytest.mark.thorough
 def test_app_that_requires_https_behind_a_proxy_is_skipped_with_a_remedy(verify, journey):
     output = verify(f"journey = {journey}\ntrusted_proxies = ['192.0.2.99']", requires_https=True)
-    assert re.match('Sessions were not checked: .* set tls = "self_signed"', last_line(output))
+    assert re.match(f'{SESSIONS_NOT_CHECKED}: .* set tls = "self_signed"', last_line(output))
 
 
 @pytest.mark.thorough

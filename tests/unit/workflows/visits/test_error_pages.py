@@ -5,6 +5,7 @@ import pytest
 
 from roles.app.log import MISSING_PAGE
 from session_cluster.shared.visits.walk import StepFailedError
+from tests.phrases import ERROR_PAGE_FOUND, JOURNEY_IS_WEAK
 from tests.unit.doubles.fake_site import page, visitor
 
 LOANS = {"get": "/app/loans", "shows": "reader"}
@@ -32,7 +33,7 @@ def test_error_page_with_the_text_fails_its_step(text, status):
         is_missing = MISSING_PAGE in request.url.path
         return httpx.Response(status if is_missing else 200, html=error_page(request, text).text)
 
-    with pytest.raises(StepFailedError, match=r"step 1 .* found the app's error page"):
+    with pytest.raises(StepFailedError, match=f"step 1 .* {ERROR_PAGE_FOUND}"):
         arrive([LOANS, {"get": "/app/", "shows": "reader"}], answer)
 
 
@@ -40,7 +41,7 @@ def test_text_that_the_error_page_has_too_is_doubted():
     doubt, paths = arrive(
         [LOANS], lambda each: page(WORKING) if "loans" in each.url.path else error_page(each)
     )
-    assert doubt.startswith("the journey may miss errors")
+    assert doubt.startswith(JOURNEY_IS_WEAK)
     assert paths == ["/app/loans", f"/app/{MISSING_PAGE}"]
 
 
@@ -55,7 +56,7 @@ def test_text_that_the_error_page_has_too_is_doubted():
 )
 def test_app_that_answers_every_path_alike_passes(response):
     doubt, _ = arrive([LOANS], lambda _: response)
-    assert doubt.startswith("the journey may miss errors")
+    assert doubt.startswith(JOURNEY_IS_WEAK)
 
 
 @pytest.mark.parametrize(
@@ -103,7 +104,7 @@ def everywhere(element):
     ],
 )
 def test_error_message_with_a_style_that_shows_it_fails_its_step(attributes):
-    with pytest.raises(StepFailedError, match="found the app's error page"):
+    with pytest.raises(StepFailedError, match=ERROR_PAGE_FOUND):
         arrive([LOANS], everywhere(f"<div {attributes}><p>Something went wrong</p></div>"))
 
 
@@ -122,7 +123,7 @@ def test_error_message_with_a_style_that_shows_it_fails_its_step(attributes):
 )
 def test_hidden_error_message_fails_no_step(element):
     doubt, _ = arrive([LOANS], everywhere(element))
-    assert doubt.startswith("the journey may miss errors")
+    assert doubt.startswith(JOURNEY_IS_WEAK)
 
 
 @pytest.mark.parametrize(
@@ -133,5 +134,5 @@ def test_hidden_error_message_fails_no_step(element):
     ],
 )
 def test_error_message_that_overrides_its_hiding_fails_its_step(element):
-    with pytest.raises(StepFailedError, match="found the app's error page"):
+    with pytest.raises(StepFailedError, match=ERROR_PAGE_FOUND):
         arrive([LOANS], everywhere(element))

@@ -14,6 +14,7 @@ from session_cluster.shared.visits.in_redis import SessionDeletionResult, forget
 from session_cluster.shared.visits.retrying import keep_trying
 from session_cluster.shared.visits.returning import get_session
 from session_cluster.shared.visits.walk import StepFailedError
+from tests.phrases import ERROR_PAGE_FOUND, JOURNEY_IS_WEAK
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.examples import UPLOAD
 from tests.unit.doubles.fake_app import FakeApp, ReleaseHandler
@@ -261,14 +262,14 @@ def test_every_check_fails_on_an_error_page_with_status_200(site, monkeypatch):
         visitors.find_journey_error(),
         visitors.find_journey_error_once(),
     )
-    assert all("found the app's error page" in failure for failure in failures)
+    assert all(ERROR_PAGE_FOUND in failure for failure in failures)
 
 
 def test_journey_that_proves_little_is_reported(site, monkeypatch):
     monkeypatch.setattr(ReleaseHandler, "do_GET", answer_with(b"<nav>reader</nav>"))
     visitors = site.visits(journey=[{"get": "/loans", "shows": "reader"}])
     assert visitors.find_health_check_error(keeps_in_redis=False) is None
-    assert visitors.said[0].startswith("the journey may miss errors")
+    assert visitors.said[0].startswith(JOURNEY_IS_WEAK)
 
 
 def answer_with(html):

@@ -18,6 +18,7 @@ PROXY = {"trusted_proxies": ["192.0.2.99"]}
 NAME = {"server_names": ["shop.example"]}
 JOURNEY = [{"get": "/cart", "login": ["anna", "secret"]}, {"get": "/cart", "shows": "anna"}]
 FORM = '<form method="post"><input name="user"><input name="password" type="password"></form>'
+REQUIRES_HTTPS = "The app requires HTTPS"
 
 
 class App:
@@ -92,7 +93,7 @@ def test_post_that_redirects_to_another_https_page_is_not_sent_again(app, visits
     respond = app.respond
     app.respond = lambda request: (respond(request), redirect("https://shop.example/cart"))[1]
     journey = [{"post": "/order"}, {"get": "/cart"}]
-    assert "The app requires HTTPS" in error_of(visits(**PROXY, **NAME, journey=journey))
+    assert REQUIRES_HTTPS in error_of(visits(**PROXY, **NAME, journey=journey))
     assert app.served == {("http", "POST", "/order"): 1}
 
 
@@ -107,7 +108,7 @@ def test_rehearsal_uses_the_scheme_that_the_app_has_demanded(visits):
 @pytest.mark.parametrize("remedy", [PROXY, {"tls": "self_signed"}])
 def test_site_without_any_tls_fails_with_remedies_that_work(visits, remedy):
     error = error_of(visits(**NAME))
-    assert "found a redirect to https://shop.example. The app requires HTTPS" in error
+    assert f"found a redirect to https://shop.example. {REQUIRES_HTTPS}" in error
     assert all(setting in error for setting in remedy)
     assert error_of(visits(**NAME, **remedy)) is None
 

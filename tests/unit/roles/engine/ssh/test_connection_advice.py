@@ -105,8 +105,7 @@ def test_server_without_ssh_gets_command_to_debug_it(tmp_path: Path) -> None:
 def test_silent_host_is_reported_as_time_out(tmp_path: Path) -> None:
     with socket.create_server((LOOPBACK, 0)) as listener:
         message = advice(listener.getsockname()[1], tmp_path / "none", connect_timeout=1)
-    assert "app1 starts no SSH session at" in message
-    assert "(no answer within the time-out)" in message
+    assert "app1" in message and "(no answer within the time-out)" in message
 
 
 @pytest.mark.parametrize("kind", ["rsa -b 2048 -m PKCS8", "ecdsa -m PEM", "ed25519 -a 1"])

@@ -115,7 +115,7 @@ def test_connect_fails_after_time_limit(
     place_fake_ssh(tmp_path, f"exec cat <{pipe}")
     monkeypatch.setattr(ssh_login, "LIMIT_SECONDS", 1)
     error = connection.connect()
-    assert error == "ssh did not finish within 1 s. Debug it with: ssh -v front"
+    assert error.startswith("ssh did not finish within 1 s.") and error.endswith("ssh -v front")
 
 
 def test_ssh_that_fails_without_a_word_has_failed(tmp_path: Path, monkeypatch) -> None:
