@@ -29,6 +29,7 @@ def local_app(
     command = [
         "java",
         "-XX:TieredStopAtLevel=1",
+        "-XX:+UseSerialGC",
         "-jar",
         str(PROJECT / jar),
         f"--server.port={port}",

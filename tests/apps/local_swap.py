@@ -6,6 +6,7 @@ from itertools import count
 import httpx
 from tenacity import retry, stop_after_delay, wait_fixed
 
+from lab.counting import counter_jar
 from roles.app.artifact import read_artifact
 from roles.app.files import render_environment
 from roles.profile import Profile
@@ -18,6 +19,7 @@ from tests.unit.doubles.environments import variables_in
 from tests.unit.doubles.examples import cluster
 
 OLD_ID, NEW_ID, SECRET = "0123456789", "abcdef0123", "5ec4e7"
+ALL_MOVED = "staying 0"
 
 
 class LocalSwap:
@@ -81,6 +83,13 @@ class LocalSwap:
         (self.folder / f"{OLD_ID}.inspect").write_text(question)
         return answer_to(question, self.folder / OLD_ID / "inspection")
 
+    @retry(stop=stop_after_delay(60), wait=wait_fixed(0.05), reraise=True)
+    def description(self):
+        """Return what the library says about the app in the new slot, once that app is ready."""
+        text = (self.folder / NEW_ID / "app").read_text()
+        assert "ready 1" in text
+        return text
+
     def key_of(self, old_cookie):
         return f"spring:session:sessions:{old_cookie.partition('=')[2]}"
 
@@ -99,3 +108,10 @@ def answer_to(question, file):
 def local_swap(folder, jar, *options, **settings):
     with ExitStack() as stack:
         yield LocalSwap(folder, jar, stack, options, settings), stack
+
+
+@contextmanager
+def both_slots(folder, boot, *options):
+    with local_swap(folder, counter_jar(boot), *options) as (swap, stack):
+        swap.start_both(stack)
+        yield swap

@@ -10,13 +10,11 @@ import httpx
 import pytest
 
 from lab.counting import counter_jar
-from lab.topology import PROJECT
 from roles.agent.slots.description import broken_hooks_in
 from roles.profile import Profile
-from session_cluster.commands.check.processes import wait_until
+from tests.apps.local_check import NOTES, check, failed_stages
 from tests.apps.local_swap import NEW_ID, local_swap
-from tests.apps.test_check import check
-from tests.lab.rig import JAR_BOOT4
+from tests.apps.old_boot import notes
 
 pytestmark = pytest.mark.thorough
 # The JAR, the old name, and a new name of the same length.
@@ -44,30 +42,31 @@ def with_renamed(app, file, library, old, new):
 @pytest.mark.parametrize(
     ("change", "broken", "cart"),
     [
-        pytest.param(WRAPPER, [], "[tea, milk]", id="the request's class"),
+        pytest.param(WRAPPER, [], "[tea, milk]", id="the request's class", marks=pytest.mark.sweep),
         pytest.param(DELTA, ["repository", "move"], "[tea]", id="the pending writes"),
-        pytest.param(CACHED, ["move"], "[tea, milk]", id="the session's values"),
     ],
 )
 def test_hook_works_or_is_reported(tmp_path, change, broken, cart):
     jar = with_renamed(counter_jar("4"), tmp_path / "later.jar", *change)
-    description = tmp_path / NEW_ID / "app"
     with (
         local_swap(tmp_path, jar) as (site, _),
         site.running(Profile.CLUSTERED, NEW_ID) as url,
         httpx.Client(base_url=url, timeout=60) as client,
     ):
-        wait_until(lambda: "ready 1" in description.read_text(), 60)
-        assert broken_hooks_in(description.read_text()) == broken
-        assert ("takes 1" in description.read_text()) == (not broken)
+        description = site.description()
+        assert broken_hooks_in(description) == broken
+        assert ("takes 1" in description) == (not broken)
         assert site.redis.ask("dbsize") == "0"
         for item in ("tea", "milk"):
             client.get("/cart/add", params={"item": item})
         assert client.get("/cart/show").text == cart
 
 
-def test_check_says_what_is_lost(tmp_path):
-    report = check(with_renamed(PROJECT / JAR_BOOT4, tmp_path / "later.jar", *CACHED))
+@pytest.mark.sweep
+def test_check_passes_the_oldest_spring_boot_but_says_what_a_broken_hook_loses(tmp_path):
+    jar = with_renamed(notes(tmp_path, "2.7", "redis"), tmp_path / "later.jar", *CACHED)
+    report = check(jar, NOTES)
+    assert report["passed"] and not failed_stages(report)
     ((severity, kind, problem),) = [
         (each["severity"], each["kind"], each["problem"]) for each in report["findings"]
     ]

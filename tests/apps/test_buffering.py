@@ -10,8 +10,8 @@ from lab.counting import counter_jar
 from roles.lb.backends import Backend
 from roles.lb.upstream import ProxiedApp, render_upstream
 from roles.profile import Profile
-from tests.apps.local_swap import NEW_ID, OLD_ID, local_swap
-from tests.apps.test_move_into_redis import eventually
+from tests.apps.counter_visitors import eventually
+from tests.apps.local_swap import NEW_ID, OLD_ID, both_slots, local_swap
 from tests.unit.doubles.edge_app import OFFER
 from tests.unit.doubles.lb import lb_settings, site_text
 from tests.unit.doubles.loopback_nginx import running_nginx, unused_port
@@ -44,16 +44,15 @@ UNBUFFERED = {
 EXPECTED = {name: ["yes"] for name in BUFFERED} | {name: [] for name in UNBUFFERED}
 
 
-@pytest.fixture(scope="module", params=["2.7", "4"])
-def swap(request, tmp_path_factory):
+@pytest.fixture(scope="module")
+def swap(tmp_path_factory):
     options = (
         f"--server.tomcat.threads.max={THREADS}",
         f"--server.tomcat.connection-timeout={TIMEOUT_SECONDS}s",
         "--server.shutdown=immediate",
     )
     folder = tmp_path_factory.mktemp("buffering")
-    with local_swap(folder, counter_jar(request.param), *options) as (started, stack):
-        started.start_both(stack)
+    with both_slots(folder, "4", *options) as started:
         # From now on, the old JVM forwards these requests to the new one.
         started.give("move")
         yield started
@@ -79,11 +78,23 @@ def through_nginx(folder, app):
         yield client
 
 
+def answers_of(app):
+    with httpx.Client(base_url=app, headers={OFFER: str(LIMIT)}, timeout=30) as client:
+        return {name: answer(client, path) for name, path in (BUFFERED | UNBUFFERED).items()}
+
+
 @pytest.mark.parametrize("jvm", ["new", "old"], ids=["direct", "forwarded"])
 def test_pages_and_downloads_are_buffered_but_streams_are_not(swap, jvm):
-    with httpx.Client(base_url=getattr(swap, jvm), headers={OFFER: str(LIMIT)}) as client:
-        found = {name: answer(client, path) for name, path in (BUFFERED | UNBUFFERED).items()}
-    assert found == EXPECTED
+    assert answers_of(getattr(swap, jvm)) == EXPECTED
+
+
+@pytest.mark.sweep
+def test_oldest_tomcat_has_the_same_responses_buffered(tmp_path):
+    with (
+        local_swap(tmp_path, counter_jar("2.7"), "--server.shutdown=immediate") as (site, _),
+        site.running(Profile.CLUSTERED, NEW_ID) as url,
+    ):
+        assert answers_of(url) == EXPECTED
 
 
 def test_apps_own_header_wins(swap):

@@ -11,6 +11,7 @@ from session_cluster.commands.check.processes import LOOPBACK, listens, serving,
 from tests.apps.library_releases import ERROR_PAGE, JAR, JOURNEY, WEAK_JOURNEY, library
 from tests.lab.guides import Reader
 from tests.lab.installed import InstalledKit
+from tests.phrases import ERROR_PAGE_FOUND
 
 pytestmark = pytest.mark.thorough
 
@@ -53,37 +54,31 @@ def check(folder, *arguments):
     return ended
 
 
-def test_added_column_is_survived_and_cannot_be_tested_twice(site):
-    arguments = (library(site / "new.jar", "add"), "--previous=old.jar")
-    report = json.loads(check(site, *arguments, "--json").stdout)
-    assert report["passed"] and set(report["stages"].values()) == {"passed"}
-    previous, (job,) = report["previous"], report["findings"]
-    assert (previous["survives"], previous["deploy"]) == (True, "compatible")
-    assert previous["migrations"] == [{"name": "V2__add.sql", "risk": "compatible", "reason": ""}]
-    assert job["kind"] == "job" and "Loans.remind (every 1 h)" in job["problem"]
-    assert "each of the 2 servers" in job["problem"]
-    again = check(site, *arguments)
+def test_added_column_is_survived_as_the_guide_shows_and_cannot_be_tested_twice(site):
+    library(site / "new.jar", "add")
+    reader = Reader(InstalledKit(BIN / "session-cluster", site))
+    output = reader.follow("check#Does the previous release survive a migration?")
+    assert "warning [job]" in output and "Loans.remind (every 1 h)" in output
+    again = check(site, "new.jar", "--previous=old.jar")
     assert again.returncode == 2 and "already has V2__add.sql" in again.stderr
 
 
-def test_guide_shows_the_answer(site):
-    library(site / "new.jar", "add")
-    reader = Reader(InstalledKit(BIN / "session-cluster", site))
-    reader.follow("check#Does the previous release survive a migration?")
-
-
+@pytest.mark.sweep
 def test_renamed_column_is_an_error_if_a_deploy_would_keep_the_previous_release(site):
     data = ("--data=migrations=compatible", f"--data=spring_properties={json.dumps(LIQUIBASE)}")
     # The previous release then answers with status 200, but that is its error page.
     data += (f"--data={ERROR_PAGE}", f"--data=journey={json.dumps(WEAK_JOURNEY)}")
     arguments = (library(site / "new.jar", "rename"), "--previous=old.jar", *data)
-    ended = check(site, *arguments)
-    assert ended.returncode == 1 and "No, it fails the journey." in ended.stdout
-    assert "the app's error page" in ended.stdout
-    assert "error [migration] After the new release has started, old.jar fails" in ended.stdout
+    ended = check(site, *arguments, "--json")
+    report = json.loads(ended.stdout)
+    assert ended.returncode == 1 and not report["passed"]
+    assert (report["previous"]["survives"], report["previous"]["deploy"]) == (False, "compatible")
+    (migration,) = [each for each in report["findings"] if each["kind"] == "migration"]
+    assert migration["severity"] == "error" and ERROR_PAGE_FOUND in ended.stdout
     assert "already has db.changelog-master.yaml::rename" in check(site, *arguments).stderr
 
 
+@pytest.mark.sweep
 def test_database_that_does_not_answer_is_named(tmp_path):
     port = unused_port()
     write_site(tmp_path, port)

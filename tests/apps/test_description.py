@@ -31,17 +31,11 @@ def test_other_web_server_and_store(tmp_path):
     assert_described(tmp_path, notes(tmp_path, "2.7", "undertow", "jdbc"), lines)
 
 
-@pytest.mark.parametrize("server", ["Tomcat", "Jetty", "Undertow"])
-def test_cookie_that_the_app_has_named(tmp_path, server):
-    jar = notes(tmp_path, "2.7", server.lower())
-    flags = ["memoryonly 1", *(["inspects 1"] if server == "Tomcat" else [])]
-    lines = [f"server {server}", "sessions memory", "cookie NOTES", *flags, ACTUATOR]
-    assert_described(tmp_path, jar, lines, **{"server.servlet.session.cookie.name": "NOTES"})
-
-
-def test_actuator_at_another_place(tmp_path):
+def test_own_name_for_the_cookie_and_own_place_for_the_actuator(tmp_path):
     places = {"server.servlet.context-path": "/shop", "management.endpoints.web.base-path": "/m"}
-    assert_described(tmp_path, PROJECT / MIRROR, [*TOMCAT, "actuator :0/shop/m"], **places)
+    cookie = {"server.servlet.session.cookie.name": "NOTES"}
+    lines = ["server Tomcat", "sessions memory", "cookie NOTES", "inspects 1", "actuator :0/shop/m"]
+    assert_described(tmp_path, PROJECT / MIRROR, lines, **places, **cookie)
 
 
 def test_changelog_of_liquibase(tmp_path):

@@ -1,4 +1,7 @@
-"""Event streams that one JVM forwards to the other, with the oldest and the newest Tomcat."""
+"""Event streams that one JVM forwards to the other, with the newest Tomcat.
+
+The library's ForwardedStreamsTest has the oldest.
+"""
 
 from contextlib import ExitStack
 
@@ -35,10 +38,9 @@ def open_streams(stack, url):
         assert stack.enter_context(client.stream("GET", f"{url}/events")).status_code == 200
 
 
-@pytest.mark.parametrize("boot", ["2.7", "4"])
-def test_forwarded_streams_block_nobody_and_end_with_their_visitors(boot, tmp_path):
+def test_forwarded_streams_block_nobody_and_end_with_their_visitors(tmp_path):
     limit = f"--server.tomcat.threads.max={THREADS}"
-    with local_swap(tmp_path, counter_jar(boot), limit) as (swap, stack):
+    with local_swap(tmp_path, counter_jar("4"), limit) as (swap, stack):
         swap.new = stack.enter_context(swap.running(Profile.CLUSTERED, NEW_ID))
         with swap.running(Profile.STICKY, OLD_ID) as old:
             swap.give("move")

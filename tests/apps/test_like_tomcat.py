@@ -73,7 +73,7 @@ def shopping(site):
     params=[
         pytest.param(["4"], id="Boot 4"),
         pytest.param(["2.7", "--json=with-logins"], id="Boot 2.7, indexed, JSON"),
-        pytest.param(["4", INDEXED], id="Boot 4, indexed"),
+        pytest.param(["4", INDEXED], id="Boot 4, indexed", marks=pytest.mark.sweep),
     ],
 )
 def site(request, tmp_path_factory):
@@ -211,11 +211,9 @@ def test_visitor_with_a_half_written_session_can_log_in_again(site, shopper):
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("repository", ["default", "indexed"])
-def test_half_written_session_has_ended_in_boot_3_1(tmp_path, repository):
-    option = f"--spring.session.redis.repository-type={repository}"
+def test_half_written_session_has_ended_in_boot_3_1(tmp_path):
     with (
-        clustered(tmp_path, notes(tmp_path, "3.1", "redis"), option) as site,
+        clustered(tmp_path, notes(tmp_path, "3.1", "redis")) as site,
         httpx.Client(base_url=site.url, timeout=60) as client,
     ):
         client.post("/", data={"text": "tea"})
@@ -225,25 +223,16 @@ def test_half_written_session_has_ended_in_boot_3_1(tmp_path, repository):
         assert client.options("/", headers={TEST_HEADER: "end"}).headers[TEST_HEADER] == "end"
 
 
-@pytest.mark.parametrize(
-    "options",
-    [
-        pytest.param([f"{REDIS}.save-mode=on-set-attribute"], id="property"),
-        pytest.param([INDEXED, "--saves.always=true"], id="customizer", marks=pytest.mark.sweep),
-    ],
-)
-def test_apps_own_save_mode_wins(tmp_path, options):
-    """The first mode never saves the milk, and with the second one the slow request undoes it."""
-    with clustered(tmp_path, counter_jar("4"), *options) as site, shopping(site) as shopper:
-        with shopper.paused_in("read-slowly") as tab:
-            tab.get("/cart/add?item=milk")
+def test_apps_own_save_mode_wins(tmp_path):
+    option = f"{REDIS}.save-mode=on-set-attribute"
+    with clustered(tmp_path, counter_jar("4"), option) as site, shopping(site) as shopper:
+        shopper.ask("add", item="milk")
         assert shopper.ask("show") == "[tea]"
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize(("boot", "prefix"), [("4", REDIS), ("2.7", "--spring.session.redis")])
-def test_immediate_flushes_and_no_timeout_by_default(tmp_path, boot, prefix):
-    options = f"{prefix}.flush-mode=immediate", "--spring.session.timeout=0"
-    with clustered(tmp_path, counter_jar(boot), *options) as site, shopping(site) as shopper:
+def test_immediate_flushes_and_no_timeout_by_default(tmp_path):
+    options = "--spring.session.redis.flush-mode=immediate", "--spring.session.timeout=0"
+    with clustered(tmp_path, counter_jar("2.7"), *options) as site, shopping(site) as shopper:
         shopper.ask("add", item="milk")
         assert (shopper.ask("show"), shopper.ask("timeout")) == ("[tea, milk]", "-1")

@@ -11,7 +11,6 @@ from uuid import uuid4
 
 import httpx
 import pytest
-from tenacity import retry, stop_after_delay, wait_fixed
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
@@ -19,47 +18,15 @@ from lab.counting import counter_jar
 from lab.visitor_threads import VisitorThreads
 from roles.agent.machine.network import PROBE, TEST_HEADER
 from roles.profile import Profile
-from tests.apps.local_swap import NEW_ID, OLD_ID, SECRET, local_swap
+from tests.apps.counter_visitors import Visitor, cookie_in, eventually
+from tests.apps.local_swap import ALL_MOVED, NEW_ID, OLD_ID, SECRET, both_slots, local_swap
 from tests.apps.old_boot import notes
 
 pytestmark = pytest.mark.thorough
 INDEXED = "--spring.session.data.redis.repository-type=indexed"
 OWN_COOKIE = "--server.servlet.session.cookie.name=SHOP"
-ALL_MOVED = "staying 0"
 MOVE = "Session-Cluster-Move"
 TOMCATS_LONGEST_MESSAGE = 8192
-
-
-class Visitor:
-    """Sends only the cookie that it has been given."""
-
-    def __init__(self, url, name="", note="first"):
-        self.name, self.cookie = name, ""
-        first = (
-            ("/login", {"username": name, "password": "secret"})
-            if name
-            else ("/note", {"text": note})
-        )
-        self.cookie = cookie_in(httpx.post(url + first[0], data=first[1], timeout=60))
-
-    def ask(self, url, path="/", method="GET", **headers):
-        return httpx.request(
-            method, url + path, headers={"Cookie": self.cookie, **headers}, timeout=60
-        )
-
-    def is_logged_in(self, url):
-        return self.ask(url).text == f"Hello {self.name}"
-
-
-def cookie_in(response):
-    return response.headers.get_list("Set-Cookie")[-1].partition(";")[0]
-
-
-@contextmanager
-def both_slots(folder, boot, *options):
-    with local_swap(folder, counter_jar(boot), *options) as (swap, stack):
-        swap.start_both(stack)
-        yield swap
 
 
 @pytest.fixture(scope="module")
@@ -79,11 +46,6 @@ def swap(slots):
     eventually(
         lambda: cookie_in(httpx.get(f"{slots.old}/note?text=a", headers=test)).endswith(OLD_ID)
     )
-
-
-@retry(stop=stop_after_delay(30), wait=wait_fixed(0.1), reraise=True)
-def eventually(condition):
-    assert condition()
 
 
 def assert_login_and_token_move(swap):
@@ -146,13 +108,9 @@ def test_login_and_token_move_and_a_logout_holds_in_both_slots(swap):
     assert_login_and_token_move(swap)
 
 
-@pytest.mark.parametrize(
-    ("boot", "options"),
-    [("2.7", ["--json=with-logins"]), ("4", [INDEXED, OWN_COOKIE])],
-    ids=["Boot 2.7 with JSON", "indexed, with one name for both cookies"],
-)
-def test_apps_own_repository_and_cookie_are_used(boot, options, tmp_path):
-    with both_slots(tmp_path, boot, "--csrf=true", *options) as swap:
+@pytest.mark.sweep
+def test_indexed_repository_and_one_name_for_both_cookies_are_used(tmp_path):
+    with both_slots(tmp_path, "4", "--csrf=true", INDEXED, OWN_COOKIE) as swap:
         assert_login_and_token_move(swap)
 
 
@@ -287,7 +245,7 @@ def test_inspection_names_what_redis_cannot_keep(swap):
     unfit, fit = Visitor(swap.old, note="lock"), Visitor(swap.old)
     reason = "the class java.lang.Object in the attribute note cannot be stored in Redis"
     assert any(line.startswith(f"unfit {reason}") for line in swap.inspect())
-    assert "javaserializer 1" in (swap.folder / NEW_ID / "app").read_text()
+    assert "javaserializer 1" in swap.description()
     assert swap.give("move")[1] == "staying 1" and swap.is_in_redis(fit)
     assert unfit.ask(swap.old, "/note").text.startswith("java.lang.Object")
     unfit.ask(swap.old, "/note?text=plain")
@@ -300,30 +258,45 @@ def test_only_the_other_slot_can_ask_for_a_move(swap):
         assert response.headers.get(MOVE) == answer
 
 
-def test_apps_own_serializer_is_tried_before_the_cutover(tmp_path):
-    with both_slots(tmp_path, "4", "--json=plain") as swap:
-        Visitor(swap.old)
-        assert swap.give("try") == ["moved 0", ALL_MOVED]
-        visitor = Visitor(swap.old, "ada")
-        reason = swap.give("try")[2]
-        assert "SecurityContextImpl in the attribute SPRING_SECURITY_CONTEXT" in reason
-        assert "JsonRedisSerializer" in reason
-        assert fault_of(swap) == reason.replace("stays", "unfit", 1)
-        assert "javaserializer" not in (tmp_path / NEW_ID / "app").read_text()
-        assert visitor.is_logged_in(swap.old)
+def test_apps_own_serializer_is_tried_first_and_moves_logins_once_it_is_set_up(tmp_path):
+    with local_swap(tmp_path, counter_jar("2.7"), "--csrf=true") as (swap, stack):
+        swap.old = stack.enter_context(swap.running(Profile.STICKY, OLD_ID))
+        with swap.running(Profile.CLUSTERED, NEW_ID, options=["--json=plain"]) as swap.new:
+            assert "javaserializer" not in swap.description()
+            writer = Visitor(swap.old)
+            assert swap.give("try") == ["moved 0", ALL_MOVED]
+            writer.ask(swap.old, "/draft?text=tea")
+            assert "would be altered by storing it" in swap.give("try")[2]
+            writer.ask(swap.old, "/logout", "POST")
+
+            refused = Visitor(swap.old, "grace")
+            reason = swap.give("try")[2]
+            assert "in the attribute SPRING_SECURITY_CONTEXT cannot be stored in Redis" in reason
+            assert "Configure the app's GenericJackson2JsonRedisSerializer" in reason
+            assert fault_of(swap) == reason.replace("stays", "unfit", 1)
+            assert refused.is_logged_in(swap.old)
+        swap.order.unlink()
+        with swap.running(Profile.CLUSTERED, NEW_ID, options=["--json=with-logins"]) as swap.new:
+            assert_login_and_token_move(swap)
+            assert refused.is_logged_in(swap.new)
 
 
 def fault_of(swap):
     return (swap.folder / NEW_ID / "unfit").read_text().splitlines()[1]
 
 
-def test_sessions_that_will_not_move_are_tested_too(tmp_path):
+@pytest.mark.sweep
+def test_oauth2_tokens_outside_the_sessions_prevent_the_move_but_not_the_test(tmp_path):
     client = "--spring.security.oauth2.client.registration.github.client-id=unused"
+    report = tmp_path / OLD_ID / "sessions"
     with local_swap(tmp_path, counter_jar("2.7"), client) as (swap, _):
+        with swap.running(Profile.STICKY, OLD_ID, options=["--tokens.in.session=true"]):
+            assert {"handover 2", "gives 1"} <= set(report.read_text().splitlines())
         with swap.running(Profile.STICKY, OLD_ID) as url:
             visitor = Visitor(url, "ada")
             Visitor(url, note="lock")
-            assert "gives 1" not in (tmp_path / OLD_ID / "sessions").read_text()
+            assert "gives 1" not in report.read_text()
+            assert "Keep them in the session" in report.read_text()
             assert swap.inspect()[-1].startswith("unfit the class java.lang.Object")
         (tmp_path / "sessions/SESSIONS.ser").rename(tmp_path / "sessions/saved.ser")
         with swap.running(Profile.CLUSTERED, NEW_ID, options=["--json=plain"]) as swap.new:

@@ -1,6 +1,7 @@
 """Sessions move from Redis into Tomcat's memory, with real apps and the kit's Redis user."""
 
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from functools import partial
 from hashlib import sha256
 from uuid import UUID
@@ -11,18 +12,28 @@ import pytest
 from lab.counting import counter_jar
 from lab.visitor_threads import VisitorThreads
 from roles.profile import Profile
-from tests.apps.local_swap import NEW_ID, OLD_ID, local_swap
-from tests.apps.test_move_into_redis import ALL_MOVED, Visitor, both_slots, cookie_in, eventually
+from tests.apps.counter_visitors import Visitor, cookie_in, eventually
+from tests.apps.local_swap import ALL_MOVED, NEW_ID, OLD_ID, local_swap
 
 pytestmark = pytest.mark.thorough
 KEYS = "spring:session:sessions:"
 
 
-@pytest.fixture(scope="module", params=["4", "2.7"], ids=["4", "2.7, indexed"])
+@pytest.fixture(
+    scope="module",
+    params=[pytest.param("2.7", id="2.7, indexed"), pytest.param("4", marks=pytest.mark.sweep)],
+)
 def slots(request, tmp_path_factory):
-    with both_slots(tmp_path_factory.mktemp("swap"), request.param) as swap:
-        swap.sticky, swap.clustered = swap.old, swap.new
+    with local_swap(tmp_path_factory.mktemp("swap"), counter_jar(request.param)) as (swap, stack):
+        swap.sticky = stack.enter_context(swap.running(Profile.STICKY, OLD_ID))
+        swap.clustered_jvm = stack.enter_context(ExitStack())
+        start_clustered(swap)
         yield swap
+
+
+def start_clustered(swap, port=0):
+    jvm = swap.running(Profile.CLUSTERED, NEW_ID, port=port)
+    swap.clustered = swap.new = swap.clustered_jvm.enter_context(jvm)
 
 
 @pytest.fixture
@@ -161,26 +172,21 @@ def test_new_and_changed_ids_have_one_of_the_servers_prefixes(swap):
     assert len(ids) == 10 and {each[0] for each in ids} <= {"3", "c"}
 
 
-@pytest.mark.parametrize(("phase", "boot"), [("follow", "4"), ("move", "2.7")])
-def test_forwarded_requests_wait_while_the_jvm_with_redis_restarts(phase, boot, tmp_path):
-    counts = {}
+def test_forwarded_requests_wait_while_the_jvm_with_redis_restarts(swap):
+    counts = {Visitor(swap.clustered, f"patient{number}"): 0 for number in range(12)}
 
     def count(visitor):
         response = client.post("/count", headers={"Cookie": visitor.cookie})
         counts[visitor] += 1
         assert (response.status_code, response.text) == (200, f"{counts[visitor]} first")
 
-    with local_swap(tmp_path, counter_jar(boot)) as (swap, stack), VisitorThreads() as threads:
-        sticky = stack.enter_context(swap.running(Profile.STICKY, OLD_ID))
-        # A shared client is fast enough to have requests in flight at the moment of the stop.
-        client = stack.enter_context(httpx.Client(base_url=sticky, timeout=120))
-        with swap.running(Profile.CLUSTERED, NEW_ID) as swap.new:
-            counts.update({Visitor(swap.new, f"user{number}"): 0 for number in range(12)})
-            swap.give(phase)
-            for visitor in counts:
-                threads.repeat(partial(count, visitor), visits_at_end=True)
-            eventually(lambda: min(counts.values()) > 3)
-        stack.enter_context(swap.running(Profile.CLUSTERED, NEW_ID, port=httpx.URL(swap.new).port))
+    # A shared client is fast enough to have requests in flight at the moment of the stop.
+    with httpx.Client(base_url=swap.sticky, timeout=120) as client, VisitorThreads() as threads:
+        for visitor in counts:
+            threads.repeat(partial(count, visitor), visits_at_end=True)
+        eventually(lambda: min(counts.values()) > 3)
+        swap.clustered_jvm.close()
+        start_clustered(swap, httpx.URL(swap.clustered).port)
 
 
 def test_exported_sessions_load_in_memory_or_return_to_redis(tmp_path):

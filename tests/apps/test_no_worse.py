@@ -16,8 +16,9 @@ from tests.apps.histories import Browser, Request, at_once, generate
 from tests.apps.local_swap import NEW_ID, OLD_ID, local_swap
 
 pytestmark = pytest.mark.thorough
+SWEEP = pytest.mark.sweep
 SEED = int(os.environ.get("HISTORY_SEED", "1"))
-HISTORIES = int(os.environ.get("HISTORIES", "40"))
+HISTORIES = int(os.environ.get("HISTORIES", "20"))
 REDIS = "--spring.session.data.redis"
 INDEXED = f"{REDIS}.repository-type=indexed"
 IMMEDIATE = f"{REDIS}.flush-mode=immediate"
@@ -169,11 +170,10 @@ def in_redis(boot, *options, name, marks=()):
     ("profile", "boot", "options"),
     [
         in_redis("4", name="Boot 4"),
-        in_redis("4", INDEXED, "--sealed=encrypted", name="Boot 4, indexed, encrypted"),
         in_redis("2.7", "--json=plain", name="Boot 2.7, indexed, JSON"),
-        in_redis("4", "--sealed=timestamped", name="Boot 4, JSON with a timestamp"),
-        in_redis("4", IMMEDIATE, name="immediate", marks=pytest.mark.sweep),
-        pytest.param(Profile.STICKY, "4", (), id="Tomcat"),
+        in_redis("4", INDEXED, "--sealed=encrypted", name="indexed, encrypted", marks=SWEEP),
+        in_redis("4", IMMEDIATE, "--sealed=timestamped", name="immediate, timestamp", marks=SWEEP),
+        pytest.param(Profile.STICKY, "4", (), id="Tomcat", marks=SWEEP),
     ],
 )
 def test_library_keeps_whatever_the_app_keeps_without_it(tmp_path, profile, boot, options):

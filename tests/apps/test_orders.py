@@ -13,10 +13,11 @@ from session_cluster.shared.visits.orders import keep_session, log_out, move_ses
 from session_cluster.shared.visits.sessions import session_keys
 from session_cluster.shared.visits.visitor import Visitor, cookie_jar
 from session_cluster.shared.visits.walk import StepFailedError
-from tests.apps.local_swap import NEW_ID, OLD_ID, local_swap
+from tests.apps.local_swap import NEW_ID, OLD_ID, both_slots, local_swap
 
 pytestmark = pytest.mark.thorough
 REFUSES = "--logins.refuse=true"
+INDEXED = "--spring.session.data.redis.repository-type=indexed"
 NOTHING_COUNTED = ["moved 0", "staying 0"]
 HEADER = "Session-Cluster-Test"
 
@@ -46,14 +47,10 @@ def full_redis(swap):
     swap.redis.ask("CONFIG", "SET", "maxmemory", "0")
 
 
-# Boot 2 has the indexed repository.
-@pytest.fixture(scope="module", params=[("4",), ("2.7", "--logins.events=true")], ids=["4", "2.7"])
-def swap(request, tmp_path_factory):
-    boot, *options = request.param
-    folder = tmp_path_factory.mktemp("swap")
-    with local_swap(folder, counter_jar(boot), REFUSES, *options) as (swap, stack):
-        swap.start_both(stack)
-        yield swap
+@pytest.fixture(scope="module")
+def swap(tmp_path_factory):
+    with both_slots(tmp_path_factory.mktemp("swap"), "4", REFUSES, INDEXED) as started:
+        yield started
 
 
 @pytest.mark.parametrize("slot", ["old", "new"])
@@ -112,6 +109,7 @@ def test_kept_sessions_move_into_redis_uncounted(swap):
     swap.give("try")
 
 
+@pytest.mark.sweep
 def test_kept_session_goes_through_a_restart_in_place_into_redis(tmp_path):
     with local_swap(tmp_path, counter_jar("4")) as (swap, _):
         with swap.running(Profile.STICKY, OLD_ID) as url:

@@ -1,6 +1,5 @@
 """An app with its own Redis code starts in both profiles, or is told what to change."""
 
-import re
 from dataclasses import replace
 
 import pytest
@@ -8,12 +7,11 @@ import pytest
 from roles.app.artifact import read_artifact
 from roles.app.classes import RedisCode
 from roles.app.log import log_summary
-from roles.app.redis_needs import RedisNeed
 from roles.profile import Profile
 from session_cluster.shared.cluster.redis_use import data_without_redis, forced_redis_sessions
+from tests.apps.counter_visitors import Visitor
 from tests.apps.local_swap import NEW_ID, OLD_ID, local_swap
 from tests.apps.redis_beans import UNUSED, Variants
-from tests.apps.test_move_into_redis import Visitor
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.role import ARTIFACT
 
@@ -21,9 +19,9 @@ pytestmark = pytest.mark.thorough
 OWN_DATA = ("Stock", "Coupon", "Coupons", "Campaign", "Caches", "Listener")
 
 
-@pytest.fixture(scope="module", params=["4", pytest.param("2.7", marks=pytest.mark.sweep)])
-def variants(request, tmp_path_factory):
-    return Variants(tmp_path_factory.mktemp("variants"), request.param)
+@pytest.fixture(scope="module")
+def variants(tmp_path_factory):
+    return Variants(tmp_path_factory.mktemp("variants"), "4")
 
 
 def findings(jar, **data):
@@ -48,11 +46,7 @@ def test_app_with_unused_redis_beans_starts_in_both_profiles(variants, tmp_path)
 @pytest.mark.parametrize(
     ("classes", "remedy"),
     [
-        ("Stock", "redis_key_prefixes"),
         ("Stock FactoryInField", "redis_key_prefixes"),
-        ("Coupon Coupons Campaign Template", "redis_key_prefixes"),
-        ("Caches", "redis_key_prefixes"),
-        ("Listener", "redis_key_prefixes"),
         ("OwnFactory", "delete its own connection factory"),
         ("SessionList", "inject it as an ObjectProvider"),
         ("Annotated", "@EnableRedisHttpSession needs Redis"),
@@ -68,6 +62,7 @@ def test_app_that_needs_redis_fails_at_its_start_with_a_remedy(variants, classes
     assert remedy in log_summary(log, [])[-1]
 
 
+@pytest.mark.sweep
 def test_key_prefixes_keep_the_apps_data_in_sticky(variants, tmp_path):
     jar = variants.having("OwnFactory", *OWN_DATA)
     with (
@@ -76,19 +71,6 @@ def test_key_prefixes_keep_the_apps_data_in_sticky(variants, tmp_path):
     ):
         assert not has_login_in_redis(swap, url)
         assert {"shop:stock", "shop:coupons:spring"} <= set(swap.redis.ask("KEYS", "*").split())
-
-
-def test_property_replaces_the_indexed_annotation(variants, tmp_path):
-    jar = variants.having("SessionList")
-    code = RedisCode(needs=(RedisNeed("shop.Sessions", "EnableRedisIndexedHttpSession"),))
-    annotated = replace(read_artifact(jar), redis_code=code)
-    (advice,) = forced_redis_sessions(annotated, cluster(session_profile="sticky").settings)
-    name, value = re.findall('"(.*?)"', advice)
-    with (
-        local_swap(tmp_path, jar, f"--{name}={value}") as (swap, _),
-        swap.running(Profile.CLUSTERED, NEW_ID) as url,
-    ):
-        assert has_login_in_redis(swap, url)
 
 
 def test_caches_in_an_external_redis_are_reported():

@@ -30,7 +30,7 @@ def slot(tmp_path):
 
 def app(folder, boot, properties=""):
     """Return an app for a version of Boot that has the class Extra, and these properties."""
-    if boot in ("2.7", "3.1"):
+    if boot == "2.7":
         jar = notes(folder, boot)
     else:
         jar = copy(PROJECT / {"3.5": JAR_BOOT3, "4": MIRROR}[boot], folder / f"{boot}.jar")
@@ -45,7 +45,7 @@ def counts(loaded, live):
     return f"loaded {loaded}", f"live {live}", "expired 0", "saves 1"
 
 
-@pytest.mark.parametrize("boot", ["2.7", "3.1", "3.5", "4"])
+@pytest.mark.parametrize("boot", ["2.7", pytest.param("3.5", marks=pytest.mark.sweep), "4"])
 def test_session_of_a_jar_goes_on_in_a_war(slot, tmp_path, boot):
     jar, war = app(tmp_path, boot, f"spring.main.sources={EXTRA}"), tmp_path / "app.war"
     as_war(war, jar=jar)
@@ -71,11 +71,10 @@ def test_unpacked_jar_keeps_sessions_whatever_the_app_says_about_saving(slot, tm
     extract = ["-Djarmode=tools", "-jar", jar, "extract", "--destination", tmp_path / "unpacked"]
     subprocess.run(["java", *extract], check=True)
     unpacked = tmp_path / "unpacked" / jar.name
-    with slot.running(
-        jar,
-        unpacked=unpacked,
-    ) as client:
-        client.post("/", data={"text": "my cart"})
+    with slot.running(jar, unpacked=unpacked) as client:
+        first = client.post("/", data={"text": "my cart"})
+    # The kit's settings keep the session's ID out of the URL.
+    assert httpx.URL(first.headers["Location"]).path == "/"
     assert slot.count == ["saved 1", "damaged 0"]
     slot.hand_over()
     own = {PERSISTENT: True, "server.servlet.session.store-dir": str(tmp_path)}
@@ -93,6 +92,7 @@ def test_actuators_own_port_is_no_second_web_server(slot, tmp_path):
     assert slot.count == ["saved 1", "damaged 0"]
 
 
+@pytest.mark.sweep
 def test_release_that_turns_saving_off_loads_what_was_saved_and_says_so(slot, tmp_path):
     jar = app(tmp_path, "2.7")
     with slot.running(jar) as client:
@@ -104,6 +104,7 @@ def test_release_that_turns_saving_off_loads_what_was_saved_and_says_so(slot, tm
     assert not any(slot.sessions.iterdir())
 
 
+@pytest.mark.sweep
 def test_shiro_keeps_a_login_in_tomcats_session_but_hides_its_own(slot):
     with slot.running(SHIRO) as client:
         client.post("/")
@@ -155,6 +156,7 @@ def test_app_starts_if_the_loader_finds_no_library(tmp_path):
         assert "session-cluster: cannot load library.jar" in (tmp_path / "app.log").read_text()
 
 
+@pytest.mark.sweep
 def test_undertow_loads_no_sessions_even_if_the_app_saves_them(slot, tmp_path):
     """It would keep the file that it has loaded, and load it again after a logout and a crash."""
     jar, own = notes(tmp_path, "2.7", "undertow"), {PERSISTENT: True}
@@ -168,10 +170,18 @@ def test_undertow_loads_no_sessions_even_if_the_app_saves_them(slot, tmp_path):
 
 
 def test_jetty_saves_nothing_and_logs_no_stack_trace(slot, tmp_path):
-    sources = {"spring": {"main": {"sources": [EXTRA]}}}
-    with slot.running(notes(tmp_path, "2.7", "jetty"), spring_properties=sources) as client:
+    own = {"spring": {"main": {"sources": [EXTRA]}}, "server.servlet.session.cookie.name": "NOTES"}
+    with slot.running(notes(tmp_path, "2.7", "jetty"), spring_properties=own) as client:
         assert client.get("/extra").text == DEFAULT_BEANS
         slot.await_report("hidden the app uses JettyServletWebServerFactory")
+        slot.await_description(
+            "ready 1",
+            "server Jetty",
+            "sessions memory",
+            "cookie NOTES",
+            "memoryonly 1",
+            "actuator :0/actuator",
+        )
     assert "Exception" not in slot.log
     assert not any(slot.sessions.iterdir())
 

@@ -98,7 +98,7 @@ class RemediesTest {
         });
     }
 
-    /** tests/apps/test_advice.py moves a login of the real Spring Security. */
+    /** tests/apps/test_move_into_redis.py moves a login of the real Spring Security. */
     @Test
     void loginMovesInSpringSecuritysAttribute() throws Exception {
         assertAdvises("with Spring Security instead", slots -> slots.old.context.getManager().createSession(null).setPrincipal(() -> "ada"));
