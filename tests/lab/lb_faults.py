@@ -1,11 +1,8 @@
 """Cause failures of load balancers, and end them."""
 
-from collections.abc import Callable
-
 from lab.engine import engine
 from tests.lab.rig import Rig
 
-Fault = Callable[[Rig, str], None]
 UNUSED_MAC = "02:00:00:00:00:01"
 
 
@@ -23,22 +20,6 @@ def freeze(rig: Rig, host: str) -> None:
 
 def unfreeze(rig: Rig, host: str) -> None:
     rig.run(host, "pkill -CONT nginx")
-
-
-def freeze_host(rig: Rig, host: str) -> None:
-    rig.container(host).pause()
-
-
-def unfreeze_host(rig: Rig, host: str) -> None:
-    rig.container(host).unpause()
-
-
-def cut_power(rig: Rig, host: str) -> None:
-    rig.container(host).kill()
-
-
-def give_power(rig: Rig, host: str) -> None:
-    rig.container(host).start()
 
 
 def _change_link(rig: Rig, host: str, state: str) -> None:

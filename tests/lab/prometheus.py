@@ -4,6 +4,8 @@ import json
 import re
 import shlex
 
+from tenacity import retry, stop_after_delay, wait_fixed
+
 from roles.engine.templates import TEMPLATES
 from session_cluster.shared.cluster.paths import Paths
 from tests.lab.rig import APP, Rig
@@ -47,3 +49,11 @@ def firing(page: str) -> set[str]:
 
 def dashboard(rig: Rig) -> str:
     return rig.run("app1", f"curl -s localhost:9090/{CONSOLE}")
+
+
+@retry(stop=stop_after_delay(60), wait=wait_fixed(1), reraise=True)
+def wait_for_alerts(rig: Rig, alerts: set[str]) -> None:
+    """Wait until the dashboard has all its values, and shows exactly these alerts."""
+    page = dashboard(rig)
+    assert "Redis replicas" in page and "no data" not in page, page
+    assert firing(page) == alerts, page

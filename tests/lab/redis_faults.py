@@ -1,8 +1,7 @@
 """Cause failures of Redis hosts, and end them."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from functools import partial
 
 from tests.lab.redis_hosts import RedisHosts
@@ -22,20 +21,8 @@ def freeze(rig: Rig, host: str) -> None:
     rig.run(host, f"kill -STOP {REDIS_PROCESS}")
 
 
-def freeze_host(rig: Rig, host: str) -> None:
-    rig.container(host).pause()
-
-
 def cut_power(rig: Rig, host: str) -> None:
     rig.container(host).kill()
-
-
-def nothing(rig: Rig, host: str) -> None:
-    pass
-
-
-def unfreeze_host(rig: Rig, host: str) -> None:
-    rig.container(host).unpause()
 
 
 def give_power(rig: Rig, host: str) -> None:
@@ -55,30 +42,16 @@ def let_back(rig: Rig, host: str) -> None:
 
 def delay_next_election(rig: Rig, port: int) -> None:
     """Stop the other Sentinels when the primary dies, until systemd would have restarted it."""
-    primary = RedisHosts(rig).leading()
+    redis = RedisHosts(rig)
     stall = (
-        f"while (: </dev/tcp/{rig.address(primary)}/{port}); do sleep 0.2; done; "
+        f"while (: </dev/tcp/{rig.address(redis.leading())}/{port}); do sleep 0.2; done; "
         "systemctl stop redis-sentinel; sleep 7; systemctl start redis-sentinel"
     )
-    for host in set(rig.members("redis")) - {primary}:
+    for host in redis.replicas():
         rig.run(host, f"systemd-run --quiet bash -c '{stall}'")
 
 
-def cut_power_of_all(rig: Rig, host: str) -> None:
-    _on_all_hosts(rig, cut_power)
-
-
-def give_power_to_all(rig: Rig, host: str) -> None:
-    _on_all_hosts(rig, give_power)
-
-
-def reboot_all(rig: Rig, host: str) -> None:
-    _on_all_hosts(
-        rig, lambda rig, each: rig.container(each).exec_run("systemctl reboot", detach=True)
-    )
-
-
-def _on_all_hosts(rig: Rig, fault: Fault) -> None:
+def on_all_hosts(rig: Rig, fault: Fault) -> None:
     hosts = rig.members("redis")
     with ThreadPoolExecutor(len(hosts)) as pool:
         list(pool.map(partial(fault, rig), hosts))
@@ -92,8 +65,7 @@ def make_room(rig: Rig, host: str) -> None:
     rig.run(host, f"rm {SMALL_DISK}/full")
 
 
-@contextmanager
-def small_disks(rig: Rig) -> Iterator[None]:
+def move_to_small_disks(rig: Rig) -> None:
     """Put the folders of Redis and Sentinel on a small disk of each host, which tests can fill.
 
     Without it, the hosts of a lab write to this machine's disk.
@@ -104,14 +76,6 @@ def small_disks(rig: Rig) -> Iterator[None]:
             target = f"{SMALL_DISK}/{number}"
             script += f" && cp -a {folder} {target} && mount --bind {target} {folder}"
         _without_redis(rig, host, script)
-    try:
-        yield
-    finally:
-        for host in rig.members("redis"):
-            script = f"rm -f {SMALL_DISK}/full"
-            for number, folder in enumerate(FOLDERS):
-                script += f"; umount {folder}; rm -r {folder}; cp -a {SMALL_DISK}/{number} {folder}"
-            _without_redis(rig, host, f"{script}; umount {SMALL_DISK}")
 
 
 def _without_redis(rig: Rig, host: str, script: str) -> None:

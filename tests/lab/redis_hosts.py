@@ -1,56 +1,26 @@
 """Control several Redis hosts of a lab: find the primary, change them, wait until healthy."""
 
 import re
-from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
-from pathlib import Path
 
 from tenacity import retry, retry_if_exception_type, retry_if_result, stop_after_delay, wait_fixed
 
-from lab.commands import LAB_INVENTORY
 from lab.errors import LabError
-from lab.topology import PROJECT, Topology
 from session_cluster.shared.cluster.paths import Paths
 from tests.lab.rig import Rig
 
-# Commands for Sentinel add its port, which overrides this one.
 TLS = f"--tls --insecure --cacert {Paths.redis_certificate} -p 6380"
-OPTIONS = f"$(test ! -e {Paths.redis_certificate} || echo {TLS})"
-ASK = f"REDISCLI_AUTH=$(cat {Paths.redis_admin_password_file}) timeout 2 redis-cli {OPTIONS}"
-PRIMARY = f"{ASK} -p 26379 sentinel get-master-addr-by-name {Paths.redis_group} | head -n 1"
+TLS_IF_USED = f"$(test ! -e {Paths.redis_certificate} || echo {TLS})"
+CLIENT = f"REDISCLI_AUTH=$(cat {Paths.redis_admin_password_file}) timeout 2 redis-cli"
+# Replaces the certificate with one that expires in 5 days, as if its timer had not run.
+AGE_CERTIFICATE = (
+    f"rm {Paths.redis_certificate} && sed 's/^certificate_days=.*/certificate_days=5/' "
+    f"{Paths.redis_renewal_script} >/root/once.sh && $(sed -n 's/^ExecStart=//p' "
+    f"{Paths.redis_renewal_service} | sed 's,{Paths.redis_renewal_script},/root/once.sh,')"
+)
 # After a freeze, Sentinel starts no failover for half a minute, and only one within that time.
 SETTLE_SECONDS = 90
-
-
-def three_redis_hosts(
-    lbs: int = 1,
-    servers: int = 2,
-    light: bool = False,
-    suite: str = "trixie",
-    newer: frozenset[str] = frozenset(),
-    memory_gb: int | None = None,
-    bare: int = 0,
-) -> Iterator[Rig]:
-    """Provide a lab without a deploy; hosts in `newer` always run Debian 13."""
-    counts = {"lb": lbs, "app": servers, "redis": 3}
-    name = "session-test-redis"
-    rig = Rig(
-        Topology(name, suite, counts, light=light, newer=newer, memory_gb=memory_gb, bare=bare)
-    )
-    with rig.running():
-        yield rig
-
-
-def inventory_of_one(folder: Path, host: str) -> Path:
-    """Write the lab's inventory with only one of its Redis hosts, and return its path."""
-    inventory = folder / "lab.py"
-    text = (PROJECT / LAB_INVENTORY).read_text(encoding="utf-8")
-    inventory.write_text(
-        f"import sys\nsys.path.insert(0, {str(PROJECT)!r})\n{text}\n"
-        f"redis = [(name, data) for name, data in redis if name == {host!r}]\n"
-    )
-    return inventory
 
 
 @dataclass(frozen=True)
@@ -58,10 +28,17 @@ class RedisHosts:
     """The Redis hosts of a lab."""
 
     rig: Rig
+    port: int = 6379
+    sentinel_port: int = 26379
 
     def ask(self, host: str, *words: str) -> str:
         """Run a command of redis-cli on a host, and return its output."""
-        return self.rig.run(host, f"{ASK} {' '.join(words)}").replace("\r", "")
+        # The last port counts.
+        command = f"{CLIENT} -p {self.port} {TLS_IF_USED} {' '.join(words)}"
+        return self.rig.run(host, command).replace("\r", "")
+
+    def ask_sentinel(self, host: str, command: str) -> str:
+        return self.ask(host, f"-p {self.sentinel_port} {command}")
 
     def leading(self) -> str:
         """Return the name of the primary."""
@@ -70,6 +47,9 @@ class RedisHosts:
                 if "role:master" in self.ask(host, "info", "replication"):
                     return host
         raise LabError("no Redis leads")
+
+    def replicas(self) -> list[str]:
+        return sorted(set(self.rig.members("redis")) - {self.leading()})
 
     def copied(self, primary: str) -> str:
         """Return how many full copies of its data the primary has sent to replicas."""
@@ -85,8 +65,9 @@ class RedisHosts:
         """Wait until all replicas follow the primary, and all Sentinels can replace it."""
         hosts = self.rig.members("redis")
         primary = self.leading()
-        sentinels = [self.ask(host, "-p", "26379", "info", "sentinel") for host in hosts]
-        agreed = {self.rig.run(host, PRIMARY).strip() for host in hosts}
+        sentinels = [self.ask_sentinel(host, "info sentinel") for host in hosts]
+        query = f"sentinel get-master-addr-by-name {Paths.redis_group}"
+        agreed = {self.ask_sentinel(host, query).partition("\n")[0] for host in hosts}
         replicas = self.ask(primary, "info", "replication").count("state=online")
         # Sentinels learn of replicas only every ten seconds.
         known = f"slaves={len(hosts) - 1},sentinels={len(hosts)}"
@@ -103,9 +84,16 @@ class RedisHosts:
     )
     def wait_until_alone(self, host: str) -> bool:
         """Wait until a host's Sentinel has noticed that it has no majority any more."""
-        return "NOQUORUM" in self.ask(
-            host, "-p", "26379", "sentinel", "ckquorum", Paths.redis_group
-        )
+        return "NOQUORUM" in self.ask_sentinel(host, f"sentinel ckquorum {Paths.redis_group}")
+
+    @retry(
+        stop=stop_after_delay(SETTLE_SECONDS),
+        wait=wait_fixed(0.1),
+        retry=retry_if_result(lambda found: not found),
+    )
+    def wait_for_handover(self, primary: str) -> bool:
+        """Wait until the primary has begun to hand over to a replica."""
+        return self.rig.run(primary, "pgrep -f '^sh .*hand-over[.]sh' || true") != ""
 
     def start_with(self, directive: str, value: str) -> None:
         """Restart each Redis with another value of a directive that it reads only at its start."""
@@ -114,7 +102,10 @@ class RedisHosts:
             self.rig.run(host, f"{edit} && systemctl restart redis-server")
             self.well()
 
-    def install_packages_again(self, host: str) -> None:
-        """Reinstall Redis's packages, as an upgrade does."""
-        install = "DEBIAN_FRONTEND=noninteractive apt-get install -yq --reinstall"
-        self.rig.run(host, f"{install} redis-tools redis-server redis-sentinel")
+    def age_certificate(self, host: str) -> None:
+        self.rig.run(host, AGE_CERTIFICATE)
+
+    def certificate_end(self, host: str, port: int = 6380) -> str:
+        """Return when the certificate expires that a host presents at a port."""
+        connect = f"openssl s_client -connect 127.0.0.1:{port} </dev/null 2>/dev/null"
+        return self.rig.run(host, f"{connect} | openssl x509 -noout -enddate")

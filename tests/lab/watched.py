@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from pathlib import Path
 from typing import ClassVar
 
 from lab import commands
@@ -57,10 +58,12 @@ class Watched:
 
 
 @contextmanager
-def watched_at(title: str, rig: Rig, seen: Seen, *data: str) -> Iterator[Watched]:
+def watched_at(
+    title: str, rig: Rig, seen: Seen, *data: str, inventory: Path = LAB_INVENTORY
+) -> Iterator[Watched]:
     """Provide the site that is deployed with these settings."""
     environment = commands.lab_environment(rig.topology)
-    with open_target(str(LAB_INVENTORY), data, environment) as target:
+    with open_target(str(inventory), data, environment) as target:
         yield Watched(target, seen, title)
 
 

@@ -1,4 +1,4 @@
-"""The rights of the app's Redis user; tests/lab/test_redis_users.py uses a real Redis."""
+"""The rights of the app's Redis user; test_rights_in_redis.py uses a real Redis."""
 
 from roles.redis.files import redis_rights
 from tests.unit.doubles.redis_group import redis_group
