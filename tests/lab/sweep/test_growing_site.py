@@ -99,6 +99,16 @@ def test_host_gets_back_the_tcp_timeout_that_an_earlier_kit_shortened(rig, small
     )
 
 
+def test_failed_release_leaves_nothing_in_the_cache(rig, small, tmp_path):
+    redis, cache = RedisHosts(rig), 'redis_key_prefixes=["prices::"]'
+    rig.deploy_well(cache, inventory=small)
+    redis.ask("redis1", "mset prices::1 old spring:session:sessions:kept s")
+    broken = releases.light_that_answers_500(tmp_path / "broken.jar")
+    assert rig.deploy(cache, broken, inventory=small).exit_code == 1
+    assert redis.ask("redis1", "del prices::1") == "0\n"
+    assert redis.ask("redis1", "del spring:session:sessions:kept") == "1\n"
+
+
 def test_firewall_is_enabled_and_extended_to_new_hosts_unnoticed(rig, seen, small, tmp_path):
     with watched_at("a firewall", rig, seen, FIREWALL, inventory=small) as site:
         with site.unnoticed("enabled"):

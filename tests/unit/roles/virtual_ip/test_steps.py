@@ -1,9 +1,12 @@
 """The steps that configure the virtual address, and their order."""
 
+import pytest
 from pyinfra.context import ctx_host
 
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
+from roles.engine.scripts import ScriptResult
+from roles.engine.steps import changes
 from roles.virtual_ip import steps as virtual_ip
 from roles.virtual_ip.facts import VirtualIpFacts
 from roles.virtual_ip.paths import VirtualIpPaths
@@ -54,3 +57,23 @@ def test_new_load_balancers_come_last_and_settled_ones_are_skipped() -> None:
 def test_address_is_removed_unless_another_app_uses_it() -> None:
     assert count_steps("", *settled()) == {False: 0, True: 1}
     assert count_steps("", *settled("image-studio blog")) == {False: 0, True: 0}
+
+
+@pytest.mark.parametrize(
+    ("error", "scripts"), [(None, ["virtual_ip", "confirm"]), ("No answer.", ["virtual_ip"])]
+)
+def test_address_is_confirmed_only_if_the_site_answers_there(error, scripts, monkeypatch):
+    """A host reverts a change that isn't confirmed."""
+    run, called = run_with(ADDRESS), []
+
+    def change(run, host, script, *arguments):
+        called.append(script)
+        return ScriptResult(True, [])
+
+    monkeypatch.setattr(changes, "change", change)
+    monkeypatch.setattr(changes, "reconnect", lambda host: None)
+    monkeypatch.setattr(changes, "show", lambda host, result: result.succeeded)
+    with ctx_host.use(run.host(LB)):
+        (step,) = virtual_ip.configure_address._inner(run, LB, [LB], lambda: error, True)
+    assert step.function(None, run.host(LB), *step.args) == (error is None)
+    assert called == scripts
