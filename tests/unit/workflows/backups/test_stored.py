@@ -104,3 +104,6 @@ def test_sessions_are_restored_once_a_deploy_has_installed_redis(hosts: Answerin
     hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "redis sum", "redis_replication master"]
     (line,) = restoring._plan(BackupHosts(inventory()), backup)
     assert line.startswith("Restores the sessions") and "on redis1" in line
+    hosts.all_facts["redis1"].remove("redis_replication master")
+    with pytest.raises(RefusedError, match="redis1: Redis doesn't respond"):
+        restoring._plan(BackupHosts(inventory()), backup)
