@@ -7,6 +7,7 @@ import pytest
 from roles.agent.facts import ReportedFacts
 from roles.system.facts import HostAddress
 from session_cluster.commands.status.rows import status_rows
+from session_cluster.commands.status.table import status_table
 from session_cluster.shared.cluster.facts import HostFacts
 from tests.unit.doubles.examples import facts, site_of
 
@@ -38,3 +39,5 @@ def test_status_shows_which_load_balancer_has_the_address(
     rows = status_rows(CLUSTER, {"192.0.2.1": first, "192.0.2.2": second, **others})
     assert rows[0].drift == drift
     assert rows[0].has_virtual_ip is (VIRTUAL in first.addresses)
+    cells = [str(cell) for column in status_table(rows[:1]).columns for cell in column.cells]
+    assert any("has the virtual address" in cell for cell in cells) is rows[0].has_virtual_ip
