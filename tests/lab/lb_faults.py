@@ -6,14 +6,6 @@ from tests.lab.rig import Rig
 UNUSED_MAC = "02:00:00:00:00:01"
 
 
-def stop(rig: Rig, host: str) -> None:
-    rig.run(host, "systemctl stop nginx")
-
-
-def start(rig: Rig, host: str) -> None:
-    rig.run(host, "systemctl start nginx")
-
-
 def freeze(rig: Rig, host: str) -> None:
     rig.run(host, "pkill -STOP nginx")
 

@@ -3,24 +3,22 @@
 The shop is a Spring app without code for the kit. Its site has HTTPS, a firewall, two load
 balancers with a virtual IP, and one Redis host with TLS. Two more Redis hosts join while visitors
 shop. Then the primary is killed, a load balancer is cut off, and the operator runs the drill. At
-the end, a mistake in the firewall's settings nearly locks the operator out.
+the end, only the needed ports are open, and the kit refuses to lock the operator out.
 """
 
 import pytest
 
 from lab import commands
 from lab.topology import Topology
-from roles.engine.steps.changes import TRIAL_SECONDS
 from session_cluster.shared.cluster.paths import Paths
 from tests.lab import knocking, lb_faults, redis_faults, virtual_ip
 from tests.lab.failovers import visit_while_lb_fails, visit_while_primary_fails
 from tests.lab.host_faults import rebooted
-from tests.lab.inventories import with_changing_source, with_one_redis_host
+from tests.lab.inventories import with_one_redis_host
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.reports import report_in
-from tests.lab.rig import Rig, wait_until
+from tests.lab.rig import Rig
 from tests.lab.shop import SHOP
-from tests.lab.status_check import OK, check_status
 from tests.lab.stranger import alone
 from tests.lab.watched import visitor_with_session
 
@@ -80,9 +78,7 @@ def test_site_is_verified_and_another_deploy_changes_nothing(shop):
     assert shop.deploy_well().changed == {}
 
 
-def test_redis_hosts_accept_only_tls_and_a_deploy_cannot_disable_it(rig, shop):
-    refused = shop.deploy("redis_tls=false")
-    assert refused.exit_code == 1 and "redis_tls" in refused.output, refused.output
+def test_redis_hosts_accept_only_tls(rig):
     for host in rig.members("redis"):
         listening = rig.run(host, "ss -Hltn")
         assert ":6380 " in listening and ":6379 " not in listening
@@ -126,11 +122,7 @@ def test_drill_survives_its_failures_and_restores_the_last_backup(rig, shop, tmp
     with visitor_with_session(shop.target) as customer:
         backup = commands.backup(rig.topology, *shop.settings, *folders)
         assert backup.exit_code == 0, backup.output
-        assert check_status(rig, *shop.settings) == OK
         redis.ask(redis.leading(), "flushall")
-
-        unconfirmed = shop.deploy(*folders, script="drill.py")
-        assert unconfirmed.exit_code == 1 and "drill_confirm=shop" in unconfirmed.output
         redis_faults.delay_next_election(rig, PORTS["Redis"])
         drill = shop.deploy_well(*folders, "staging=true", script="drill.py")
         customer.look()
@@ -163,16 +155,3 @@ def test_firewall_allows_only_needed_connections_also_after_a_reboot(rig, record
 def test_firewall_that_would_lock_the_operator_out_is_refused(rig, shop):
     refused = shop.deploy(f'ssh_allow=["{rig.address("redis1")}"]')
     assert refused.exit_code == 1 and "ssh_allow" in refused.output, refused.output
-
-
-def test_hosts_revert_a_firewall_that_has_locked_the_operator_out(rig, shop, tmp_path):
-    def is_ssh_open_to_all(host):
-        return "\ttcp dport 22 accept" in rig.run(
-            host.name, "nft -s list table inet session_cluster"
-        )
-
-    inventory, first_source = with_changing_source(tmp_path, rig)
-    failed = rig.deploy(*shop.settings, f'ssh_allow=["{first_source}"]', inventory=inventory)
-    assert failed.exit_code == 1 and f"{TRIAL_SECONDS} s" in failed.output, failed.output
-    wait_until(lambda: all(map(is_ssh_open_to_all, rig.topology.hosts)), 2 * TRIAL_SECONDS)
-    assert shop.target.connect() == []

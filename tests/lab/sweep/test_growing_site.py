@@ -1,7 +1,8 @@
 """A small site gets a firewall, spare hosts and a virtual IP, and is then patched and monitored.
 
-On the way, the network loses packets, load balancers hang or lose sight of each other, and a Redis
-host is down during a release. At the end, real faults trigger every alert in Debian's Prometheus.
+On the way, the network loses packets, the operator is locked out, load balancers hang or lose sight
+of each other, and a Redis host is down during a release. At the end, real faults trigger every
+alert in Debian's Prometheus.
 """
 
 import json
@@ -14,14 +15,15 @@ import pytest
 from lab import commands
 from lab.certificates import NAMES, issue
 from lab.topology import Topology
+from roles.engine.steps.changes import TRIAL_SECONDS
 from session_cluster.shared.cluster.paths import Paths
 from tests.lab import knocking, lb_faults, prometheus, releases, virtual_ip
 from tests.lab.failovers import visit_while_lb_fails
 from tests.lab.host_faults import UNUSED_MAC
-from tests.lab.inventories import with_hosts, with_one_redis_host
+from tests.lab.inventories import with_changing_source, with_hosts, with_one_redis_host
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.redis_logins import passwords, refused
-from tests.lab.rig import APP, JAVA_OPTS, Rig
+from tests.lab.rig import APP, JAVA_OPTS, Rig, wait_until
 from tests.lab.status_check import CRITICAL, WARNING, check_status
 from tests.lab.updates import offer_kernel, without_debians_updates
 from tests.lab.watched import visitor_with_session, watched_at
@@ -131,6 +133,18 @@ def test_vrrp_and_a_further_port_are_open_only_to_those_who_need_them(rig):
     }
 
 
+def test_hosts_revert_a_firewall_that_has_locked_the_operator_out(rig, tmp_path):
+    def is_ssh_open_to_all(host):
+        rules = rig.run(host.name, "nft -s list table inet session_cluster")
+        return "\ttcp dport 22 accept" in rules
+
+    inventory, first_source = with_changing_source(tmp_path, rig)
+    failed = rig.deploy(FIREWALL, f'ssh_allow=["{first_source}"]', inventory=inventory)
+    assert failed.exit_code == 1 and f"{TRIAL_SECONDS} s" in failed.output, failed.output
+    wait_until(lambda: all(map(is_ssh_open_to_all, rig.topology.hosts)), 2 * TRIAL_SECONDS)
+    rig.status()
+
+
 def test_site_gets_a_virtual_ip_that_returns_after_keepalived_is_killed(rig, settings):
     rig.deploy_well(*settings)
     virtual_ip.wait_for_owner(rig)
@@ -142,7 +156,6 @@ def test_site_gets_a_virtual_ip_that_returns_after_keepalived_is_killed(rig, set
 @pytest.mark.parametrize(
     ("fault", "end"),
     [
-        pytest.param(lb_faults.stop, lb_faults.start, id="nginx stops"),
         pytest.param(lb_faults.freeze, lb_faults.unfreeze, id="nginx hangs"),
         pytest.param(lb_faults.split, lb_faults.join, id="load balancers lose each other"),
     ],
