@@ -123,6 +123,9 @@ def test_drill_survives_its_failures_and_restores_the_last_backup(rig, shop, tmp
         backup = commands.backup(rig.topology, *shop.settings, *folders)
         assert backup.exit_code == 0, backup.output
         redis.ask(redis.leading(), "flushall")
+
+        unconfirmed = shop.deploy(*folders, script="drill.py")
+        assert unconfirmed.exit_code == 1 and "drill_confirm=shop" in unconfirmed.output
         redis_faults.delay_next_election(rig, PORTS["Redis"])
         drill = shop.deploy_well(*folders, "staging=true", script="drill.py")
         customer.look()

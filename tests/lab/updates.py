@@ -57,12 +57,3 @@ def offer_kernel(rig: Rig, *hosts: str) -> None:
     """Offer a new kernel as a security update."""
     for host in hosts:
         rig.run(host, TOOLS + KERNEL)
-
-
-def outdate(rig: Rig, group: str, package: str) -> None:
-    """Lower the version in dpkg's records, so that Debian's real package is an update."""
-    lower = (
-        f"v=$(dpkg-query -W -f '${{Version}}' {package}); sed -i \"s/ $v\\(\\$\\|)\\)/ $v~\\1/g\""
-    )
-    for host in rig.members(group):
-        rig.run(host, f"{lower} /var/lib/dpkg/status")
