@@ -51,13 +51,17 @@ def put(rig, host, path, text):
     rig.run(host, f"mkdir -p $(dirname {path}) && echo {encoded} | base64 -d >{path}")
 
 
+def put_jar(rig, host, jar, folder, name):
+    archive = BytesIO()
+    with TarFile(fileobj=archive, mode="w") as tar:
+        tar.add(jar, name)
+    rig.container(host).put_archive(folder, archive.getvalue())
+
+
 def start_app(rig, host, jar, command, by="systemd"):
     """Run a JAR from the SSH user's home, in a unit or with nohup."""
     rig.run(host, f"install -d -o admin -m 700 {HOME} {HOME}/uploads && chmod 750 /home/admin")
-    archive = BytesIO()
-    with TarFile(fileobj=archive, mode="w") as tar:
-        tar.add(jar, "shop.jar")
-    rig.container(host).put_archive(HOME, archive.getvalue())
+    put_jar(rig, host, jar, HOME, "shop.jar")
     if by == "systemd":
         put(rig, host, "/etc/systemd/system/shop.service", UNIT % command)
         rig.run(host, "systemctl daemon-reload && systemctl enable --quiet --now shop")

@@ -13,15 +13,19 @@ import httpx
 
 from lab.commands import BIN
 from lab.engine import engine
+from lab.light import JAVA, JOURNEY
 from lab.network import visitor_addresses
 from lab.visitor_threads import VisitorThreads
 from tests.lab.by_hand import HOME, NAME
 from tests.lab.installed import InstalledKit, add_lab_settings
 from tests.lab.regulars import regulars
+from tests.lab.reports import report_in
 from tests.lab.rig import Rig
 
 SITE, APP = "production.py", "shop-site"
 READERS = 8
+# For a JVM that starts next to other labs.
+PATIENT = ("readiness_timeout = 300", "smoke_timeout = 60", "session_gate_timeout = 60")
 VISIT = (
     "curl -sk -o /dev/null -w '%{http_code} %header{strict-transport-security}, '"
     " --connect-to ::127.0.0.1:"
@@ -38,6 +42,13 @@ class Move:
     @classmethod
     def of(cls, rig, folder):
         return cls(rig, InstalledKit(BIN / "session-cluster", folder))
+
+    @classmethod
+    def kept_with(cls, rig, name="shop"):
+        """Return a folder that lasts as long as the lab."""
+        folder = rig.topology.state / "sites" / name
+        folder.mkdir(parents=True, exist_ok=True)
+        return cls.of(rig, folder)
 
     def login(self):
         hosts = [
@@ -67,11 +78,25 @@ class Move:
     def add_settings(self, *lines):
         add_lab_settings(self.kit, *lines)
 
+    def add_light_settings(self, *lines, java=JAVA):
+        self.add_settings(f"java_command = {java!r}", f"journey = {JOURNEY}", *lines)
+
     def run(self, command, *data, exit_code=0):
         options = ["-y"] * (command in ("deploy", "rollback", "drain"))
         return self.kit.run(
             command, *options, SITE, *(f"--data={item}" for item in data), exit_code=exit_code
         )
+
+    def report(self, output):
+        return report_in(output, self.kit.folder)
+
+    def retire(self, app=APP, exit_code=0):
+        # `retire` refuses a site that has had visitors in the last minute.
+        self.rig.run("app1", "touch -d -2min /var/log/nginx/*.log")
+        login = ("--ssh-user=admin", f"--ssh-key={self.rig.topology.state}/id_ed25519", "--sudo")
+        data = (f"--data=app_name={app}", "--data=ssh_known_hosts_file=known_hosts")
+        address = self.rig.address("app1")
+        return self.kit.run("retire", "-y", address, *login, *data, exit_code=exit_code)
 
     def kill_deploy_at(self, step, *data):
         command = [
