@@ -22,6 +22,7 @@ from docker.errors import NotFound
 from lab.engine import engine
 from lab.image import ensure_image, ensure_image_upon, installing
 from lab.packages import ensure_image_of_group
+from tests.lab.guides import Reader, missing_lines
 from tests.lab.rig import Rig, wait_until
 
 HOST, BRIDGE, PROXY = "app1", "br-compose", "/usr/sbin/docker-proxy"
@@ -130,6 +131,26 @@ class Compose:
 
     def _wait_for(self, name, port):
         wait_until(lambda: self.container(name).exec_run(f"ss -Hltn sport = :{port}").output)
+
+
+@dataclass(frozen=True)
+class ComposeReader(Reader):
+    """Also types the commands that the guide runs on the VM."""
+
+    compose: Compose | None = None
+
+    def _type(self, line, shown, exit_codes):
+        if line.startswith("session-cluster"):
+            return super()._type(line, shown, exit_codes)
+        output = ""
+        for command in self._for_lab(line).split(" && "):
+            match shlex.split(command, comments=True):
+                case ["docker", "compose", *arguments]:
+                    self.compose.run(*arguments)
+                case _:
+                    output += self.compose.rig.run(HOST, command, user="admin")
+        assert missing_lines(shown, output) == [], f"{line} has printed:\n{output}"
+        return output
 
 
 def _archive(file, name):

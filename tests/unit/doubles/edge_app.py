@@ -78,6 +78,8 @@ class _Handler(BaseHTTPRequestHandler):
             self._pause_at_end_of_buffer()
         elif path == "/lines":
             self._send_lines(query or "text/plain")
+        elif path == "/socket":
+            self._echo_after_upgrade()
         else:
             received: dict[str, Any] = {name: self.headers.get_all(name) for name in self.headers}
             received |= {"server": self.server.name, "body": len(body)}
@@ -132,6 +134,19 @@ class _Handler(BaseHTTPRequestHandler):
         self.wfile.write(b"data: first\n\n")
         self.server.let_go.wait(LETS_GO_WITHIN_SECONDS)
         self.wfile.write(b"data: second\n\n")
+
+    def _echo_after_upgrade(self) -> None:
+        """Accept a WebSocket, and send back whatever arrives. nginx doesn't read its frames."""
+        if (self.headers["Upgrade"], self.headers["Connection"]) != ("websocket", "upgrade"):
+            self._respond(426, b"")
+            return
+        self.send_response(101)
+        self.send_header("Upgrade", "websocket")
+        self.send_header("Connection", "upgrade")
+        self.end_headers()
+        self.close_connection = True
+        while data := self.connection.recv(4096):
+            self.wfile.write(data)
 
     def log_message(self, format: str, *args: object) -> None:
         pass

@@ -1,6 +1,8 @@
-"""Requests over TLS: handshakes with different host names, and streamed responses."""
+"""Requests over TLS: protocols, ciphers, HSTS, host names in handshakes, and streamed responses."""
 
 import os
+import socket
+import ssl
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -17,6 +19,14 @@ from tests.unit.doubles.loopback_site import Edge, edge, visitor
 NAME = "shop.example"
 PROXY = "127.0.0.2"
 TICKET_KEY_BYTES = 80
+HSTS_SECONDS = 31_536_000
+# What Mozilla's intermediate configuration offers over TLS 1.2 with an ECDSA certificate.
+MOZILLAS_CIPHERS = {
+    "ECDHE-ECDSA-AES128-GCM-SHA256",
+    "ECDHE-ECDSA-AES256-GCM-SHA384",
+    "ECDHE-ECDSA-CHACHA20-POLY1305",
+}
+EVEN_WEAK_CIPHERS = "ALL:COMPLEMENTOFALL:@SECLEVEL=0"
 
 
 @dataclass(frozen=True)
@@ -35,6 +45,19 @@ class SecureSite:
             extensions = {"sni_hostname": handshake}
             return client.get(url, headers={"Host": host}, extensions=extensions).status_code
 
+    def accepts(self, version: ssl.TLSVersion, ciphers: str = EVEN_WEAK_CIPHERS) -> bool:
+        """Return whether a handshake succeeds that offers only this version and these ciphers."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        self.ca.configure_trust(context)
+        context.minimum_version = context.maximum_version = version
+        context.set_ciphers(ciphers)
+        with socket.create_connection(("127.0.0.1", self.site.settings.https_port), 10) as line:
+            try:
+                context.wrap_socket(line, server_hostname=NAME).close()
+            except ssl.SSLError:
+                return False
+        return True
+
 
 @pytest.fixture
 def secure(tmp_path: Path) -> Iterator[SecureSite]:
@@ -44,8 +67,31 @@ def secure(tmp_path: Path) -> Iterator[SecureSite]:
     (tmp_path / Path(LbPaths.ticket_key).name).write_bytes(os.urandom(TICKET_KEY_BYTES))
     settings: dict[str, Any] = {"server_names": [NAME], "tls": "files", "https_port": unused_port()}
     settings |= dict.fromkeys(("tls_certificate", "tls_key"), f"host:{certificate}")
+    settings["hsts_seconds"] = HSTS_SECONDS
     with edge(tmp_path, trusted_proxies=[f"{PROXY}/32"], **settings) as site:
         yield SecureSite(site, ca)
+
+
+@pytest.mark.filterwarnings("ignore:ssl.TLSVersion.TLSv1:DeprecationWarning")
+def test_protocols_and_ciphers_are_mozillas_intermediate_ones(secure):
+    versions = (ssl.TLSVersion[name] for name in ("TLSv1", "TLSv1_1", "TLSv1_2", "TLSv1_3"))
+    assert [each.name for each in versions if secure.accepts(each)] == ["TLSv1_2", "TLSv1_3"]
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.set_ciphers(EVEN_WEAK_CIPHERS)
+    known = [each["name"] for each in context.get_ciphers() if each["protocol"] != "TLSv1.3"]
+    accepted = {
+        name for name in known if secure.accepts(ssl.TLSVersion.TLSv1_2, f"{name}:@SECLEVEL=0")
+    }
+    assert accepted == MOZILLAS_CIPHERS
+
+
+@pytest.mark.parametrize("path", ["/", "/status/500", "/vanish"])
+def test_pages_and_errors_have_the_configured_hsts_header(secure, path):
+    url = f"https://127.0.0.1:{secure.site.settings.https_port}{path}"
+    with httpx.Client(verify=False, headers={"Host": NAME}) as client:
+        response = client.get(url, extensions={"sni_hostname": NAME})
+    assert response.headers["Strict-Transport-Security"] == f"max-age={HSTS_SECONDS}"
 
 
 def test_request_for_another_name_than_in_handshake_is_refused(secure: SecureSite) -> None:

@@ -74,6 +74,17 @@ def test_operators_error_pages_are_shown(tmp_path: Path) -> None:
     assert (gone.status_code, gone.text) == (502, "ours")
 
 
+def test_operators_page_is_shown_in_maintenance(tmp_path):
+    own = tmp_path / "own.html"
+    own.write_text("ours")
+    with (
+        edge(tmp_path, maintenance=True, error_pages={"503": str(own)}) as site,
+        visitor(site) as client,
+    ):
+        response = client.get("/")
+    assert (response.status_code, response.text) == (503, "ours")
+
+
 @pytest.mark.parametrize(("method", "limit"), [("GET", 6), ("POST", 2)])
 def test_simultaneous_requests_of_an_address_are_limited(
     tmp_path: Path, method: str, limit: int

@@ -166,3 +166,42 @@ def test_proxy_protocol_overrides_headers_of_visitor(
     assert f'"X-Forwarded-For": ["{VISITOR}"]' in found
     assert f'"X-Forwarded-Proto": ["{scheme}"]' in found
     assert '"Host": ["shop.example"]' in found and "evil" not in found
+
+
+def test_proxy_line_of_an_untrusted_client_is_ignored(tmp_path):
+    with edge(tmp_path, trusted_proxies=[f"{UNTRUSTED}/32"], proxy_protocol=True) as site:
+        proxy_line = f"PROXY TCP4 {VISITOR} 192.0.2.1 5000 443"
+        found = site.say(f"{proxy_line}\r\nGET / HTTP/1.0\r\nHost: shop.example\r\n\r\n")
+    assert '"X-Forwarded-For": ["127.0.0.1"]' in found
+    assert '"X-Forwarded-Proto": ["http"]' in found and '"X-Forwarded-Port": ["80"]' in found
+
+
+def test_connection_without_a_proxy_line_gets_no_response(tmp_path):
+    with edge(tmp_path, trusted_proxies=TRUSTED, proxy_protocol=True) as site:
+        assert site.say("GET / HTTP/1.0\r\nHost: shop.example\r\n\r\n") == ""
+        assert site.begun("GET /") == 0
+
+
+def test_ip_hash_uses_the_address_of_a_visitor_behind_a_proxy(tmp_path):
+    # ip_hash ignores an address's last number.
+    addresses = [f"198.51.{third}.7" for third in range(100, 112)]
+    with edge(tmp_path, "ip_hash", trusted_proxies=TRUSTED) as site:
+        servers = [
+            {received(site, {"X-Forwarded-For": address}, PROXY)["server"] for _ in range(3)}
+            for address in addresses
+        ]
+    assert all(len(of_one_visitor) == 1 for of_one_visitor in servers)
+    assert set.union(*servers) == {"app1", "app2"}
+
+
+@pytest.mark.parametrize(("source", "status_of_another"), [(PROXY, 200), (UNTRUSTED, 429)])
+def test_only_a_trusted_proxy_has_a_limit_for_each_visitor(tmp_path, source, status_of_another):
+    with (
+        edge(tmp_path, trusted_proxies=TRUSTED, connections_per_address=1) as site,
+        visitor(site, source) as client,
+        client.stream("GET", "/lines", headers={"X-Forwarded-For": VISITOR}) as unfinished,
+    ):
+        same = client.get("/", headers={"X-Forwarded-For": VISITOR})
+        another = client.get("/", headers={"X-Forwarded-For": "198.51.100.1"})
+    assert (unfinished.status_code, same.status_code) == (200, 429)
+    assert another.status_code == status_of_another
