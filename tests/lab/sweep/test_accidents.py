@@ -1,8 +1,8 @@
 """What happens to hosts between runs: they repair it, or the status and the plan name it.
 
 The first site has one app server, and meets one accident after another: a late network, a full
-disk, a busy apt, a power cut, a replaced Java. The second has two, and suffers a killed rotation,
-broken packages and outages.
+disk, a busy apt, a power cut, a replaced Java. The second has two, and suffers the loss of one, a
+killed rotation, broken packages and outages.
 """
 
 import shlex
@@ -30,7 +30,9 @@ from tests.lab.operating import (
     SSHD_CONFIG,
     assert_refused,
     existing,
+    inventory_with,
     meanwhile,
+    retire,
     status_rows,
 )
 from tests.lab.redis_logins import passwords, refused
@@ -115,6 +117,9 @@ class TestOneAppServer:
         with meanwhile(rig, "app1", f"echo '{option}' >{SSHD_CONFIG}", f"rm {SSHD_CONFIG}"):
             assert_refused(rig.deploy("baseline=true"), SSHD_CONFIG)
         assert existing(rig, "app1", Paths.sshd_baseline) == []
+
+    def test_second_deploy_of_the_baseline_changes_nothing(self, rig):
+        converge(rig, "baseline=true")
 
     def test_app_may_take_longer_than_one_shutdown_phase(self, rig):
         seconds = SHUTDOWN_SECONDS + SPARE_SECONDS + 1
@@ -268,8 +273,23 @@ class TestTwoAppServers:
         for host in rig.members("app"):
             rig.run(host, f"rm -f /run/reboot-required; {purge}")
 
-    def test_first_deploy_is_healthy(self, rig):
+    def test_report_shows_the_verification_of_the_first_deploy(self, rig, tmp_path):
+        report = tmp_path / "report.xml"
         rig.deploy_well(*MONITORED)
+        commands.verify(rig.topology, *MONITORED, flags=[f"--junitxml={report}"])
+        written = commands.report(rig.topology, report)
+        assert written.exit_code == 0, written.output
+        page = report.with_suffix(".html").read_text(encoding="utf-8")
+        assert ", 0 failed" in page and "spring:session:sessions:" in page
+
+    def test_retired_server_can_join_again(self, rig, tmp_path):
+        started = rig.started()
+        smaller = inventory_with(tmp_path, "app = [each for each in app if each[0] != 'app2']")
+        rig.deploy_well(*MONITORED, inventory=smaller)
+        wait_until(lambda: retire(rig, "app2").exit_code == 0, 30)
+        assert status_rows(rig, *MONITORED)["app2"]["release"] is None
+        rig.deploy_well(*MONITORED)
+        assert rig.started()["app1"] == started["app1"]
         assert {row["state"] for row in status_rows(rig, *MONITORED).values()} == {"ok"}
 
     @pytest.mark.in_place
