@@ -1,10 +1,13 @@
 """The planner's choices; the state machine checks that they are safe."""
 
+from dataclasses import replace
+
 import pytest
 
 from roles.profile import Profile
 from session_cluster.rollout.goals import batch_size_and_min_serving
 from session_cluster.rollout.plan.model import Goal
+from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.progress import phase_title
 from tests.unit.doubles.examples import cluster
 from tests.unit.workflows.rollout.model import LINGER, PORTS, Model
@@ -112,6 +115,17 @@ def test_previous_release_ends_by_itself_if_the_run_dies_during_the_watch():
     assert len({slot.revision for slot in site.slots() if slot.runs}) == 2
     site.wait()
     assert [slot.revision for slot in site.slots() if slot.runs] == [new]
+
+
+@pytest.mark.parametrize(("unwatched_since", "watched"), [(0, 0), (1_700_000_000, 1)])
+def test_watch_of_an_interrupted_run_is_repeated(unwatched_since, watched):
+    model = site_after("clustered")
+    site, (server,) = model.site(), model.site().servers
+    slots = tuple(replace(slot, unwatched_since=unwatched_since) for slot in server.slots)
+    site = replace(site, servers=(replace(server, slots=slots),))
+    goal = Goal("run", PORTS, {"app1": (model.history[-1][0], Profile.CLUSTERED)}, watches=True)
+    planned = plan_rollout(site, goal)
+    assert (len(planned.slots("start")), len(planned.slots("watch"))) == (0, watched)
 
 
 def actions(planned):

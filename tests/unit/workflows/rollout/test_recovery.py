@@ -1,0 +1,63 @@
+"""Which servers go back to their previous revision after a failed deploy."""
+
+from dataclasses import replace
+from unittest.mock import MagicMock, Mock
+
+import pytest
+
+from roles.app.facts import AppFacts, Revision
+from roles.profile import Profile
+from session_cluster.rollout import recovery
+from session_cluster.rollout.plan.model import Goal, Problem, Step, StepError
+from tests.unit.workflows.rollout.model import PORTS
+
+UPDATED = AppFacts(
+    revision="new",
+    previous="old",
+    moved=True,
+    revisions=(Revision("old", "1.0", "", Profile.STICKY),),
+)
+BACK = {"app1": ("old", Profile.STICKY)}
+
+
+@pytest.fixture
+def rolled_back(monkeypatch):
+    """Return a function that recovers from a failed step, and returns the revisions to restore."""
+    monkeypatch.setattr(recovery, "changes_of", lambda run: Mock(method="", left=()))
+    monkeypatch.setattr(recovery, "record_of", lambda run: Mock(started=False))
+    monkeypatch.setattr(recovery, "fresh_caches", MagicMock())
+
+    def recover(action, facts=UPDATED, scope="fleet", stays=None):
+        server = Mock()
+        server.name = "app1"
+        run = Mock(cluster=Mock(app=[server], lb=[]), facts=lambda member: facts)
+        run.decision.revision, run.settings.rollback_on_failure = "new", scope
+        failed, runner_for = Mock(goal=Goal("run", PORTS), start_pages=None), Mock()
+        error = StepError(Step(action), [Problem("app2", "it fails", stays=stays)])
+        list(recovery.Recovery(run, runner_for).recover(failed, error))
+        return runner_for.call_args.args[0].revisions
+
+    return recover
+
+
+@pytest.mark.parametrize("action", ["probe", "start", "check"])
+def test_updated_server_goes_back_after_a_failure_on_another_unless_it_is_told_to_stay(
+    rolled_back, action
+):
+    assert rolled_back(action) == BACK
+    assert rolled_back(action, scope="host") == {}
+
+
+@pytest.mark.parametrize("action", ["watch", "visit", "return"])
+def test_release_that_has_failed_visitors_always_goes_back(rolled_back, action):
+    assert rolled_back(action, scope="host") == BACK
+
+
+def test_release_stays_in_an_outage_or_if_nginx_has_failed(rolled_back):
+    assert rolled_back("watch", stays="Redis is down") == {}
+    assert rolled_back("route") == {}
+
+
+def test_server_stays_unless_an_unfinished_run_has_given_it_this_revision(rolled_back):
+    assert rolled_back("start", replace(UPDATED, moved=False)) == {}
+    assert rolled_back("start", replace(UPDATED, revision="another")) == {}

@@ -1,0 +1,97 @@
+"""Which requests a watch compares, how long it lasts, and how it ends in an outage."""
+
+from time import time
+from unittest.mock import Mock
+
+import pytest
+
+from session_cluster.rollout.watch import watching
+from session_cluster.rollout.watch.witness import SlotSnapshot, SlotWitness, Watched
+from tests.unit.doubles.access_logs import requests
+
+SERVER = Mock(url_address="192.0.2.11")
+NEW, OLD = Watched(SERVER, "green", 18080), Watched(SERVER, "blue", 8080)
+
+
+def answered(status, upstream, at=None):
+    return [requests(9, status, "/news", each, time=at or time(), to=upstream) for each in "abc"]
+
+
+class Site:
+    """A load balancer's log before and after the cutover, and the journey on both releases."""
+
+    def __init__(self):
+        self.earlier = [requests(100, path="/news", time=time() - 10, to=OLD.address)]
+        self.later, self.waits = [], []
+        self.journey_errors = {NEW: None, OLD: None}
+        self.lb, self.removed_pages = "lb1", []
+
+    def read(self, back, since, until):
+        if back:
+            return [each for each in self.earlier if not until or each.time < until]
+        return self.later
+
+    def open_requests(self, ports):
+        # nginx logs them only when they have timed out.
+        self.later = answered(504, NEW.address)
+        return Mock(waits=self.waits)
+
+    def visits(self, instance):
+        error = self.journey_errors[instance]
+        return Mock(find_journey_error=lambda: error, find_journey_error_once=lambda: error)
+
+    def watch(self, cutover=0):
+        run = Mock(first_facts={}, cluster=Mock(lb=[self.lb]), lease=Mock(lost_on=None))
+        run.settings.configure_mock(removed_pages=self.removed_pages, read_timeout=60)
+        return watching.Watch(run, [NEW], [OLD], cutover)
+
+
+@pytest.fixture
+def site(monkeypatch):
+    site = Site()
+    for module in ("watching", "witness"):
+        name = f"session_cluster.rollout.watch.{module}.look_at"
+        monkeypatch.setattr(name, lambda *_, **__: SlotSnapshot(4711))
+    monkeypatch.setattr(watching, "AccessLog", lambda *_: site)
+    monkeypatch.setattr(watching, "WATCH_POLL_SECONDS", 0)
+    monkeypatch.setattr(watching, "JOURNEY_SECONDS", 0.001)
+    monkeypatch.setattr(Watched, "visits", lambda instance, run: site.visits(instance))
+    # Test requests confirm what the log says about the new release.
+    monkeypatch.setattr(SlotWitness, "fails", lambda *_: (True, False))
+    monkeypatch.setattr(SlotWitness, "refuses", lambda *_: (True, False))
+    return site
+
+
+@pytest.mark.parametrize(("upstream", "is_faulty"), [(NEW.address, True), ("-", False)])
+def test_maintenance_page_is_no_error_of_the_release(site, upstream, is_faulty):
+    watch = site.watch()
+    site.later = answered(503, upstream)
+    assert bool(watch.verdict(0)) == is_faulty
+
+
+@pytest.mark.parametrize(("removed", "is_faulty"), [([], True), (["/ne*"], False)])
+def test_page_may_be_missing_if_it_was_removed_on_purpose(site, removed, is_faulty):
+    site.removed_pages = removed
+    watch = site.watch()
+    site.later = answered(404, NEW.address)
+    assert bool(watch.verdict(0)) == is_faulty
+
+
+def test_repeated_watch_compares_with_the_requests_before_the_interrupted_run(site):
+    cutover = int(time()) - 7200
+    before = requests(100, time=cutover - 10, to=OLD.address)
+    site.earlier = [before, *answered(500, NEW.address, at=cutover + 10)]
+    baseline = site.watch(cutover).judge.old
+    assert (baseline.requests.total(), baseline.errors.total()) == (100, 0)
+
+
+@pytest.mark.parametrize(("waits", "is_faulty"), [([6, 7, 8], True), ([], False)])
+def test_watch_lasts_until_waiting_requests_have_ended(site, waits, is_faulty):
+    watch, site.waits = site.watch(), waits
+    assert bool(watch.verdict(0)) == is_faulty
+
+
+@pytest.mark.parametrize("old_error", ["no Redis", None])
+def test_failing_release_stays_only_if_the_previous_one_fails_too(site, old_error):
+    site.journey_errors = {NEW: "no Redis", OLD: old_error}
+    assert bool(site.watch().verdict(0).stays) == bool(old_error)
