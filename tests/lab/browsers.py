@@ -46,7 +46,7 @@ class Noted:
         )
 
 
-def _fault_of(client, page, is_strict):
+def _fault_of(client, page):
     response = None
     try:
         with client.stream("GET", page) as response:
@@ -56,17 +56,16 @@ def _fault_of(client, page, is_strict):
             return repr(error)
         if not response.is_server_error:
             return CUT_OFF
-    has_failed = not response.is_success if is_strict else response.is_server_error
-    return response.status_code if has_failed else None
+    return response.status_code if response.is_server_error else None
 
 
-def _browse(visitor, pages, last_page, noted, is_strict):
+def _browse(visitor, pages, last_page, noted):
     """Request the next page. At `last_page`, the visitor comes back as a new one."""
     page = next(pages)
     if page == last_page:
         visitor.client.cookies.clear()
     began = monotonic()
-    if fault := _fault_of(visitor.client, page, is_strict):
+    if fault := _fault_of(visitor.client, page):
         noted.faults.append(fault)
         noted.errors.append(monotonic())
     elif monotonic() - began > 3:
@@ -75,11 +74,8 @@ def _browse(visitor, pages, last_page, noted, is_strict):
 
 
 @contextmanager
-def browsing(target, pages, patience=PATIENCE_SECONDS, count=VISITORS, is_strict=False):
-    """Let visitors with a session, and as many new ones, request pages; then check the sessions.
-
-    With `is_strict`, redirects and refusals are faults too.
-    """
+def browsing(target, pages, patience=PATIENCE_SECONDS, count=VISITORS):
+    """Let visitors with a session, and as many new ones, request pages; then check the sessions."""
     settings, lb = target.cluster.settings, target.cluster.lb[0]
     sources, noted = cycle(target.visitor_addresses(lb)), Noted()
     clients = [
@@ -97,7 +93,7 @@ def browsing(target, pages, patience=PATIENCE_SECONDS, count=VISITORS, is_strict
             last_page = pages[-1] if number % 2 else None
             # Spread the visitors over the pages, and over a second.
             own_pages = islice(cycle(pages), number // 2, None)
-            browse = partial(_browse, visitor, own_pages, last_page, noted, is_strict)
+            browse = partial(_browse, visitor, own_pages, last_page, noted)
             threads.repeat(browse, pause=1, first_pause=number / VISITORS)
         yield noted
     for visitor in visitors[::2]:

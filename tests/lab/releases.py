@@ -10,7 +10,6 @@ from lab.topology import PROJECT
 from tests.lab.rig import JAR_BOOT4
 
 Change = Callable[[bytes], bytes]
-Maker = Callable[[Path], str]
 MANIFEST = "META-INF/MANIFEST.MF"
 PRODUCTION = "BOOT-INF/classes/application-prod.yml"
 PAGE = "BOOT-INF/classes/templates/upload.html"
@@ -84,21 +83,9 @@ def that_does_not_start(file: Path) -> str:
     return release(file, MANIFEST, lambda text: text.replace(b"kit.sample.ImageStudio", b"No.Such"))
 
 
-def that_never_gets_ready(file: Path) -> str:
-    """Write a release that starts, but has its readiness check at another path."""
-    other_path = b"\nmanagement.endpoints.web.base-path: /elsewhere\n"
-    return release(file, change=lambda text: text + other_path)
-
-
 def that_answers_500(file: Path) -> str:
     """Write a release that gets ready, but whose page answers 500."""
     return release(file, PAGE, lambda text: text + b'<p th:text="${nothing.at.all}"></p>')
-
-
-def that_cannot_read_sessions(file: Path) -> str:
-    """Write a release that works, but does not find the sessions of the previous one."""
-    other_cookie = b"\nserver.servlet.session.cookie.name: OTHER\n"
-    return release(file, change=lambda text: text + other_cookie)
 
 
 def with_renamed_class(file: Path, jar: str, name: str, new_name: str) -> str:
