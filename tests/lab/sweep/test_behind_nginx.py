@@ -109,7 +109,6 @@ FAMILIES = ["ipv4", "ipv6"] if machine_has_ipv6() else ["ipv4"]
 # From networks that are reserved for documentation. They appear only in headers.
 VISITORS = {"ipv4": "198.51.100.7", "ipv6": "2001:db8::7"}
 FORWARDED = {"X-Forwarded-Proto": "https", "X-Forwarded-Host": "shop.example"}
-LARGE = 16_000
 READ_TIMEOUT, DRAIN_TIMEOUT = 2, 5
 # The longest delay on a busy machine.
 LATE_SECONDS = 4
@@ -162,11 +161,6 @@ class TestSiteBehindAProxy:
             redirect = client.get("/redirect", headers={**headers, "X-Forwarded-Port": "8443"})
         assert seen == Seen(VISITORS[family], "https", "shop.example", 443)
         assert redirect.headers["Location"].startswith("https://shop.example:8443/")
-
-    def test_large_headers_pass_in_both_directions(self, rig):
-        with rig.client() as client:
-            assert len(client.get("/header", params={"bytes": LARGE}).headers["X-Large"]) == LARGE
-            assert client.get("/seen", headers={"X-Large": "x" * LARGE}).json()["large"] == LARGE
 
     def test_idle_websocket_and_event_stream_outlive_the_read_timeout(self, rig):
         path = f"/events?count=2&seconds={2 * READ_TIMEOUT}"

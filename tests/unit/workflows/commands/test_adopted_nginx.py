@@ -10,6 +10,7 @@ from roles.lb.syntax import parse
 from session_cluster.adoption.old_site.carrying import carry_over
 from session_cluster.adoption.old_site.files import seems_secret
 from session_cluster.adoption.old_site.finding import find_site
+from session_cluster.adoption.old_site.front import KITS_MARK, OWN_SITE_SUFFIX
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
 from tests.unit.workflows.commands.test_adopt import NGINX, SITE, Host, java
@@ -47,6 +48,14 @@ def test_nginx_file_keeps_all_but_the_apps_upstream():
     ]
     with pytest.raises(RefusedError, match=r"also sends visitors to 10\.0\.0\.2:8080"):
         nginx_site_text(hosts[0])
+
+
+def test_app_in_the_nginx_site_of_another_app_is_refused_with_that_apps_name():
+    forum = "server { server_name forum.example; location / { proxy_pass http://localhost:8080; } }"
+    file = f"/etc/nginx/sites-enabled/other-app{OWN_SITE_SUFFIX}"
+    host = Host(java(), nginx={file: f"{KITS_MARK}\n{forum}"})
+    with pytest.raises(RefusedError, match="nginx_site of other-app"):
+        nginx_site_text(host)
 
 
 def test_one_of_two_apps_is_chosen_by_its_name():

@@ -12,6 +12,8 @@ from session_cluster.rollout.proof.differences import (
     difference,
     parts_of,
 )
+from session_cluster.rollout.start_page_check import problems_with
+from tests.unit.doubles.examples import cluster
 
 REQUEST = ProbeRequest(Entrance("shop.example", "127.0.0.1", 443, has_tls=True), "/account")
 LOGIN = "https://id.example/auth?client=s3cret&state={}&redirect_uri={}%3A%2F%2Fshop.example%2Fback"
@@ -103,3 +105,13 @@ def test_no_id_looks_like_a_number_to_the_command_line():
     for number in range(200):
         with pytest.raises(ValueError):
             json.loads(difference(REQUEST, to(f"https://a/{number}"), to("")).id)
+
+
+def test_each_difference_must_be_accepted_by_itself():
+    lb = cluster().lb[0]
+    first, second = (difference(REQUEST, to("https://a/"), to(f"https://{x}/")) for x in "bc")
+
+    (problem,) = problems_with({lb: [first, second]}, accepted=[first.id])
+
+    assert second.lines[0] in problem.lines and first.lines[0] not in problem.lines
+    assert problems_with({lb: [first, second]}, accepted=[first.id, second.id]) == []
