@@ -7,7 +7,6 @@ from playwright.sync_api import Browser
 from tests.browser.hands import Hand, Keyboard, Mouse
 from tests.browser.person import Language, Person
 
-LANGUAGES: tuple[Language, ...] = ("en", "ko")
 HANDS: dict[str, Hand] = {"mouse": Mouse(), "keyboard": Keyboard()}
 # Width and height in pixels.
 SCREENS = {"desk": (1280, 800), "phone": (360, 740)}

@@ -63,9 +63,6 @@ class Person:
     def fill_in(self, label: str, number: int) -> None:
         self.hand.fill_in(self.page.get_by_label(self.texts[label], exact=True), str(number))
 
-    def field_value(self, label: str) -> str:
-        return self.page.get_by_label(self.texts[label], exact=True).input_value()
-
     def download(self, link: str) -> Picture:
         """Download a picture, and return it."""
         with self.page.expect_download() as download:

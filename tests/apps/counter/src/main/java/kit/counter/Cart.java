@@ -8,17 +8,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.core.context.SecurityContext;
 import org.springframework.session.FindByIndexNameSessionRepository;
-import org.springframework.session.SaveMode;
 import org.springframework.session.Session;
 import org.springframework.session.SessionRepository;
-import org.springframework.session.config.SessionRepositoryCustomizer;
-import org.springframework.session.data.redis.RedisIndexedSessionRepository;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
@@ -36,16 +30,6 @@ class Cart {
 
     Cart(BeanFactory beans) {
         this.beans = beans;
-    }
-
-    /** This bean has its own class, so that the app also starts from a JAR without the repositories for Redis. */
-    @Configuration
-    @ConditionalOnProperty("saves.always")
-    static class SaveModeByCustomizer {
-        @Bean
-        SessionRepositoryCustomizer<RedisIndexedSessionRepository> savesAlways() {
-            return repository -> repository.setSaveMode(SaveMode.ALWAYS);
-        }
     }
 
     @GetMapping("/show")

@@ -10,14 +10,12 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.serializer.RedisSerializer;
-import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.http.CacheControl;
 import org.springframework.http.ResponseEntity;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
@@ -26,7 +24,6 @@ import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.oauth2.client.web.HttpSessionOAuth2AuthorizedClientRepository;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.csrf.CsrfToken;
-import org.springframework.security.web.session.HttpSessionEventPublisher;
 import org.springframework.session.web.http.CookieSerializer;
 import org.springframework.session.web.http.DefaultCookieSerializer;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -86,24 +83,12 @@ public class Counter implements WebSocketConfigurer {
                 .build();
     }
 
-    /** Without it, Spring Security's registry doesn't hear of a logout. */
-    @Bean
-    @ConditionalOnProperty("logins.events")
-    HttpSessionEventPublisher sessionEvents() {
-        return new HttpSessionEventPublisher();
-    }
-
     /** Where Spring Security has its modules for Jackson 2, JSON can also keep a login. */
     @Bean
     @ConditionalOnProperty("json")
     RedisSerializer<Object> springSessionDefaultRedisSerializer(@Value("${json}") String kind) throws Exception {
         if (!kind.equals("with-logins")) {
-            RedisSerializer<Object> plain = RedisSerializer.json();
-            if (kind.equals("with-fields")) {
-                Object itsMapper = new DirectFieldAccessor(plain).getPropertyValue("mapper");
-                new SpelExpressionParser().parseExpression("setVisibility('FIELD', 'ANY')").getValue(itsMapper);
-            }
-            return plain;
+            return RedisSerializer.json();
         }
         Class<?> mapperClass = Class.forName("com.fasterxml.jackson.databind.ObjectMapper");
         Object mapper = mapperClass.getConstructor().newInstance();

@@ -55,20 +55,6 @@ class Obstacles {
         return last == null ? "chosen" : last.addresses.get(0);
     }
 
-    /** The two remedies for /customer. */
-    @PostMapping("/customer/loaded")
-    String loadedCustomer(HttpSession session) {
-        Customer customer = customers.findById(1L).orElseThrow();
-        String address = customer.addresses.get(0);
-        session.setAttribute("customer", customer);
-        return address;
-    }
-
-    @PostMapping("/customer/id")
-    String customerById(HttpSession session) {
-        return customers.findById(kept(session, "customerId", () -> 1L)).orElseThrow().addresses.get(0);
-    }
-
     @PostMapping("/coupon")
     int coupon(HttpSession session) {
         return kept(session, "coupon", Coupon::new).raise();
