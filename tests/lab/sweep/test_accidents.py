@@ -54,7 +54,8 @@ def unit_property(rig, host, unit, name):
 
 class TestOneAppServer:
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-accidents", "bookworm", servers=1, light=True).running() as rig:
             yield rig
 
@@ -260,7 +261,8 @@ def assert_noticed(rig, host):
 
 class TestTwoAppServers:
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-outages", "bookworm", light=True).running() as rig:
             yield rig
 

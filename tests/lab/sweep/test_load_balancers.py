@@ -39,7 +39,8 @@ def release(version):
 
 class TestOwnNginxFile:
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of(OWN_FILE_LAB, "trixie", lbs=2, servers=1, light=True).running() as rig:
             yield rig
 
@@ -177,7 +178,8 @@ def own_file_with(folder, directives):
 
 class TestCertificates:
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-certificates", "trixie", lbs=2, servers=1, light=True).running() as rig:
             yield rig
 

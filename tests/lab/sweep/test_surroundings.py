@@ -40,7 +40,8 @@ KIT = BIN / "session-cluster"
 
 class TestWhereverSshWorks:
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig(Topology("sweep-ssh", "bookworm", {"app": 1}, light=True)).running() as rig:
             accept_certificates_and_passwords(rig)
             yield rig
@@ -106,7 +107,8 @@ def first_app(rig):
 
 class TestSharedHostsBehindABastion:
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-bastion", "bookworm", light=True).running() as rig:
             yield rig
 
@@ -196,7 +198,8 @@ class TestOnlyIpv6:
     SPRING = f"app_jar={JAR_BOOT3}"
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-ipv6", "bookworm", servers=1, family="ipv6").running() as rig:
             yield rig
 
