@@ -1,11 +1,23 @@
 """Fixtures for the tests of both roles and workflows."""
 
+import gc
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from roles.engine import inventory_file
 from tests.unit.doubles.fake_app_server import FakeAppServer
+from tests.unit.doubles.forked import run_kit
+
+# Python's default would scan thousands of collected tests and their modules again and again.
+gc.set_threshold(50_000)
+
+
+@pytest.fixture(autouse=True)
+def _forked_starts(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Read inventories without starting Python."""
+    monkeypatch.setattr(inventory_file, "run_kit", run_kit)
 
 
 @pytest.fixture

@@ -11,6 +11,7 @@ import pytest
 from paramiko import ECDSAKey, PKey
 
 from session_cluster.commands.check.processes import unused_port
+from tests.unit.doubles.forked import run_forked
 from tests.unit.doubles.role import PROJECT
 from tests.unit.doubles.ssh_server import LOOPBACK, ssh_server
 
@@ -57,15 +58,7 @@ class HostKeyServers:
                 for group, name in HOSTS.items()
             )
         )
-        return subprocess.run(
-            [sys.executable, "-m", "session_cluster.verify.host_keys", str(inventory), *flags],
-            cwd=PROJECT,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            check=False,
-            timeout=60,
-        )
+        return run_forked("session-cluster", "host-keys", inventory, *flags)
 
 
 @pytest.fixture

@@ -6,6 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.unit.doubles.forked import run_forked
 from tests.unit.doubles.role import PROJECT
 
 PYINFRA = str(Path(sys.executable).parent / "pyinfra")
@@ -70,21 +71,14 @@ class Kit:
         (self.folder / "deploy.py").write_text(text)
         (self.folder / "site.py").write_text('app = ["@local"]\n')
 
-    def command(self, *flags: str, script: str = "deploy.py") -> list[str]:
+    def arguments(self, *flags: str) -> list[str]:
         config = f"--config={self.folder / 'config.py'}"
         site = str(self.folder / "site.py")
-        return [PYINFRA, config, *flags, site, str(self.folder / script)]
+        return [config, *flags, site, str(self.folder / "deploy.py")]
 
     def run(self, *flags: str, exit_code: int = 0) -> list[str]:
         """Run the deploy without a terminal; return its output without empty lines."""
-        ended = subprocess.run(
-            self.command(*flags),
-            cwd=PROJECT,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=30,
-        )
+        ended = run_forked("pyinfra", *self.arguments(*flags))
         assert ended.returncode == exit_code, ended.stderr
         assert ended.stdout == ""
         return [line.rstrip() for line in ended.stderr.splitlines() if line.strip()]
@@ -94,7 +88,7 @@ class Kit:
         controller, terminal = pty.openpty()
         environment = {**os.environ, "TERM": "xterm"}
         with subprocess.Popen(
-            self.command(),
+            [PYINFRA, *self.arguments()],
             cwd=PROJECT,
             env=environment,
             stdin=terminal,

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
+from tests.unit.doubles.forked import run_forked
 from tests.unit.doubles.role import PROJECT
 
 PYINFRA = Path(sys.executable).parent / "pyinfra"
@@ -19,17 +20,21 @@ def deploy(folder: Path, **data: object) -> subprocess.CompletedProcess[str]:
     return run(folder, {"lb": host, "app": host, "redis": host}, "-y", "deploy.py")
 
 
-@contextmanager
-def started(folder: Path, groups: Groups, *words: str) -> Iterator[subprocess.Popen[str]]:
-    """Start pyinfra without a terminal; `words` are its flags and scripts."""
+def _arguments(folder: Path, groups: Groups, *words: str) -> list[str]:
+    """Write the inventory, and put it between the flags and the scripts among `words`."""
     inventory = folder / "site.py"
     inventory.write_text(
         "".join(f"{group} = {list(hosts.items())!r}\n" for group, hosts in groups.items())
     )
     flags = [word for word in words if word.startswith("-")]
-    scripts = [word for word in words if word not in flags]
+    return [*flags, str(inventory), *(word for word in words if word not in flags)]
+
+
+@contextmanager
+def started(folder: Path, groups: Groups, *words: str) -> Iterator[subprocess.Popen[str]]:
+    """Start pyinfra without a terminal; `words` are its flags and scripts."""
     with subprocess.Popen(
-        [PYINFRA, *flags, inventory, *scripts],
+        [PYINFRA, *_arguments(folder, groups, *words)],
         cwd=PROJECT,
         stdin=subprocess.DEVNULL,
         # Password prompts ignore standard input and use the terminal; a new session has none.
@@ -46,6 +51,4 @@ def started(folder: Path, groups: Groups, *words: str) -> Iterator[subprocess.Po
 
 def run(folder: Path, groups: Groups, *words: str) -> subprocess.CompletedProcess[str]:
     """Run pyinfra until it exits."""
-    with started(folder, groups, *words) as process:
-        output, errors = process.communicate(timeout=30)
-    return subprocess.CompletedProcess(process.args, process.returncode, output, errors)
+    return run_forked("pyinfra", *_arguments(folder, groups, *words))

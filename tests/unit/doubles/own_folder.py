@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from lab.commands import BIN
+from tests.unit.doubles.forked import run_forked
 from tests.unit.doubles.jars import write_jar
 
 # SSH runs this instead of opening a connection.
@@ -15,9 +16,13 @@ CRONTAB = '#!/bin/sh\nif [ "$1" = -l ]; then cat "$TABLE"; else cat >"$TABLE"; f
 
 
 class OwnFolder:
-    """Has production.py with one unreachable host, and a crontab of its own."""
+    """Has production.py with one unreachable host, and a crontab of its own.
 
-    def __init__(self, root: Path, name: str = "site") -> None:
+    With `starts_python`, commands aren't forked. That is slower, but includes their imports.
+    """
+
+    def __init__(self, root: Path, name: str = "site", starts_python: bool = False) -> None:
+        self.starts_python = starts_python
         self.path, self.table, self.crontab = root / name, root / "table", root / "bin/crontab"
         self.environment = {
             **os.environ,
@@ -46,7 +51,14 @@ class OwnFolder:
 
     def run(self, *arguments: str, **variables: str) -> tuple[int, str]:
         """Return the exit code and the output of `session-cluster`."""
-        return self._run([BIN / "session-cluster", *arguments], self.environment | variables)
+        environment = self.environment | variables
+        if self.starts_python:
+            return self._run([BIN / "session-cluster", *arguments], environment)
+        return _result(
+            run_forked(
+                "session-cluster", *arguments, cwd=self.path, env=environment, merges_output=True
+            )
+        )
 
     def jobs(self) -> list[str]:
         return os.fsdecode(self.table.read_bytes()).split("\n")[:-1]
@@ -69,5 +81,9 @@ class OwnFolder:
             errors="replace",
             timeout=120,
         )
-        assert "traceback" not in ended.stdout.lower(), ended.stdout[-3000:]
-        return ended.returncode, ended.stdout
+        return _result(ended)
+
+
+def _result(ended: subprocess.CompletedProcess[str]) -> tuple[int, str]:
+    assert "traceback" not in ended.stdout.lower(), ended.stdout[-3000:]
+    return ended.returncode, ended.stdout

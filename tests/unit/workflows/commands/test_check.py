@@ -1,18 +1,17 @@
 """The parts of `session-cluster check` that need no app; tests/apps/test_check.py has the rest."""
 
 import os
-import subprocess
 
 import httpx
 import pytest
 
-from lab.commands import BIN
 from session_cluster.commands.check.proxy import response_findings
 from session_cluster.commands.check.redis import local_redis
 from session_cluster.commands.check.report import Finding, Report, SessionCost
 from session_cluster.commands.check.size import size_findings
 from session_cluster.shared.cluster.database_urls import EMBEDDED_DATABASE
 from tests.unit.doubles.examples import cluster
+from tests.unit.doubles.forked import run_forked
 from tests.unit.doubles.jars import write_jar
 
 HTTPS, HTTP = "https://www.shop.example/", "http://www.shop.example/"
@@ -109,12 +108,7 @@ def test_report_masks_secrets_and_fails_for_warnings_only_if_strict():
 @pytest.mark.thorough
 def test_check_that_cannot_run_says_why(tmp_path, arguments, environment, message):
     write_jar(tmp_path / "a.jar")
-    ended = subprocess.run(
-        [BIN / "session-cluster", "check", *arguments],
-        cwd=tmp_path,
-        env=os.environ | environment,
-        capture_output=True,
-        text=True,
-        check=False,
+    ended = run_forked(
+        "session-cluster", "check", *arguments, cwd=tmp_path, env=os.environ | environment
     )
     assert ended.returncode == 2 and message in ended.stderr and "Traceback" not in ended.stderr

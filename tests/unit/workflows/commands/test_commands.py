@@ -2,7 +2,6 @@
 
 import json
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -13,23 +12,14 @@ from session_cluster.command import cli
 from session_cluster.commands.manual import OLD_NAMES
 from session_cluster.shared.catalog import COMMANDS
 from tests.unit.doubles.examples import INVENTORY
+from tests.unit.doubles.forked import NO_CONNECTION, run_forked
 from tests.unit.doubles.role import PROJECT
-
-BIN = Path(sys.executable).parent
 
 
 def run(
     *arguments: str | Path, folder: Path = PROJECT, command: str = "session-cluster"
 ) -> subprocess.CompletedProcess[str]:
-    ended = subprocess.run(
-        [BIN / command, *arguments],
-        cwd=folder,
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        timeout=60,
-        check=False,
-    )
+    ended = run_forked(command, *arguments, cwd=folder)
     assert "Traceback" not in ended.stderr
     return ended
 
@@ -148,7 +138,9 @@ def test_pyinfra_outside_the_kits_folder_is_refused(tmp_path: Path, script: str)
 
 
 def test_inventory_for_a_newer_version_is_refused(site: Path) -> None:
-    ended = run("status", site, "--data", "minimum_version=99.1", "--data", "new_setting=1")
+    ended = run(
+        "status", site, NO_CONNECTION, "--data", "minimum_version=99.1", "--data", "new_setting=1"
+    )
     assert ended.returncode == 1
     message = (
         f"The inventory needs version 99.1 of the kit (minimum_version), but this is {VERSION}"

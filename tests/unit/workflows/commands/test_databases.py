@@ -1,16 +1,15 @@
 """`check` starts no app against the site's own database."""
 
 import json
-import subprocess
 
 import pytest
 
-from lab.commands import BIN
 from roles.engine.errors import RefusedError
 from session_cluster.commands.check.databases import configuration_of, refuse_site_database
 from session_cluster.commands.check.scratch import safe_settings
 from session_cluster.shared.cluster.database_urls import address, database_name
 from tests.unit.doubles.examples import cluster
+from tests.unit.doubles.forked import run_forked
 from tests.unit.doubles.jars import write_app
 
 LIVE, SCRATCH = "jdbc:postgresql://db.invalid/shop?password=sesame", "jdbc:postgresql:scratch"
@@ -81,8 +80,7 @@ def test_other_database_is_not_the_one_that_is_refused(tmp_path, url, data):
     ],
 )
 def test_command_starts_the_app_only_if_told_to(tmp_path, option, message):
-    command = [BIN / "session-cluster", "check", write_app(tmp_path / "a.jar", **IN_JAR), option]
-    ended = subprocess.run(command, capture_output=True, text=True, check=False)
+    ended = run_forked("session-cluster", "check", write_app(tmp_path / "a.jar", **IN_JAR), option)
     assert ended.returncode == 2 and message in ended.stderr
 
 
@@ -211,7 +209,8 @@ def test_inventory_of_the_folder_is_used(tmp_path, sites, options, message):
     for name in sites:
         (tmp_path / f"{name}.py").write_text('lb = app = redis = ["192.0.2.1"]')
         (tmp_path / f"group_data/{name}.py").write_text('app_secrets = ["NOT_EXPORTED"]')
-    command = [BIN / "session-cluster", "check", write_app(tmp_path / "a.jar"), *options]
-    ended = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    ended = run_forked(
+        "session-cluster", "check", write_app(tmp_path / "a.jar"), *options, cwd=tmp_path
+    )
     assert ended.returncode == 2 and message in ended.stderr
     assert ("needs NOT_EXPORTED" in ended.stderr) == message.startswith("Using")

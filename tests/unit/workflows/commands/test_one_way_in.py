@@ -38,13 +38,13 @@ def reach_the_host(site, inventory="production.py"):
     assert site.run("schedule", inventory, "off")[0] == 0 and site.jobs() == []
 
 
-@pytest.mark.parametrize("name", [AWKWARD_NAME, "-장바구니 caf\udce9"])
-def test_any_name_of_a_folder_works(tmp_path, name):
+def test_any_name_of_a_folder_works(tmp_path):
+    name = f"-장바구니 caf\udce9 {AWKWARD_NAME}"
     reach_the_host(OwnFolder(tmp_path, name), f"~/{name}/production.py")
 
 
 def test_own_python_files_shadow_no_module_but_can_be_imported(tmp_path):
-    site = OwnFolder(tmp_path)
+    site = OwnFolder(tmp_path, starts_python=True)
     kits = ("roles", "session_cluster", "tests", "config", "conftest")
     for name in {*sys.stdlib_module_names, *packages_distributions(), *OPTIONAL, *kits}:
         if name.isidentifier():

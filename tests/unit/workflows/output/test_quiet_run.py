@@ -1,7 +1,6 @@
 """The kit's output of real pyinfra runs, some of them at a terminal."""
 
 import re
-import subprocess
 from pathlib import Path
 
 import click
@@ -10,8 +9,8 @@ import pytest
 from lab.commands import has_changed
 from lab.errors import LabError
 from session_cluster.shared.output.quiet_run import summary
-from tests.unit.doubles.local_deploy import PYINFRA, Kit
-from tests.unit.doubles.role import PROJECT
+from tests.unit.doubles.forked import run_forked
+from tests.unit.doubles.local_deploy import Kit
 
 PLAN = ["--> The plan:", "    Rolls app1."]
 STEPS = ["Write a file: @local", "Do something long: @local"]
@@ -113,8 +112,7 @@ def test_verbose_flags_restore_pyinfra_output(kit: Kit, flag: str) -> None:
 
 @pytest.mark.thorough
 def test_other_pyinfra_commands_keep_pyinfra_output() -> None:
-    command = [PYINFRA, "-y", "@local", "exec", "--", "true"]
-    result = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, timeout=30)
+    result = run_forked("pyinfra", "-y", "@local", "exec", "--", "true")
     assert result.returncode == 0
     assert "--> Starting operation: server.shell (true)" in result.stderr
     assert "Grand total" in result.stderr

@@ -1,12 +1,10 @@
 """Mistakes in group_data, inventories and --data are reported in a clear message."""
 
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
-from tests.unit.doubles.role import PROJECT
+from tests.unit.doubles.forked import NO_CONNECTION, run_forked
 
 pytestmark = pytest.mark.thorough
 
@@ -16,14 +14,7 @@ HOSTS = 'lb = ["192.0.2.1"]\napp = ["192.0.2.11"]\nredis = ["192.0.2.12"]\n'
 def deploy(folder: Path, hosts: str, *data: str) -> str:
     """Return the error message of a deploy that is refused before it connects."""
     (folder / "site.py").write_text(hosts)
-    command = [
-        Path(sys.executable).parent / "pyinfra",
-        "-y",
-        folder / "site.py",
-        "deploy.py",
-        *data,
-    ]
-    result = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, timeout=60)
+    result = run_forked("pyinfra", "-y", NO_CONNECTION, folder / "site.py", "deploy.py", *data)
     assert result.returncode == 1
     assert "Traceback" not in result.stderr and "pyinfra-debug.log" not in result.stderr
     return result.stderr.replace(f"{folder}/", "")

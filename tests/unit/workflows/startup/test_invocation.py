@@ -3,7 +3,6 @@
 import subprocess
 import sys
 from io import StringIO
-from pathlib import Path
 
 import click
 import pytest
@@ -11,16 +10,13 @@ import pytest
 from roles.engine.errors import RefusedError
 from session_cluster.shared.startup.invocation import ASKING_FLAGS, refuse_unsafe_invocation
 from tests.unit.doubles.examples import INVENTORY
-from tests.unit.doubles.role import PROJECT
+from tests.unit.doubles.forked import NO_CONNECTION, run_forked
 
-PYINFRA = Path(sys.executable).parent / "pyinfra"
 LOSS_WARNING = "and sessions would be lost. Remove the flag."
 
 
 def pyinfra(*arguments: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [PYINFRA, "-y", *arguments], cwd=PROJECT, capture_output=True, text=True, timeout=30
-    )
+    return run_forked("pyinfra", "-y", NO_CONNECTION, *arguments)
 
 
 @pytest.mark.thorough

@@ -33,7 +33,9 @@ def test_own_deploy_py_that_includes_the_kit_keeps_its_safety_checks(folder):
 
 
 @pytest.mark.parametrize("has_init", [True, False])
+@pytest.mark.thorough
 def test_own_roles_and_the_kits_can_have_the_same_modules(folder, has_init):
+    folder.starts_python = True
     (folder.path / "roles/redis").mkdir(parents=True)
     if has_init:
         folder.write("roles/__init__.py", "from roles.database import NAME")
@@ -53,7 +55,9 @@ print(app.NAME, roles.redis.steps.NAME, rollout.install_slots.__module__)""",
     assert expected in output_of(folder, "site_of_mine.py")
 
 
+@pytest.mark.thorough
 def test_command_line_can_name_a_function_of_own_roles(folder):
+    folder.starts_python = True
     (folder.path / "roles").mkdir()
     folder.write("roles/database.py", 'def install():\n    print("my function")')
     assert "my function" in output_of(folder, "roles.database.install")

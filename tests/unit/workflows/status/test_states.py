@@ -1,17 +1,16 @@
 """The state that monitoring systems get."""
 
-import subprocess
 from dataclasses import asdict
 from time import time
 
 import pytest
 
-from lab.commands import BIN
 from session_cluster.commands.monitoring import summary
 from session_cluster.commands.status.rows import status_rows
 from session_cluster.commands.status.states import with_states
 from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.examples import SENDING, cluster
+from tests.unit.doubles.forked import run_forked
 
 READY = ["active active", "fresh yes", "answered 200"]
 REDIS = ["redis_answers yes", "redis_replication master", "redis_accepts_writes yes"]
@@ -69,6 +68,5 @@ def test_state_is_critical_only_if_visitors_are_affected(facts, data, expected):
 
 
 def test_wrong_command_line_is_unknown():
-    command = [BIN / "session-cluster", "status", "--check", "none.py"]
-    ended = subprocess.run(command, capture_output=True, text=True, check=False)
+    ended = run_forked("session-cluster", "status", "--check", "none.py")
     assert ended.returncode == 3 and ended.stdout.startswith("UNKNOWN: The inventory none.py")

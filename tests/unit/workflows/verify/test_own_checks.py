@@ -4,19 +4,20 @@ import re
 
 import pytest
 
-from lab.commands import BIN
-from tests.lab.installed import InstalledKit
 from tests.unit.doubles.examples import INVENTORY
+from tests.unit.doubles.forked import kit_output
 
 pytestmark = pytest.mark.thorough
 
 
 def collect(tmp_path, files, argument, exit_code=0):
-    kit = InstalledKit(BIN / "session-cluster", tmp_path / "site")
+    folder = tmp_path / "site"
     for name, text in {"production.py": INVENTORY.read_text(), **files}.items():
-        (kit.folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (kit.folder / name).write_text(text)
-    return kit.run("verify", "production.py", argument, "--collect-only", exit_code=exit_code)
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+    return kit_output(
+        folder, "verify", "production.py", argument, "--collect-only", exit_code=exit_code
+    )
 
 
 def own_check(name, hosts=None):

@@ -5,11 +5,10 @@ import re
 
 import pytest
 
-from lab.commands import BIN
 from session_cluster.verify.report import read_verification
-from tests.lab.installed import InstalledKit
 from tests.phrases import SESSIONS_NOT_CHECKED
 from tests.unit.doubles.examples import INVENTORY
+from tests.unit.doubles.forked import kit_output
 
 LOGIN = [{"get": "/account", "login": ["anna", "secret"]}, {"get": "/account", "shows": "anna"}]
 STICKY = {"profiles": ["sticky"], "uses_redis": False}
@@ -18,15 +17,16 @@ KEY_SEEN = re.compile(r"redis1: spring:session:sessions:\S+ exists")
 
 @pytest.fixture
 def verify(tmp_path):
-    kit = InstalledKit(BIN / "session-cluster", tmp_path / "site")
-    (kit.folder / "group_data").mkdir(parents=True)
-    (kit.folder / "production.py").write_text(INVENTORY.read_text())
+    folder = tmp_path / "site"
+    (folder / "group_data").mkdir(parents=True)
+    (folder / "production.py").write_text(INVENTORY.read_text())
 
     def verify(settings, *options, exit_code=0, **site):
         """Run the session checks with this text in the settings file, against an imitated site."""
-        (kit.folder / "group_data/production.py").write_text(f'app_jar = "shop.jar"\n{settings}')
+        (folder / "group_data/production.py").write_text(f'app_jar = "shop.jar"\n{settings}')
         plugin = ("-p", "tests.unit.doubles.verified_site")
-        return kit.run(
+        return kit_output(
+            folder,
             *("verify", "production.py", *plugin, "-k", "test_sessions", *options),
             exit_code=exit_code,
             IMITATED_SITE=json.dumps(site),
