@@ -3,6 +3,8 @@
 import pytest
 
 from roles.agent.limits import EARLIEST_RESTART, MIN_AVAILABLE_MB, NO_STOP_SECONDS, SILENCE_SECONDS
+from roles.agent.slots import move_order
+from roles.agent.slots.names import families_of
 from tests.unit.doubles.app_machine import SESSION_SECONDS
 from tests.unit.doubles.lone_server import LINGER, LoneServer
 from tests.unit.doubles.tomcat import App
@@ -176,6 +178,21 @@ def test_standby_runs_as_long_as_its_run():
     assert server.jvm("blue") is before
     server.wait(1)
     assert not server.jvm("blue") and server.slot("blue").lost is None
+
+
+def test_slot_that_takes_the_sessions_over_inherits_the_id_in_their_cookies():
+    server = draining()
+    (family,) = families_of([server.jvm("blue").id])
+    assert all(server.do(action, "blue") for action in ("offer", "share", "stop"))
+    assert family in server.slot("green").families and len(server.jvm("green").sessions) == 2
+
+
+def test_unfinished_move_into_redis_pauses_while_the_slot_restarts():
+    # A revert would load the saved sessions again, although Redis has some of them by then.
+    server = draining(stores=("sticky", "clustered"))
+    server.systemd.redis.room = 1
+    assert not server.do("move", "blue") and server.do("suspend", "blue")
+    assert move_order.read(server.files, server.layout).phase == "follow"
 
 
 def test_draining_goes_on_after_a_reboot():

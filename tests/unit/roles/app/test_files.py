@@ -5,7 +5,7 @@ from configparser import RawConfigParser
 import pytest
 
 from roles.app.artifact import JAR, WAR
-from roles.app.files import SANDBOX, render_unit, unpacking_sandbox
+from roles.app.files import SANDBOX, render_unit, shared_files, unpacking_sandbox
 from roles.app.paths import AppPaths
 from roles.app.spring import SHUTDOWN_SECONDS
 from roles.engine.member import Member
@@ -127,6 +127,17 @@ def test_app_restarts_after_any_number_of_crashes() -> None:
     assert found["Unit"]["StartLimitIntervalSec"] == "0"
     # Each start takes CPU time from the host's other roles.
     assert int(found["Service"]["RestartSec"]) >= 5
+
+
+def test_app_that_runs_out_of_memory_ends_so_that_it_restarts() -> None:
+    assert "-XX:+ExitOnOutOfMemoryError" in unit()["Service"]["ExecStart"].split()
+
+
+def test_supervisor_restarts_after_any_number_of_crashes() -> None:
+    settings = app_settings()
+    found = parse(shared_files(settings, "127.0.0.1")[settings.paths.supervisor_unit_file].decode())
+    assert found["Service"]["Restart"] == "on-failure"
+    assert found["Unit"]["StartLimitIntervalSec"] == "0"
 
 
 @pytest.mark.parametrize("profile", ["clustered", "sticky", "local"])

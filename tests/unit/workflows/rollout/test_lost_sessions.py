@@ -45,3 +45,17 @@ def test_stop_reports_sessions_only_if_the_slot_had_any(counts, lines):
     progress = Progress(Mock(**{"inventory.get_host.return_value": host}))
     progress.action_succeeded("stop", Slot("app1", "blue"), SlotFacts(), output)
     assert len(host.method_calls) == lines
+
+
+@pytest.mark.parametrize(("end", "counts", "lost"), [("accept", [], 2), ("revert", ["5 0"], 0)])
+def test_sessions_that_a_candidate_lacks_are_lost_only_if_it_is_accepted(end, counts, lost):
+    record, slot, before = RunRecord(), Slot("app1", "blue"), SlotFacts()
+    count_lost_sessions(record, "start", slot, before, {"sessions": ["3 2"]})
+    count_lost_sessions(record, end, slot, before, {"sessions": counts})
+    assert record.lost_sessions == [lost]
+
+
+def test_crash_during_a_move_is_an_unknown_loss():
+    progress = Progress(Mock())
+    progress.action_ran("move_out", Slot("app1", "blue"), defaultdict(list, crashed=["yes"]))
+    assert progress.record.lost_sessions == [None]

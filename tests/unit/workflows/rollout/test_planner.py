@@ -132,6 +132,34 @@ def actions(planned):
     return [(step.action, len(step.slots)) for step in planned.steps if step.action != "route"]
 
 
+def step_before(planned, action):
+    return planned.steps[[step.action for step in planned.steps].index(action) - 1]
+
+
+@pytest.mark.parametrize("store", ["sticky", "clustered"])
+def test_open_requests_finish_before_the_previous_release_stops(store):
+    assert step_before(plan(site_after(store), store), "stop").drains
+
+
+@pytest.mark.parametrize(("store", "drains"), [("clustered", True), ("sticky", False)])
+def test_restart_in_place_waits_for_open_requests_unless_others_are_held(store, drains):
+    route = step_before(plan(site_after(store, servers=2), store, (8080,)), "start")
+    assert (route.action, route.drains) == ("route", drains)
+
+
+def test_server_restarts_only_after_the_others_have_been_probed():
+    planned = plan(site_after("clustered", servers=2), "clustered", (8080,))
+    steps = [(step.action, slot.server) for step in planned.steps for slot in step.slots]
+    assert steps[:2] == [("probe", "app2"), ("start", "app1")]
+    assert steps[4:6] == [("probe", "app1"), ("start", "app2")]
+
+
+def test_patched_server_is_checked_before_it_gets_visitors_again():
+    planned = site_after("clustered", servers=2).plan(Goal("run", PORTS, resumes="app2"))
+    assert [step.action for step in planned.steps] == ["check", "route"]
+    assert [slot.server for slot in planned.slots("check")] == ["app2"]
+
+
 def test_draining_slot_is_checked_before_it_serves_the_active_release():
     site = site_after("sticky", "sticky", lingers=True)
     planned = site.plan(Goal("run", PORTS, draining="move", hands_over=False))

@@ -44,7 +44,7 @@ def test_user_can_let_the_sessions_drain(options):
     assert not planned.slots("move") and planned.lingering
 
 
-@pytest.mark.parametrize(("room_mb", "is_refused"), [(10, True), (20, False)])
+@pytest.mark.parametrize(("room_mb", "is_refused"), [(12, True), (13, False)])
 def test_sessions_must_fit_into_redis(room_mb, is_refused):
     found = site_after("sticky").site()
     (server,) = found.servers
