@@ -5,6 +5,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from hypothesis.internal.conjecture import providers
+from hypothesis.internal.constants_ast import Constants
 
 from roles.engine import inventory_file
 from tests.unit.doubles.fake_app_server import FakeAppServer
@@ -18,6 +20,13 @@ gc.set_threshold(50_000)
 def _forked_starts(monkeypatch: pytest.MonkeyPatch) -> None:
     """Read inventories without starting Python."""
     monkeypatch.setattr(inventory_file, "run_kit", run_kit)
+
+
+@pytest.fixture(autouse=True)
+def _same_examples_in_every_run(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Despite a seed, Hypothesis would parse all imported modules, and draw their constants."""
+    monkeypatch.setattr(providers, "_get_local_constants", Constants)
+    providers.CONSTANTS_CACHE.cache.clear()
 
 
 @pytest.fixture

@@ -1,5 +1,6 @@
 """The whole example site and its facts, for tests of workflows."""
 
+from copy import deepcopy
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
@@ -45,9 +46,14 @@ KEPT_REVISIONS = [
 ]
 
 
+@cache
+def _groups() -> dict[str, Any]:
+    return run_path(str(INVENTORY))
+
+
 def inventory(**data: object) -> Inventory:
     """Return the example site's inventory; `data` is given on the command line."""
-    found = run_path(str(INVENTORY))
+    found = {group: deepcopy(_groups()[group]) for group in GROUPS}
     groups = {group: (found[group], group_data(group)) for group in GROUPS}
     names = [
         host if isinstance(host, str) else host[0] for group in GROUPS for host in found[group]
@@ -84,9 +90,14 @@ def defaults(**changes: object) -> dict[str, Any]:
     return _defaults() | changes
 
 
+@cache
+def _fresh_facts() -> HostFacts:
+    return parse_facts(FRESH_HOST.splitlines())
+
+
 def facts(**changes: Any) -> HostFacts:
     """Return the facts of a newly installed host, with changes."""
-    return replace(parse_facts(FRESH_HOST.splitlines()), **changes)
+    return replace(_fresh_facts(), **changes)
 
 
 def preflight_error(*arguments) -> str | None:

@@ -15,12 +15,11 @@ from subprocess import PIPE, CompletedProcess, Popen
 from tempfile import TemporaryDirectory
 
 from roles.engine import folders
-from session_cluster.shared.catalog import COMMANDS
 
 PROJECT = Path(__file__).parents[3]
 # For an inventory with example addresses, in case a run isn't refused as its test expects.
 NO_CONNECTION = f"--data=ssh_config_file={Path(__file__).with_name('no_connection.conf')}"
-WITH_PYINFRA = {"pyinfra", "exec", "logs", *(command.name for command in COMMANDS)}
+WITHOUT_PYINFRA = {"init", "check", "verify", "host-keys", "schedule", "prometheus", "docs"}
 
 
 @cache
@@ -33,8 +32,8 @@ def server(kind):
 
 def _server_for(command):
     """pyinfra patches Python's standard library, so the commands without it have their own."""
-    name = command[0] if command[0] == "pyinfra" else "".join(command[1:2])
-    return server("pyinfra" if name in WITH_PYINFRA and "--check" not in command else "plain")
+    is_plain = not WITHOUT_PYINFRA.isdisjoint(command[1:2]) or "--check" in command
+    return server("plain" if is_plain else "pyinfra")
 
 
 def run_forked(*command, cwd=PROJECT, env=None, merges_output=False) -> CompletedProcess[str]:

@@ -45,7 +45,7 @@ http {
 
 
 def wait_until(condition) -> None:
-    Retrying(retry=retry_if_not_result(bool), stop=stop_after_delay(20), wait=wait_fixed(0.02))(
+    Retrying(retry=retry_if_not_result(bool), stop=stop_after_delay(20), wait=wait_fixed(0.01))(
         condition
     )
 
@@ -82,13 +82,21 @@ def running_nginx(folder: Path, upstream: str, site: str):
 def reload_nginx(folder: Path) -> None:
     """Reload nginx's files, and wait until the old workers take no more requests."""
     master = int((folder / "nginx.pid").read_text())
-    children = Path(f"/proc/{master}/task/{master}/children")
-    before = set(children.read_text().split())
+    before = _children(master)
     subprocess.run(["sh", "-ec", REPLACE_ROUTING], cwd=folder, check=True)
     os.kill(master, signal.SIGHUP)
     wait_until(lambda: (workers := _workers(master)) and not workers & before)
 
 
+def _children(master: int) -> set[str]:
+    return set(Path(f"/proc/{master}/task/{master}/children").read_text().split())
+
+
 def _workers(master: int) -> set[str]:
-    listed = ["pgrep", "-P", str(master), "-f", "worker process$"]
-    return set(subprocess.run(listed, capture_output=True, text=True).stdout.split())
+    """Return the workers that take requests. The title of the others says that they shut down."""
+    workers = set()
+    for child in _children(master):
+        with suppress(OSError):
+            if Path(f"/proc/{child}/cmdline").read_text().rstrip("\0 ").endswith("worker process"):
+                workers.add(child)
+    return workers

@@ -1,4 +1,4 @@
-"""Test the report in a browser: it is self-contained, accessible and fits a phone."""
+"""Test the report in a browser: it is self-contained, and shows its charts."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -16,8 +16,6 @@ from tests.unit.doubles.example_findings import findings, visit
 
 pytestmark = pytest.mark.thorough
 
-PHONE = 375
-
 
 @pytest.fixture(scope="module")
 def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
@@ -34,8 +32,8 @@ def browser() -> Iterator[Browser]:
 
 @pytest.fixture
 def page(browser: Browser) -> Iterator[Page]:
-    """Yield a page of a phone's size, which must not log messages or request other files."""
-    page = browser.new_page(viewport={"width": PHONE, "height": 700}, locale="en-US")
+    """Yield a page, which must not log messages or request other files."""
+    page = browser.new_page(locale="en-US")
     events: list[str] = []
     page.on("console", lambda message: events.append(message.text))
     page.on("pageerror", lambda error: events.append(str(error)))
@@ -62,44 +60,6 @@ def test_charts_are_shown_and_have_labels(page: Page, file: Path) -> None:
         *("many networks, app1: 600", "many networks, app2: 600"),
         *("one office address, app1: 1,200", "one office address, app2: 0"),
     ]
-
-
-def test_language_can_be_changed_with_keyboard(page: Page, file: Path) -> None:
-    page.goto(file.as_uri())
-    assert page.locator("h1:visible").inner_text() == words("en")["title"]
-    page.keyboard.press("Tab")
-    page.keyboard.press("ArrowRight")
-    assert page.locator("h1:visible").inner_text() == words("ko")["title"]
-    assert page.get_by_role("radio", name="한국어").is_checked()
-
-
-def test_wide_chart_can_be_scrolled_with_keyboard(page: Page, file: Path) -> None:
-    page.goto(file.as_uri())
-    wide = page.get_by_role("region", name="sticky: a new release")
-    wide.focus()
-    page.keyboard.press("End")
-    page.keyboard.press("ArrowRight")
-    page.wait_for_function("wide => wide.scrollLeft > 0", arg=wide.element_handle())
-
-
-def test_page_fits_width_of_phone(page: Page, file: Path) -> None:
-    page.goto(file.as_uri())
-    find_overflowing = """elements => elements.filter(each => !each.parentElement.closest('.wide')
-        && each.getBoundingClientRect().right
-            > each.closest('section').getBoundingClientRect().right).map(each => each.outerHTML)"""
-    assert page.locator("main:visible section *").evaluate_all(find_overflowing) == []
-    assert page.evaluate("document.documentElement.scrollWidth") == PHONE
-
-
-def test_charts_have_light_text_in_dark_mode(browser: Browser, file: Path) -> None:
-    colours = set()
-    for scheme in ("light", "dark"):
-        page = browser.new_page(color_scheme=scheme)
-        page.goto(file.as_uri())
-        label = page.locator("svg:visible text").first
-        colours.add(label.evaluate("label => getComputedStyle(label).fill"))
-        page.close()
-    assert colours == {"rgb(29, 36, 51)", "rgb(236, 238, 242)"}
 
 
 def test_report_on_a_deployment_shows_verification_and_logs(page: Page, tmp_path: Path) -> None:

@@ -92,6 +92,7 @@ def test_rollback_works_with_a_revision_from_another_server(
     assert new.lines("history") == ["r2", "r1"] and new.lines("rolled-back") == []
 
 
+@pytest.mark.thorough
 def test_revision_that_changed_on_the_way_is_not_kept(
     servers: tuple[FakeAppServer, FakeAppServer],
 ) -> None:
@@ -101,6 +102,7 @@ def test_revision_that_changed_on_the_way_is_not_kept(
     assert new.releases() == {"r2"} == new.revisions()
 
 
+@pytest.mark.thorough
 def test_incomplete_or_unknown_revision_is_not_sent(
     servers: tuple[FakeAppServer, FakeAppServer],
 ) -> None:

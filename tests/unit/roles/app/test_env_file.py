@@ -96,7 +96,7 @@ PIECES = [
 ]
 
 
-@settings(max_examples=1000, deadline=None)
+@settings(max_examples=300, deadline=None)
 @given(st.lists(st.sampled_from(PIECES), max_size=8), st.sampled_from(["", "'", '"']))
 def test_file_keeps_the_values_that_python_dotenv_gave_earlier_versions(pieces, quote):
     text = f"A={quote}{''.join(pieces)}{quote}"

@@ -152,6 +152,7 @@ LARGE: dict[str, Callable[[], dict[str, bytes]]] = {
 
 
 @pytest.mark.parametrize("shape", LARGE)
+@pytest.mark.thorough
 def test_large_jar_is_never_in_memory(tmp_path: Path, shape: str) -> None:
     path, kept = jar_with(tmp_path, LARGE[shape](), ZIP_STORED), sha256().hexdigest()
 

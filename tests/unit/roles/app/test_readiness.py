@@ -1,22 +1,24 @@
 """The readiness check: the responses that it waits out, and those that end it early."""
 
-import re
 from collections.abc import Iterator, Sequence
+from itertools import chain, repeat
 from pathlib import Path
 
 import pytest
 
+from roles.agent.machine.network import NO_RESPONSE, ProbeResponse
 from tests.unit.doubles.answering_app import answering
 from tests.unit.doubles.fake_app_server import FakeAppServer
+from tests.unit.doubles.lone_server import LoneServer
 
-LONG_TIMEOUT = "60"
+URL = "http://127.0.0.1:8080/ready"
 ADVICE = {
     401: ("requires a login there", "readiness_path", "remove that setting"),
     403: ("requires a login there", "readiness_path", "remove that setting"),
     404: ("context path", "readiness_path", "readiness_port"),
     410: ("readiness_path",),
     204: ("readiness_path",),
-    302: ("redirects to http://127.0.0.1:{port}/login", "a login", "https"),
+    302: ("redirects to http://127.0.0.1/login", "a login", "https"),
 }
 
 
@@ -33,54 +35,48 @@ def failed_check(lines: Sequence[str]) -> str:
     return check.removeprefix("failure ")
 
 
+def start_answering(*statuses: int) -> tuple[list[str], int]:
+    """Start an app in memory that repeats its last status; return the output and the seconds."""
+    server, answers = LoneServer(), chain(statuses, repeat(statuses[-1]))
+    redirects = {302: "http://127.0.0.1/login"}
+    server.kernel.ask = lambda url: ProbeResponse(code := next(answers), redirects.get(code, ""))
+    began = server.clock.now()
+    server.start("blue", "r1")
+    return server.said, server.clock.now() - began
+
+
+def has_failed(lines: Sequence[str]) -> bool:
+    return any(line.startswith("failure ") for line in lines)
+
+
 @pytest.mark.parametrize("status", ADVICE)
-@pytest.mark.thorough
-def test_permanent_error_ends_the_readiness_check_early_with_advice(
-    server: FakeAppServer, status: int
-) -> None:
-    with answering(status, leads_to="/login" if status == 302 else "") as app:
-        port = app.server_port
-        result = server.update(
-            "r1", readiness=f":{port}/shop/health", readiness_timeout=LONG_TIMEOUT
-        )
-        requests = len(app.asked)
-    error = failed_check(result.lines)
-    assert not result.succeeded
-    prefix = f"readiness: http://127.0.0.1:{port}/shop/health answered {status}"
-    assert error.startswith(prefix) and "waiting does not change that" in error
-    assert all(word.format(port=port) in error for word in ADVICE[status]), error
-    # One request every 0.2 s, for far less than the minute of the timeout.
-    assert 1 < requests < 40
+def test_permanent_error_ends_the_readiness_check_early_with_advice(status: int) -> None:
+    lines, seconds = start_answering(status)
+    error = failed_check(lines)
+    assert error.startswith(f"readiness: {URL} answered {status}")
+    assert all(word in error for word in ("waiting does not change that", *ADVICE[status])), error
+    assert 1 < seconds < 10
 
 
 @pytest.mark.parametrize("error", [404, 503, 500])
-def test_readiness_check_waits_if_an_error_goes_away(server: FakeAppServer, error: int) -> None:
-    with answering(error, error, 200) as app:
-        result = server.update(
-            "r1", readiness=f":{app.server_port}/health", readiness_timeout=LONG_TIMEOUT
-        )
-    assert result.succeeded and len(app.asked) == 3
+def test_readiness_check_waits_if_an_error_goes_away(error: int) -> None:
+    lines, seconds = start_answering(error, error, 200)
+    assert not has_failed(lines) and seconds == 2
 
 
-def test_readiness_check_waits_while_errors_alternate(server: FakeAppServer) -> None:
+def test_readiness_check_waits_while_errors_alternate() -> None:
     # Together they take longer than a permanent error needs to end the check.
-    with answering(*[404, 503] * 8, 200) as app:
-        assert server.update(
-            "r1", readiness=f":{app.server_port}/health", readiness_timeout=LONG_TIMEOUT
-        ).succeeded
+    assert not has_failed(start_answering(*[404, 503] * 8, 200)[0])
 
 
-@pytest.mark.parametrize("status", [503, 500, None])
-def test_readiness_check_waits_for_server_errors_until_the_timeout(
-    server: FakeAppServer, status: int | None
-) -> None:
-    with answering(status or 200) as app:
-        port = app.server_port if status else 1
-        result = server.update("r1", readiness=f":{port}/health", readiness_timeout="2")
-    error = f"answered {status}" if status else "gave no answer"
-    assert failed_check(result.lines) == (
-        f"readiness: http://127.0.0.1:{port}/health {error} for 2 s (readiness_timeout)"
-    )
+@pytest.mark.parametrize(
+    ("status", "error"),
+    [(503, "answered 503"), (500, "answered 500"), (NO_RESPONSE, "gave no answer")],
+)
+def test_readiness_check_waits_for_server_errors_until_the_timeout(status: int, error: str) -> None:
+    lines, seconds = start_answering(status)
+    assert failed_check(lines) == f"readiness: {URL} {error} for 60 s (readiness_timeout)"
+    assert seconds == 60
 
 
 def test_readiness_request_looks_like_one_forwarded_from_https(server: FakeAppServer) -> None:
@@ -97,14 +93,16 @@ def test_readiness_request_ignores_the_proxy_of_the_host(
         assert server.update("r1", readiness=f":{app.server_port}/health").succeeded
 
 
+@pytest.mark.thorough
 def test_restored_release_is_checked_at_its_own_readiness_url(server: FakeAppServer) -> None:
     server.install("r2")
-    with answering(200) as own, answering(404) as other:
+    with answering(200) as own, answering(302, leads_to="/login") as other:
         # The environment may name an address, if Actuator has its own port.
         assert server.update("r1", readiness=f":{own.server_port}/health").succeeded
         result = server.update("r2", readiness=f":{other.server_port}/shop/health")
     assert [path for path, _ in own.asked] == ["/health", "/health"]
-    assert re.search("/shop/health answered 404", failed_check(result.lines))
+    target = f"http://127.0.0.1:{other.server_port}/login"
+    assert f"/shop/health answered 302 and redirects to {target}" in failed_check(result.lines)
 
 
 def test_environment_without_readiness_url_uses_the_configured_one(

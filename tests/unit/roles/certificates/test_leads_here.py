@@ -39,7 +39,7 @@ class Quiet(SimpleHTTPRequestHandler):
 @contextmanager
 def serving(handler: Any, address: str = "127.0.0.1", port: int = 0) -> Iterator[int]:
     with ThreadingHTTPServer((address, port), handler) as server:
-        Thread(target=server.serve_forever, daemon=True).start()
+        Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
         yield server.server_port
         server.shutdown()
 

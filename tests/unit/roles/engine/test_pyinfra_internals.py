@@ -111,6 +111,8 @@ def patches_in(source):
     for node in nodes:
         if not isinstance(node, ast.Attribute | ast.Subscript):
             continue
+        if not isinstance(node.ctx, ast.Store) and not getattr(node, "attr", "").startswith("_"):
+            continue
         text = ast.unparse(node)
         names = text.partition("[")[0].split(".")
         is_theirs = names[0] in imported or not OBJECTS.isdisjoint(names[:-1])

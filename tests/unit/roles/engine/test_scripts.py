@@ -33,6 +33,7 @@ print(run_script(host, "facts", {}, timeout=1).lines)
 """
 
 
+@pytest.mark.thorough
 def test_script_times_out_if_the_host_freezes_once_connected(tmp_path: Path) -> None:
     KEY.write_private_key_file(str(tmp_path / "id"))
     (tmp_path / "config").touch()

@@ -3,6 +3,8 @@
 import subprocess
 import sys
 
+import pytest
+
 from roles.firewall.files import shared_firewall_files
 from roles.firewall.paths import FirewallPaths
 
@@ -39,6 +41,7 @@ while refused := select.select(sent, [], [], 2)[0]:
 """
 
 
+@pytest.mark.thorough
 def test_only_dhcp_gets_in() -> None:
     table = shared_firewall_files()[FirewallPaths.firewall_table].partition("include ")[0]
     # The address and the port. DHCPv6 comes from a global address and any port here.

@@ -147,7 +147,7 @@ def test_operators_body_limit_replaces_the_kits(tmp_path):
     own = server("client_max_body_size 5m;", f"location / {{ {APP} }}")
     with edge(tmp_path, own=own, upload_limit_mb=1) as site, visitor(site) as client:
         assert client.post("/", content=bytes(4 * 2**20)).json()["body"] == 4 * 2**20
-        assert "413" in site.say("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 6000000\r\n\r\n")
+        assert client.post("/", content=bytes(6 * 2**20)).status_code == 413
 
 
 def test_operators_time_limit_never_ends_a_hold_and_raises_the_kits(tmp_path):

@@ -70,7 +70,9 @@ def test_session_cookie_alone_finds_a_draining_slot(site):
     assert post(site).json()["server"] == "app2"
 
 
-@pytest.mark.parametrize("end", ["reload", "death of the run"])
+@pytest.mark.parametrize(
+    "end", ["reload", pytest.param("death of the run", marks=pytest.mark.thorough)]
+)
 def test_held_request_is_sent_once_when_the_hold_ends(site, end):
     route(site, {"held_by": "run"}, {})
     with ThreadPoolExecutor() as pool:
@@ -86,6 +88,7 @@ def test_held_request_is_sent_once_when_the_hold_ends(site, end):
 
 
 @pytest.mark.parametrize("earlier_service", [released_service, hold_service])
+@pytest.mark.thorough
 def test_replaced_service_answers_what_it_holds_and_then_ends(tmp_path, earlier_service):
     (tmp_path / "lock").write_text('{"id": "run"}')
     with edge(tmp_path) as site, earlier_service(tmp_path) as earlier, ThreadPoolExecutor() as pool:

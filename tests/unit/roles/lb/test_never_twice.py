@@ -1,5 +1,6 @@
 """nginx retries a request only if no server can have started to process it."""
 
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -7,16 +8,17 @@ import pytest
 from roles.lb.backends import Balancing
 from tests.unit.doubles.loopback_site import edge, visitor
 
-pytestmark = pytest.mark.thorough
-
-METHODS = ["GET", "HEAD", "POST", "PUT", "DELETE", "PATCH"]
+# nginx treats GET as safe, PUT as idempotent, and POST as neither. The others need one balancing.
+REQUESTS = [
+    *product(["GET", "PUT", "POST"], ["round_robin", "ip_hash", "cookie"]),
+    *product(["HEAD", "DELETE", "PATCH"], ["cookie"]),
+]
 BODY = {"GET": b"", "HEAD": b"", "DELETE": b""}
 # Larger than the part of a request body that nginx keeps in memory.
 LARGE = b"a" * 200_000
 
 
-@pytest.mark.parametrize("balancing", ["round_robin", "ip_hash", "cookie"])
-@pytest.mark.parametrize("method", METHODS)
+@pytest.mark.parametrize(("method", "balancing"), REQUESTS)
 def test_started_request_is_not_retried(tmp_path: Path, method: str, balancing: Balancing) -> None:
     with edge(tmp_path, balancing=balancing) as site, visitor(site) as client:
         response = client.request(method, "/vanish", content=BODY.get(method, LARGE))
@@ -25,8 +27,7 @@ def test_started_request_is_not_retried(tmp_path: Path, method: str, balancing: 
     assert method == "HEAD" or "The site will be back in a moment" in response.text
 
 
-@pytest.mark.parametrize("balancing", ["round_robin", "ip_hash", "cookie"])
-@pytest.mark.parametrize("method", METHODS)
+@pytest.mark.parametrize(("method", "balancing"), REQUESTS)
 def test_request_is_retried_if_server_refuses_connection(
     tmp_path: Path, method: str, balancing: Balancing
 ) -> None:

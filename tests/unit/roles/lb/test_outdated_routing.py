@@ -43,7 +43,11 @@ CUTOVERS = {
 }
 
 
-@pytest.fixture(scope="module", params=["", PLAIN], ids=["kit's site", "nginx_site"])
+@pytest.fixture(
+    scope="module",
+    params=["", pytest.param(PLAIN, marks=pytest.mark.thorough)],
+    ids=["kit's site", "nginx_site"],
+)
 def site(request, tmp_path_factory):
     folder = tmp_path_factory.mktemp("outdated")
     with edge(folder, own=request.param, asset_paths=["/assets/"]) as running, hold_service(folder):

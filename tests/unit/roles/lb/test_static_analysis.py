@@ -128,6 +128,7 @@ def test_analyser_reports_only_findings_with_waivers(tmp_path: Path, version: st
         ("TLSv1.2 TLSv1.3", "TLSv1 TLSv1.2", "weak_ssl_tls"),
     ],
 )
+@pytest.mark.thorough
 def test_analyser_detects_broken_file(tmp_path: Path, valid: str, broken: str, plugin: str) -> None:
     files = rendered(VERSIONS[0], *SITES["https"])
     assert valid in files["site.conf"]

@@ -10,6 +10,8 @@ from roles.redis.sentinel_files import sentinel_texts
 from tests.unit.doubles.redis_group import HOSTS
 from tests.unit.doubles.redis_peers import RedisPeers
 
+pytestmark = pytest.mark.thorough
+
 NO_QUORUM = "NOQUORUM 1 usable Sentinels."
 PRIMARY, NEXT, THIRD = HOSTS
 SCRIPTS = sentinel_texts(RedisPaths("site"))

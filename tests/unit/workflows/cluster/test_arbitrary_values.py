@@ -27,7 +27,22 @@ from session_cluster.shared.startup.local_files import resolve_file_paths
 from tests.unit.doubles.examples import defaults
 from tests.unit.doubles.lb import nginx, upstream_text
 
+
+def _kind_of(constraint: object) -> object:
+    return getattr(getattr(constraint, "func", None), "__qualname__", type(constraint))
+
+
 KEYS = [*Settings.model_fields, *SMOKE_DEFAULTS, *HOST_KEYS, *sorted(CONNECTION_KEYS), "unknown"]
+# Settings of the same type share their validation, unless they have a validator of their own.
+ONE_OF_EACH_TYPE = {
+    (repr(field.annotation), *map(_kind_of, field.metadata)): name
+    for name, field in Settings.model_fields.items()
+}.values()
+OWN_VALIDATORS = Settings.__pydantic_decorators__.field_validators.values()
+TYPICAL_KEYS = sorted(
+    {*ONE_OF_EACH_TYPE, *(name for each in OWN_VALIDATORS for name in each.info.fields)}
+    | {*SMOKE_DEFAULTS, *HOST_KEYS, "ssh_port", "ssh_key", "ssh_user", "unknown"}
+)
 HOSTS = {"lb": "192.0.2.1", "app": "192.0.2.11", "redis": "192.0.2.12"}
 HERE = Path(__file__).parent
 PROPERTIES = [
@@ -126,7 +141,7 @@ def from_the_command_line(key: str, text: str) -> str | None:
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("key", KEYS)
+@pytest.mark.parametrize("key", TYPICAL_KEYS)
 def test_awkward_values(key: str, monkeypatch: pytest.MonkeyPatch) -> None:
     # Counting up to the real limit takes seconds; the next test does it for one key.
     monkeypatch.setattr(value_limits, "MOST_VALUES", 1000)
@@ -143,9 +158,8 @@ def test_value_with_a_million_parts_is_refused() -> None:
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("key", KEYS)
-@settings(derandomize=True, database=None, deadline=None, max_examples=10)
-@given(value=VALUES, text=TEXTS | JSON.map(json.dumps))
+@settings(derandomize=True, database=None, deadline=None, max_examples=600)
+@given(key=st.sampled_from(KEYS), value=VALUES, text=TEXTS | JSON.map(json.dumps))
 def test_arbitrary_values(key: str, value: object, text: str) -> None:
     from_a_file(key, value)
     from_the_command_line(key, text)

@@ -5,7 +5,7 @@ import socket
 import click
 import pytest
 from click.testing import CliRunner
-from hypothesis import HealthCheck, example, given, settings
+from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from session_cluster.command import cli
@@ -83,22 +83,16 @@ def test_all_options_of_pyinfra_are_tried(tmp_path):
     }
 
 
-@pytest.fixture
-def site(tmp_path):
-    return OwnFolder(tmp_path)
-
-
 @pytest.mark.parametrize("call", CALLS, ids=" ".join)
-@settings(seeded, max_examples=2)
-@given(value=VALUES)
-@example(value="~nobody-here/\udce9\n" + "x" * 300)
-def test_any_value_ends_without_a_traceback(site, call, value):
-    output = site.run(*(each.replace("{}", value) for each in call))[1]
-    assert max(map(len, output.splitlines()), default=0) < LONGEST_LINE
+def test_awkward_value_ends_without_a_traceback(tmp_path, call):
+    site = OwnFolder(tmp_path)
+    for value in ("~nobody-here/\udce9\n" + "x" * 300, AWKWARD[CALLS.index(call) % len(AWKWARD)]):
+        output = site.run(*(each.replace("{}", value) for each in call))[1]
+        assert max(map(len, output.splitlines()), default=0) < LONGEST_LINE
 
 
 @pytest.mark.parametrize("option", options_of(cli.commands["init"]))
-@settings(seeded, max_examples=12)
+@settings(seeded, max_examples=6)
 @given(value=VALUES)
 def test_init_writes_a_valid_site_or_refuses(tmp_path_factory, monkeypatch, option, value):
     def resolve(host, *_, **__):

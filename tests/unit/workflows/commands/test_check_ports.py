@@ -34,6 +34,7 @@ def test_another_check_cannot_have_a_chosen_port():
     assert subprocess.check_output([sys.executable, "-c", code], text=True) == "False\n"
 
 
+@pytest.mark.thorough
 def test_nginx_that_gets_only_one_of_its_ports_did_not_start(tmp_path):
     free, taken = unused_port(), unused_port()
     site = f"server {{ listen {LOOPBACK}:{free}; listen {LOOPBACK}:{taken}; }}"

@@ -54,6 +54,7 @@ java.base/java.lang=ALL-UNNAMED "-Dg=open quote
 
 
 @pytest.mark.skipif(not shutil.which("javac"), reason="it needs a JDK")
+@pytest.mark.thorough
 def test_java_agrees(tmp_path):
     (tmp_path / "Show.java").write_text(SHOW)
     (tmp_path / "options").write_text(OPTIONS)

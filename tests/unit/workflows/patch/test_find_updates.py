@@ -9,6 +9,8 @@ import pytest
 from roles.engine.scripts import script_text
 from session_cluster.commands.patch.facts import read_updates
 
+pytestmark = pytest.mark.thorough
+
 DEBIAN, UBUNTU = "Label: Debian-Security", "Label: Ubuntu\nSuite: noble-security"
 ESM, MAIN = "Label: UbuntuESM\nSuite: noble-infra-security", "Label: Ubuntu\nSuite: noble-updates"
 PIN = "Package: {}\nPin: version 1\nPin-Priority: 1001\n"

@@ -106,6 +106,7 @@ def test_host_name_that_was_refused_must_not_reach_the_app(compare):
         assert any(f"{TEST}.invalid" in each.request for each in found.differences)
 
 
+@pytest.mark.thorough
 def test_rate_limits_cause_no_difference(compare):
     limits = """limit_req zone=all;
         location = /login { limit_req zone=few; proxy_pass http://APP; }

@@ -58,6 +58,10 @@ def link(host, path, target):
     place.symlink_to(f"{host.root}{target}")
 
 
+def test_new_host_is_accepted(host):
+    assert refusal(host) == ""
+
+
 @pytest.mark.parametrize(
     ("file", "named"),
     [
@@ -84,7 +88,6 @@ def link(host, path, target):
     ],
 )
 def test_file_of_someone_else_is_named(host, file, named):
-    assert refusal(host) == ""
     host.write(file, OWN)
     assert f"has not made: {named or file}. To deploy next to it, choose another" in refusal(host)
 

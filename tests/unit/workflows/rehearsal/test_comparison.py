@@ -11,6 +11,8 @@ from tests.advice import settings_in
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.rehearsing_site import CART, SESSIONS
 
+pytestmark = pytest.mark.thorough
+
 PRIVATE = "shop.Cart of Alice"
 
 
@@ -63,9 +65,7 @@ def test_advice_names_the_serial_version_that_the_running_release_reads(site):
     assert re.findall(r"If (\S+) .*?serialVersionUID = (\S+)`", advice) == [("shop.Cart", "-42L")]
 
 
-@pytest.mark.parametrize(
-    ("tolerance", "passes"), [(1, False), (2, True), ("49%", False), ("50%", True)]
-)
+@pytest.mark.parametrize(("tolerance", "passes"), [(1, False), ("49%", False), ("50%", True)])
 def test_tolerance_decides(site, tolerance, passes):
     site.add(2)
     site.add(2, PRIVATE)

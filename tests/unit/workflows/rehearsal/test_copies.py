@@ -9,6 +9,8 @@ from session_cluster.rollout.rehearsal.copies import RehearsalError, delete_copi
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.rehearsing_site import SESSIONS
 
+pytestmark = pytest.mark.thorough
+
 
 def test_sample_has_recent_large_small_and_rare_sessions_but_no_ended_ones(site):
     site.add(600, "ordinary", seconds=1000)

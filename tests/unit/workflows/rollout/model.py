@@ -27,6 +27,16 @@ def _present(backends):
     return tuple(each for each in backends if each.state != "removed")
 
 
+def _active(slots):
+    return {s.server: (s.revision, s.profile) for s in slots if s.state == "active"}
+
+
+def _has_gained_abilities(slots, unable):
+    """Return whether a restart has enabled a draining slot to move its sessions."""
+    draining = (slot for slot in slots if slot.state == "draining")
+    return any(slot.id in unable and (slot.can_give or slot.can_take) for slot in draining)
+
+
 class Model(RunningSite):
     """`servers` has each one's obstacle or drawback for a second JVM, by its name."""
 
@@ -214,32 +224,24 @@ class Model(RunningSite):
         self.doomed, self.given_up = set(), set()
         return True
 
-    def _active(self):
-        return {s.server: (s.revision, s.profile) for s in self.slots() if s.state == "active"}
-
-    def _has_gained_abilities(self, unable):
-        """Return whether a restart has enabled a draining slot to move its sessions."""
-        draining = (slot for slot in self.slots() if slot.state == "draining")
-        return any(slot.id in unable and (slot.can_give or slot.can_take) for slot in draining)
-
     def _run(self, goal, fails_on):
-        before, self.has_refused = self._active(), False
+        slots, self.has_refused = self.slots(), False
         is_disturbed = any(
             (self.fuse, self.in_watch, self.recovering, fails_on, not goal.revisions)
         )
-        unable = {s.id for s in self.slots() if s.runs and not (s.can_give or s.can_take)}
+        unable = {s.id for s in slots if s.runs and not (s.can_give or s.can_take)}
         began, ends = self.clock.now(), {each.until for each in self.lbs[0].backends}
         if self._carry_out(goal, fails_on):
             # Unless a JVM has crashed or a `linger` has ended meanwhile, nothing is left to do.
             is_disturbed |= any(began - LATEST_RESTART <= end <= self.clock.now() for end in ends)
             # A rollback would try a handover again, and the run has yet to note its end.
-            again = self.plan(replace(goal, draining="keep", watches=False))
+            again = plan_rollout(site := self.site(), replace(goal, draining="keep", watches=False))
             routes = {_present(step.backends) for step in again.steps}
-            is_disturbed |= self.has_refused or self._has_gained_abilities(unable)
+            is_disturbed |= self.has_refused or _has_gained_abilities(site.slots, unable)
             assert is_disturbed or routes == {_present(self.lbs[0].backends)}
             return True
         assert is_disturbed or self.has_refused, "the run does not complete"
-        active = self._active()
+        before, active = _active(slots), _active(self.slots())
         back = {name: old for name, old in before.items() if old != active.get(name)}
         if self.redis.is_lost:
             # As in a real run, no server returns to a Redis that has failed.

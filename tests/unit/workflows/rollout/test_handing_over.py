@@ -45,7 +45,7 @@ def test_crash_during_the_watch_loses_no_session():
 
 
 @pytest.mark.parametrize("steps", range(17))
-@pytest.mark.parametrize("pause", [0, 120])
+@pytest.mark.parametrize("pause", [0, pytest.param(120, marks=pytest.mark.thorough)])
 def test_next_release_completes_a_killed_handover(steps, pause):
     site = site_after("sticky", servers=2)
     site.fuse = (steps, site.kill)

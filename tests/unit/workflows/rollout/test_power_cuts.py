@@ -30,7 +30,7 @@ def assert_next_deploy_completes(site):
 
 @pytest.mark.parametrize(
     ("objections", "deploys"),
-    [({}, 1), ({}, 2), ({"obstacle": "files"}, 1)],
+    [({}, 1), pytest.param({}, 2, marks=pytest.mark.thorough), ({"obstacle": "files"}, 1)],
     ids=["blue-green", "into the draining slot", "in place"],
 )
 def test_server_returns_by_itself_and_the_next_deploy_completes(objections, deploys):

@@ -306,8 +306,7 @@ def test_fault_that_hits_everybody_is_left_to_the_watch(rollout, status, later, 
     assert bool(rollout.plan().go()) == (result == LOST) and result in rollout.last_line
 
 
-@pytest.mark.parametrize("ports", [SIDE_BY_SIDE, IN_PLACE])
-@pytest.mark.parametrize("old", ["sticky", "clustered"])
+@pytest.mark.parametrize(("old", "ports"), [("sticky", SIDE_BY_SIDE), ("clustered", IN_PLACE)])
 def test_one_session_must_work_on_all_servers_before_the_cutover(rollout, old, ports):
     rollout.app.is_bound_to_server = True
     problem = rollout.plan(old, "clustered", ports, servers=2).failure()

@@ -3,9 +3,13 @@
 import pytest
 from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis import strategies as st
-from hypothesis.internal.conjecture import providers
-from hypothesis.internal.constants_ast import Constants
-from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
+from hypothesis.stateful import (
+    RuleBasedStateMachine,
+    initialize,
+    invariant,
+    rule,
+    run_state_machine_as_test,
+)
 
 from tests.unit.workflows.rollout.model import LINGER, Model
 
@@ -15,18 +19,10 @@ MIGRATES = st.sampled_from(["", "", "compatible", "breaking"])
 ANY, STEPS = st.integers(0, 5), st.integers(0, 16)
 
 
-@pytest.fixture(autouse=True)
-def same_sequences_in_every_run(monkeypatch):
-    # Despite the seed, Hypothesis draws numbers from whichever modules other tests have imported.
-    monkeypatch.setattr(providers, "_get_local_constants", Constants)
-    providers.CONSTANTS_CACHE.cache.clear()
-
-
 def one_of(items, number):
     return items[number % len(items)]
 
 
-@seed(40)
 class Rollouts(RuleBasedStateMachine):
     @initialize(
         kinds=st.lists(HOSTS, min_size=1, max_size=3),
@@ -164,13 +160,19 @@ class Rollouts(RuleBasedStateMachine):
         self.site.arrive()
 
 
-TestRollouts = Rollouts.TestCase
-TestRollouts.settings = settings(
-    max_examples=200,
-    stateful_step_count=20,
-    deadline=None,
-    database=None,
-    # Shrinking takes minutes.
-    phases=[Phase.generate],
-    suppress_health_check=[HealthCheck.too_slow],
+@pytest.mark.parametrize(
+    ("chosen_seed", "examples"), [(41, 25), pytest.param(40, 200, marks=pytest.mark.thorough)]
 )
+def test_random_sequences_keep_the_invariants(chosen_seed, examples):
+    run_state_machine_as_test(
+        seed(chosen_seed)(lambda: Rollouts()),
+        settings=settings(
+            max_examples=examples,
+            stateful_step_count=20,
+            deadline=None,
+            database=None,
+            # Shrinking takes minutes.
+            phases=[Phase.generate],
+            suppress_health_check=[HealthCheck.too_slow],
+        ),
+    )

@@ -1,5 +1,6 @@
 """Facts about a load balancer's certificate and its renewal."""
 
+import pytest
 import trustme
 
 from roles.certificates.certificate import read_certificate
@@ -12,6 +13,8 @@ from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.certificates import make_certificate
 from tests.unit.doubles.folder_host import FolderHost
 from tests.unit.doubles.named_server import named_server
+
+pytestmark = pytest.mark.thorough
 
 
 def test_facts_have_ca_and_installed_renewal_hook(host: FolderHost) -> None:

@@ -8,6 +8,8 @@ from roles.firewall.settings import FirewallSettings
 from tests.unit.doubles.folder_host import FolderHost
 from tests.unit.doubles.role import role_settings
 
+pytestmark = pytest.mark.thorough
+
 SOCKETS = """\
 udp UNCONN 0 0 127.0.0.11:60707 0.0.0.0:*
 udp UNCONN 0 0 0.0.0.0:45000 0.0.0.0:* users:(("client",pid=7,fd=5))

@@ -6,6 +6,8 @@ import pytest
 
 from tests.unit.doubles.folder_host import FolderHost
 
+pytestmark = pytest.mark.thorough
+
 # Runs the command as the current user instead of the given one.
 SETPRIV = """#!/bin/sh
 while [ "$1" != -- ]; do shift; done

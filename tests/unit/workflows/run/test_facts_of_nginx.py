@@ -14,6 +14,10 @@ from tests.unit.doubles.folder_host import FolderHost
 from tests.unit.doubles.lb import nginx, site_text, upstream_text
 
 
+def test_host_without_nginx_has_no_version(host: FolderHost) -> None:
+    assert host.facts().nginx_version is None
+
+
 @pytest.mark.parametrize(
     ("output", "version"),
     [("nginx/1.22.1", "1.22.1"), ("nginx/1.18.0 (Ubuntu)", "1.18.0"), ("something else", None)],
@@ -21,20 +25,18 @@ from tests.unit.doubles.lb import nginx, site_text, upstream_text
 def test_nginx_version_is_read_from_its_output(
     host: FolderHost, output: str, version: str | None
 ) -> None:
-    assert host.facts().nginx_version is None
     host.write("nginx/nginx.conf", "")
     host.write("bin/nginx", f"#!/bin/sh\necho 'nginx version: {output}' >&2\n").chmod(0o755)
     assert host.facts().nginx_version == version
 
 
-@pytest.mark.parametrize("maintenance", [True, False])
 @pytest.mark.parametrize(
-    ("balancing", "in_rotation"),
+    ("balancing", "in_rotation", "maintenance"),
     [
-        ("ip_hash", ("app1",)),
-        ("cookie", ("app2",)),
-        ("round_robin", ("app1",)),
-        ("round_robin", ("app1", "app2")),
+        ("ip_hash", ("app1",), True),
+        ("cookie", ("app2",), False),
+        ("round_robin", ("app1",), False),
+        ("round_robin", ("app1", "app2"), True),
     ],
 )
 def test_fingerprint_of_lb_matches_the_one_from_python(

@@ -1,6 +1,7 @@
 """Every shell script gets the variables that it uses."""
 
 import re
+from collections import Counter
 from collections.abc import Mapping
 from functools import cache
 from importlib import import_module
@@ -63,9 +64,10 @@ FUNCTION = re.compile(r"^(\w+)\(\) (?:\{ [^\n]* \}$|[{(]$.*?^[})]$)", re.MULTILI
 def without_unused_functions(text: str) -> str:
     """Return a script without the functions of its parts that it doesn't call."""
     text = COMMENT.sub("", text)
+    words = Counter(re.findall(r"\w+", text))
     for name, body in {found[1]: found[0] for found in FUNCTION.finditer(text)}.items():
         # facts.sh calls these by the name of a role.
-        if not re.match("print_.*_health", name) and len(re.findall(rf"\b{name}\b", text)) == 1:
+        if not re.match("print_.*_health", name) and words[name] == 1:
             return without_unused_functions(text.replace(body, ""))
     return text
 
@@ -153,7 +155,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     return hosts.given
 
 
-def test_every_script_gets_the_variables_that_it_uses(passed: dict[str, Mapping[str, str]]) -> None:
+def assert_every_script_gets_its_variables(passed: dict[str, Mapping[str, str]]) -> None:
     assert set(NAMES) <= set(passed)
     for script, variables in passed.items():
         for entry in AGENT_CALL.findall(script_text(script, {})):
@@ -165,14 +167,19 @@ def test_every_script_gets_the_variables_that_it_uses(passed: dict[str, Mapping[
         assert used(script) <= {*passed[script], *own, "agent_program", "agent_python"}, script
 
 
-def test_no_script_gets_variables_that_it_does_not_use(
-    passed: dict[str, Mapping[str, str]],
-) -> None:
+def assert_no_script_gets_unused_variables(passed: dict[str, Mapping[str, str]]) -> None:
     # Every script that changes a host gets these.
     common = {*Paths("site").variables, "lock_id", "busy_timeout"}
     for script in NAMES:
         words = re.findall(r"\w+", script_text(script, {}))
         assert set(passed[script]) - common <= set(words), script
+
+
+def test_scripts_get_exactly_the_variables_that_they_use(
+    passed: dict[str, Mapping[str, str]],
+) -> None:
+    assert_every_script_gets_its_variables(passed)
+    assert_no_script_gets_unused_variables(passed)
 
 
 def test_every_part_is_included_by_a_script() -> None:

@@ -104,29 +104,11 @@ def test_receive_sessions_sh_prints_its_progress() -> None:
     ]
 
 
-@pytest.mark.parametrize(
-    ("keyword", "times"),
-    # package_lists.sh prints the same keyword for apt's locks; a Redis ACL starts like USER.
-    [
-        (HELD, 2),
-        (USER, 2),
-        *(
-            (keyword, 1)
-            for keyword in (
-                ABANDONED,
-                FREED,
-                LOST,
-                RESTART,
-                KEY_COUNT_PREFIX,
-                DATA_SIZE_PREFIX,
-                *RETIRE_KEYWORDS,
-            )
-            if keyword != USER
-        ),
-    ],
-)
 @pytest.mark.thorough
-def test_every_keyword_is_defined_only_once_in_python(keyword: str, times: int) -> None:
+def test_every_keyword_is_defined_only_once_in_python() -> None:
+    once = (ABANDONED, FREED, LOST, RESTART, KEY_COUNT_PREFIX, DATA_SIZE_PREFIX, *RETIRE_KEYWORDS)
+    # package_lists.sh prints the same keyword for apt's locks; a Redis ACL starts like USER.
+    expected = dict.fromkeys(once, 1) | {HELD: 2, USER: 2}
     constants = Counter(
         node.value
         for package in PACKAGES
@@ -134,4 +116,4 @@ def test_every_keyword_is_defined_only_once_in_python(keyword: str, times: int) 
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
         if isinstance(node, ast.Constant) and isinstance(node.value, str)
     )
-    assert constants[keyword] == times
+    assert {keyword: constants[keyword] for keyword in expected} == expected

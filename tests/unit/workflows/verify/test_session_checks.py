@@ -44,7 +44,12 @@ def last_line(output):
     ("profile", "site", "proof"),
     [
         ("clustered", {}, KEY_SEEN),
-        ("sticky", STICKY, "redis1: Redis has no key for the test session"),
+        pytest.param(
+            "sticky",
+            STICKY,
+            "redis1: Redis has no key for the test session",
+            marks=pytest.mark.thorough,
+        ),
     ],
 )
 def test_check_is_skipped_without_a_session_and_passes_with_the_suggested_journey(
@@ -76,6 +81,7 @@ def test_session_that_redis_lacks_fails_the_check(verify):
     assert "Redis contains the visitor's session" in output
 
 
+@pytest.mark.thorough
 def test_sticky_session_in_redis_is_found_before_the_logout_deletes_it(verify):
     output = verify(
         f"journey = {LOGIN}\nsession_profile = 'sticky'", exit_code=1, profiles=["sticky"]
@@ -96,6 +102,7 @@ def test_profile_local_has_no_session_to_check(verify):
     assert last_line(output).startswith(f"{SESSIONS_NOT_CHECKED}: the profile local")
 
 
+@pytest.mark.thorough
 def test_own_timeout_of_the_app_is_accepted_and_named(verify):
     output = verify(f"journey = {LOGIN}", ttl=3600, timeout=b"3600".hex())
     assert "TTL 3600 s; it has a timeout of 3600 s, although session_timeout is 1800 s" in output
@@ -110,6 +117,7 @@ def test_session_that_outlives_its_timeout_fails_the_check(verify):
 @pytest.mark.parametrize(
     ("configured", "site"), [("clustered", STICKY), ("sticky", {"profiles": ["clustered"]})]
 )
+@pytest.mark.thorough
 def test_other_profile_is_named_with_an_option_that_works(verify, configured, site):
     settings = f"journey = {LOGIN}\nsession_profile = {configured!r}"
     line = last_line(verify(settings, exit_code=1, **site))

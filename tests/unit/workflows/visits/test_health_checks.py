@@ -130,7 +130,8 @@ def test_only_a_first_deploy_is_advised_to_go_live_without_its_refused_user(
     assert (visits.NO_USER_YET in error) == is_first_deploy
 
 
-def test_checks_are_repeated_if_a_release_is_slow_at_first(site: Site) -> None:
+def test_checks_are_repeated_if_a_release_is_slow_at_first(site: Site, monkeypatch) -> None:
+    monkeypatch.setattr("session_cluster.shared.visits.retrying.RETRY_SECONDS", 0.01)
     visitors = site.visits(smoke_timeout=20, session_gate_timeout=20)
     visitors.create_test_session()
     site.play("r2", "slow at first")
@@ -248,7 +249,7 @@ def test_wrong_answer_is_retried_only_if_a_page_stands_in_for_actuator(
 ):
     monkeypatch.setattr("session_cluster.shared.visits.retrying.STARTING_RETRY_SECONDS", 0.1)
     site.play("r1", "refuses")
-    failure = site.visits(readiness_path=path, smoke_timeout=3).find_health_check_error(
+    failure = site.visits(readiness_path=path, smoke_timeout=1).find_health_check_error(
         keeps_in_redis=False
     )
     assert "found status 403" in failure and ("; tried" in failure) == is_retried

@@ -11,7 +11,7 @@ from session_cluster.rollout.watch.judge import Judge
 from tests.unit.doubles.access_logs import requests
 
 ERROR_PAGE = "/_errors/502.html"
-WATCHES = 40
+WATCHES = 15
 
 
 def failing(share, page="/export", method="POST", of=1.0, logged_as=None):

@@ -62,7 +62,8 @@ def test_summary(path, old, new, counts):
 @each_case
 @pytest.mark.parametrize("seconds", [30, 600], ids=["just begun", "for long"])
 def test_status(tmp_path, path, old, new, counts, seconds):
-    seen = [*visits(path, old, range(-1800, -seconds)), *visits(path, new, range(-seconds, 0))]
+    before, since = range(-1800, -seconds, 5), range(-seconds, 0, seconds // 30)
+    seen = [*visits(path, old, before), *visits(path, new, since)]
     lines = (
         line(e.status, path, at=time() + e.time, client=e.client, seconds=e.longest_seconds)
         for e in seen

@@ -1,4 +1,8 @@
-"""Random sites with 1 to 1,000 requests a second, whose logs the real comparison reads."""
+"""Random sites with 1 to 1,000 requests a second, whose logs the real comparison reads.
+
+The tests take a sample. For the figures of docs/benchmarks.md, run
+`python -m tests.unit.workflows.watch.varied_traffic`.
+"""
 
 from collections import Counter, defaultdict
 from math import exp, sqrt
@@ -121,3 +125,18 @@ class VariedSite:
             if verdict := comparison.verdict():
                 return verdict
         return None
+
+
+def false_rollbacks(sites):
+    """Return the verdicts against releases that equal the previous ones, by seed."""
+    return {seed: verdict for seed in range(sites) if (verdict := VariedSite(seed).watch())}
+
+
+def rollbacks(fault, sites):
+    return sum(bool(VariedSite(seed, fault).watch()) for seed in range(sites))
+
+
+if __name__ == "__main__":
+    print(f"healthy: {len(false_rollbacks(1000))} of 1,000 rolled back")
+    for name in FAULTS:
+        print(f"{name}: {rollbacks(name, 100)} of 100 rolled back")
