@@ -53,7 +53,8 @@ class TestLargerSite:
     """Two load balancers and three app servers: batches, dead hosts and a broken start page."""
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-larger", "trixie", lbs=2, servers=3, light=True).running() as rig:
             yield rig
 
@@ -105,7 +106,8 @@ class TestKilledRuns:
     """Two app servers keep their sessions in memory, while runs die and hosts reboot."""
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-killed-runs", "bookworm", light=True).running() as rig:
             yield rig
 
@@ -166,7 +168,8 @@ class TestOneServer:
     """A single app server, whose host must manage its slots without the run."""
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-one-server", "bookworm", servers=1, light=True).running() as rig:
             yield rig
 
@@ -228,13 +231,15 @@ class TestSecondInventory:
     """A shop on one VM gets a staging site, and a copy of its inventory that would replace it."""
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         topology = Topology("sweep-inventories", "bookworm", {"app": 1}, light=True)
         with Rig(topology).running() as rig:
             yield rig
 
     @pytest.fixture(scope="class")
-    def kit(self, tmp_path_factory):
+    @classmethod
+    def kit(cls, tmp_path_factory):
         folder = tmp_path_factory.mktemp("shop")
         write_light_jar(folder / "shop-1.0.jar", "shop")
         (folder / "group_data").mkdir()
