@@ -89,16 +89,27 @@ def write_report(run: Run, outcome: Outcome) -> None:
     }
     tables = _tables(run, measured, began.timestamp())
     bars = timeline(measured.visited, _releases(run, measured), began.timestamp(), seconds)
-    name = f"{settings.app_name}-{began:%Y%m%dT%H%M%SZ}-{run.command.work}.html"
-    page = Path(settings.report_folder) / name
+    name = f"{settings.app_name}-{began:%Y%m%dT%H%M%SZ}-{run.command.work}"
+    folder = Path(settings.report_folder)
     try:
-        page.parent.mkdir(parents=True, exist_ok=True)
+        folder.mkdir(parents=True, exist_ok=True)
+        page = _create_page(folder, name)
         html = render("reports/report.html.j2", report=report, tables=tables, timeline=bars)
         page.write_text(html, "utf-8")
         page.with_suffix(".json").write_text(
             json.dumps({**report, **tables, "timeline": bars}, indent=2) + "\n"
         )
     except OSError as error:
-        logger.warning(f"No report in {page.parent}: {error.strerror}. Set another report_folder.")
+        logger.warning(f"No report in {folder}: {error.strerror}. Set another report_folder.")
     else:
         logger.info(f"Report: {page}")
+
+
+def _create_page(folder: Path, name: str, number: int = 1) -> Path:
+    """Create an empty page. A run on another site of the same app may have taken the name."""
+    page = folder / (f"{name}.html" if number == 1 else f"{name}-{number}.html")
+    try:
+        page.touch(exist_ok=False)
+    except FileExistsError:
+        return _create_page(folder, name, number + 1)
+    return page

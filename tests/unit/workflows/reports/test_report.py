@@ -61,6 +61,15 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     ) in caplog.messages
 
 
+def test_runs_that_began_in_the_same_second_keep_their_own_reports(hosts, tmp_path):
+    run = hosts.run(report_folder=str(tmp_path))
+    hosts.all_facts["app1"], hosts.answers["open_requests"] = SERVER, []
+    for site in ("staging", "production"):
+        write_report(run, Outcome(replace(HELD, what=site), None, changed_or_failed=True))
+    reports = [json.loads(file.read_text()) for file in tmp_path.glob("*.json")]
+    assert sorted(report["what"] for report in reports) == ["production", "staging"]
+
+
 def test_last_line_of_a_drill_says_that_it_leaves_out_the_drills_visitors(hosts, tmp_path, caplog):
     run = hosts.run(report_folder=str(tmp_path))
     hosts.all_facts["app1"], hosts.answers["open_requests"] = SERVER, []
