@@ -21,6 +21,8 @@ VARYING = {
     r"(blue|green)\b": "(blue|green)",
     r"0(?![\d.:]| s\b)": "0",
     r"\d+(\.\d+)?": r"[\d.]+",
+    # Java 21 adds to the message of Java 17.
+    r"Connection refused": r"Connection refused( \(connect failed\))?",
     r" +": " +",
     r"─+": "─+",
 }

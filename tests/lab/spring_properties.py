@@ -2,11 +2,10 @@
 
 import json
 import re
-import tarfile
-from io import BytesIO
 
 from lab.topology import PROJECT
 from roles.app.spring import canonical
+from tests.lab.by_hand import put_jar
 from tests.lab.rig import wait_until
 
 PLAIN_PORT = 7000
@@ -32,7 +31,7 @@ def effective_properties(rig, url):
 
 
 def properties_without_the_kit(rig, jar):
-    rig.container("app1").put_archive("/srv", _archive_of(jar))
+    put_jar(rig, "app1", jar, "/srv", jar.name)
     options = f"--server.port={PLAIN_PORT} --spring.profiles.active=prod"
     rig.run(
         "app1",
@@ -43,10 +42,3 @@ def properties_without_the_kit(rig, jar):
     found = effective_properties(rig, url)
     rig.run("app1", "systemctl stop plain")
     return found
-
-
-def _archive_of(file):
-    content = BytesIO()
-    with tarfile.open(fileobj=content, mode="w") as archive:
-        archive.add(file, file.name)
-    return content.getvalue()
