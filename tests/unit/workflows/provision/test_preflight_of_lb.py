@@ -4,6 +4,7 @@ from typing import Any
 
 import pytest
 
+from roles.lb.existing_sites import NginxSite
 from roles.system.facts import Neighbour
 from session_cluster.shared.cluster.cluster import Cluster
 from tests.unit.doubles.certificates import make_certificate
@@ -41,6 +42,13 @@ def test_port_of_other_app_is_shared_only_with_server_names(
 ) -> None:
     neighbours = (Neighbour("blog", "http_port", 80),)
     assert bool(reason(cluster(server_names=names), neighbours=neighbours)) is refused
+
+
+def test_app_without_names_keeps_its_port_after_one_with_names_has_joined():
+    site, ports = cluster(), frozenset({80})
+    deployed = NginxSite(site.settings.paths.site_link, ports, default_at=ports, names=())
+    neighbours = (Neighbour("blog", "http_port", 80),)
+    assert reason(site, neighbours=neighbours, nginx_sites=(deployed,)) is None
 
 
 def test_adopted_site_keeps_a_shown_certificate_for_another_name(tmp_path) -> None:
