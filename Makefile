@@ -20,7 +20,7 @@ REPORT = --progress=.lab/reports/$@.log $(if $(REPORTS),--junitxml=$(REPORTS)/$@
 WORKERS := 2
 PARALLEL = $(PYTEST) -q -n $(WORKERS) --dist loadscope --no-loadscope-reorder $(REPORT)
 # The longest files come first, so that all workers end at about the same time.
-TESTS := tests/lab tests/apps tests/unit
+TESTS := tests/lab tests/apps tests/browser tests/unit
 
 .PHONY: history help demo test test-all test-rest core-tests rest-tests sweep-tests lint unit site full-site upgrade jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
 
@@ -90,8 +90,8 @@ audit: supply-chain-tools ## Check the pinned Python packages for known vulnerab
 supply-chain-tools:
 	@setup/venv.sh $(SUPPLY_CHAIN) setup/requirements/supply-chain.txt
 
-app-tests: set-up jars ## The tests with local JVMs
-	@$(PARALLEL) -m "not sweep" tests/apps
+app-tests: browser jars ## The tests with local JVMs, and those of the error pages in a browser
+	@$(PARALLEL) -m "not sweep" tests/apps tests/browser
 
 unit: browser ## The tests that need no hosts
 	@$(PARALLEL) tests/unit

@@ -34,7 +34,6 @@ for task in "$@"; do
         need nginx nginx-light
         need redis-server redis-server
         need shellcheck shellcheck
-        need testssl testssl.sh
         need systemd-analyze systemd
         need nft nftables
         # The tests run the agent as hosts do.

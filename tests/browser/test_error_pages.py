@@ -6,7 +6,7 @@ from lab.topology import PROJECT
 from tests.browser.accessible import assert_accessible
 from tests.browser.chromium import chromium
 
-pytestmark = [pytest.mark.thorough, pytest.mark.sweep]
+pytestmark = pytest.mark.thorough
 ERROR_PAGES = sorted((PROJECT / "templates/nginx/html").iterdir())
 
 
