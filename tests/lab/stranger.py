@@ -1,4 +1,4 @@
-"""Deploy a third-party app to a lab, next to the lab's own app, and send traffic to it."""
+"""Deploy a third-party app to a lab, and send traffic to it."""
 
 import json
 from collections.abc import Iterator, Sequence
@@ -18,7 +18,6 @@ from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.clients import trusting
 from session_cluster.shared.visits.visitor import Visitor, cookie_jar
 from session_cluster.verify.target import open_target
-from tests.lab.removal import remove_app
 from tests.lab.rig import Rig, Seen
 from tests.lab.watched import Watched
 
@@ -88,23 +87,3 @@ def alone(
     environment = commands.lab_environment(rig.topology)
     with open_target(str(LAB_INVENTORY), (*settings, *visitors), environment) as target:
         yield Stranger(target, seen, f"the {name}", rig, settings, inventory)
-
-
-@contextmanager
-def stranger(
-    rig: Rig,
-    name: str,
-    settings: tuple[str, ...],
-    seen: Seen,
-    *visitors: str,
-    inventory: Path = LAB_INVENTORY,
-) -> Iterator[Stranger]:
-    """Provide an app next to the lab's own, and remove it from the hosts at the end."""
-    # It needs Java, also on hosts that are configured for light app servers.
-    with alone(
-        rig, name, ("java_command=", *settings), seen, *visitors, inventory=inventory
-    ) as app:
-        try:
-            yield app
-        finally:
-            remove_app(rig, name)
