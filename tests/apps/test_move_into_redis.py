@@ -305,18 +305,6 @@ def test_oauth2_tokens_outside_the_sessions_prevent_the_move_but_not_the_test(tm
             assert not swap.is_in_redis(visitor)
 
 
-def test_copies_of_a_restart_in_place_count_only_once_it_is_accepted(tmp_path):
-    with local_swap(tmp_path, counter_jar("4")) as (swap, _):
-        with swap.running(Profile.STICKY, OLD_ID) as url:
-            visitor = Visitor(url, "ada")
-        (tmp_path / "sessions/SESSIONS.ser").rename(tmp_path / "sessions/saved.ser")
-        with swap.running(Profile.CLUSTERED, NEW_ID) as swap.new:
-            assert swap.give("load", NEW_ID) == ["moved 1", ALL_MOVED]
-            assert visitor.is_logged_in(swap.new)
-        with swap.running(Profile.CLUSTERED, "ffffffffff") as url:
-            assert not visitor.is_logged_in(url)
-
-
 def test_same_deploy_can_add_spring_session(tmp_path):
     with local_swap(tmp_path, notes(tmp_path, "3.1", "redis")) as (swap, stack):
         old = stack.enter_context(swap.running(Profile.STICKY, OLD_ID, notes(tmp_path, "3.1")))

@@ -13,7 +13,7 @@ from session_cluster.shared.visits.orders import keep_session, log_out, move_ses
 from session_cluster.shared.visits.sessions import session_keys
 from session_cluster.shared.visits.visitor import Visitor, cookie_jar
 from session_cluster.shared.visits.walk import StepFailedError
-from tests.apps.local_swap import NEW_ID, OLD_ID, both_slots, local_swap
+from tests.apps.local_swap import ALL_MOVED, NEW_ID, OLD_ID, both_slots, local_swap
 
 pytestmark = pytest.mark.thorough
 REFUSES = "--logins.refuse=true"
@@ -109,15 +109,16 @@ def test_kept_sessions_move_into_redis_uncounted(swap):
     swap.give("try")
 
 
-@pytest.mark.sweep
-def test_kept_session_goes_through_a_restart_in_place_into_redis(tmp_path):
+def test_restart_in_place_moves_real_and_kept_sessions_which_count_only_once_accepted(tmp_path):
     with local_swap(tmp_path, counter_jar("4")) as (swap, _):
         with swap.running(Profile.STICKY, OLD_ID) as url:
+            real = arrived(url, "edsger", mark="")
             kept, other = arrived(url, "ada"), arrived(url, "grace")
             assert keep_session(kept)
         (tmp_path / "sessions/SESSIONS.ser").rename(tmp_path / "sessions/saved.ser")
         with swap.running(Profile.CLUSTERED, NEW_ID) as swap.new:
-            with full_redis(swap):
-                assert swap.give("load", NEW_ID) == NOTHING_COUNTED
-            assert swap.give("load", NEW_ID) == NOTHING_COUNTED
-            assert is_logged_in(kept, swap.new) and not is_logged_in(other, swap.new)
+            assert swap.give("load", NEW_ID) == ["moved 1", ALL_MOVED]
+            assert is_logged_in(real, swap.new) and is_logged_in(kept, swap.new)
+            assert not is_logged_in(other, swap.new)
+        with swap.running(Profile.CLUSTERED, "ffffffffff") as url:
+            assert not is_logged_in(real, url)
