@@ -3,12 +3,6 @@
 import json
 from typing import Any
 
-from tests.lab.rig import Rig
-
-
-def rows(cluster: Rig) -> dict[str, dict[str, Any]]:
-    return read_rows(cluster.status("--json").output)
-
 
 def read_rows(output: str) -> dict[str, dict[str, Any]]:
     # pyinfra's own messages follow it, from standard error.
