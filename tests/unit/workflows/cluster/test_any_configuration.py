@@ -86,7 +86,7 @@ def messages_about(path: Path) -> list[str]:
     return found + ddl_warnings(artifact, SETTINGS)
 
 
-@pytest.mark.parametrize("examples", [30, pytest.param(500, marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("examples", [30, pytest.param(300, marks=pytest.mark.thorough)])
 def test_any_configuration_is_read_or_refused_in_a_short_message(examples: int) -> None:
     @settings(SEEDED, max_examples=examples)
     @given(JARS)

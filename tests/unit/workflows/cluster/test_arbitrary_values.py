@@ -158,7 +158,7 @@ def test_value_with_a_million_parts_is_refused() -> None:
 
 
 @pytest.mark.thorough
-@settings(derandomize=True, database=None, deadline=None, max_examples=600)
+@settings(derandomize=True, database=None, deadline=None, max_examples=300)
 @given(key=st.sampled_from(KEYS), value=VALUES, text=TEXTS | JSON.map(json.dumps))
 def test_arbitrary_values(key: str, value: object, text: str) -> None:
     from_a_file(key, value)

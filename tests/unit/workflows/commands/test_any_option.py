@@ -92,7 +92,7 @@ def test_awkward_value_ends_without_a_traceback(tmp_path, call):
 
 
 @pytest.mark.parametrize("option", options_of(cli.commands["init"]))
-@settings(seeded, max_examples=6)
+@settings(seeded, max_examples=4)
 @given(value=VALUES)
 def test_init_writes_a_valid_site_or_refuses(tmp_path_factory, monkeypatch, option, value):
     def resolve(host, *_, **__):

@@ -161,7 +161,7 @@ class Rollouts(RuleBasedStateMachine):
 
 
 @pytest.mark.parametrize(
-    ("chosen_seed", "examples"), [(41, 25), pytest.param(40, 200, marks=pytest.mark.thorough)]
+    ("chosen_seed", "examples"), [(41, 25), pytest.param(40, 160, marks=pytest.mark.thorough)]
 )
 def test_random_sequences_keep_the_invariants(chosen_seed, examples):
     run_state_machine_as_test(

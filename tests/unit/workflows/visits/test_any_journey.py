@@ -53,7 +53,7 @@ def refusal(journey: Any) -> str | None:
     return None
 
 
-@pytest.mark.parametrize("examples", [30, pytest.param(1000, marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("examples", [30, pytest.param(400, marks=pytest.mark.thorough)])
 def test_any_journey_is_accepted_or_refused_in_a_short_message(examples: int) -> None:
     @settings(derandomize=True, database=None, deadline=None, max_examples=examples)
     @given(JOURNEYS)

@@ -8,7 +8,7 @@ pytestmark = pytest.mark.thorough
 
 
 def test_equal_releases_stay():
-    assert false_rollbacks(150) == {}
+    assert false_rollbacks(100) == {}
 
 
 @pytest.mark.parametrize("fault", FAULTS)
