@@ -16,6 +16,7 @@ from lab.ledger import exchange, stay
 from lab.ledger.judgement import Verdict
 from lab.ledger.traffic import Traffic
 from lab.topology import PROJECT
+from roles.engine import inventory_file
 from session_cluster.verify.target import Target, open_target
 from tests.lab import agreement
 from tests.lab.findings import write_findings
@@ -23,10 +24,11 @@ from tests.lab.host_logs import last_lines, rigs_among
 from tests.lab.knocking import MATRIX
 from tests.lab.regulars import PATIENCE_SECONDS
 from tests.lab.rig import VISITORS, Rig, Seen
-from tests.lab.warm import WarmStarts
+from tests.unit.doubles.forked import run_forked, run_kit
 
 SEEN = "what visitors saw"
 THINK_SECONDS = 3
+LONGEST_RUN_SECONDS = 1200
 FAILED_STEP = pytest.StashKey[str]()
 
 
@@ -48,17 +50,27 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     os.environ["ARCHIVES"] = "" if item.get_closest_marker("archives") else "no"
 
 
-@pytest.fixture(scope="session", autouse=True)
+@pytest.fixture(scope="module", autouse=True)
 def _unhurried() -> Iterator[None]:
     """Slow down the visitors, because the hosts of several labs share this machine."""
     with patch.object(stay, "THINK_SECONDS", THINK_SECONDS):
         yield
 
 
-@pytest.fixture(scope="session", autouse=True)
-def _warm_starts() -> Iterator[None]:
+@pytest.fixture(scope="module", autouse=True)
+def _forked_runs() -> Iterator[None]:
     """Run pyinfra in forked processes. Tests of the installed kit start it as users do."""
-    with WarmStarts() as warm, warm.used():
+    run_process = commands.run_process
+
+    def run(command, environment):
+        if command[0] != str(commands.BIN / "pyinfra"):
+            return run_process(command, environment)
+        return run_forked("pyinfra", *command[1:], env=environment, timeout=LONGEST_RUN_SECONDS)
+
+    with (
+        patch.object(commands, "run_process", run),
+        patch.object(inventory_file, "run_kit", run_kit),
+    ):
         yield
 
 

@@ -11,7 +11,6 @@ import sys
 from importlib import import_module
 from pathlib import Path
 
-TIMEOUT_SECONDS = 120
 ENTRY_POINTS = {"pyinfra": "pyinfra_cli.main", "session-cluster": "session_cluster.command"}
 MODULES = {
     # pyinfra comes first, as in a real run, because it patches Python's standard library.
@@ -25,16 +24,17 @@ MODULES = {
         "session_cluster.shared.output.quiet_run",
         "session_cluster.shared.startup.inputs",
         "session_cluster.command",
+        "lab.inventory",
         "httpx",
     ),
     "plain": ("session_cluster.command", "session_cluster.verify.target", "pytest", "httpx"),
 }
 
 
-def run(command, cwd, environment, outputs):
+def run(command, cwd, environment, outputs, timeout):
     # Password prompts use the terminal; a new session has none.
     os.setsid()
-    signal.alarm(TIMEOUT_SECONDS)
+    signal.alarm(timeout)
     for number, path in enumerate([os.devnull, *outputs]):
         with open(path, "ab" if number else "rb") as file:
             os.dup2(file.fileno(), number)
@@ -59,7 +59,7 @@ def serve(kind):
         import_module(name)
     if kind == "plain":
         forked = import_module("tests.unit.doubles.forked")
-        forked.server("pyinfra")
+        forked.IDLE_SERVERS["pyinfra"].append(forked.start_server("pyinfra"))
         import_module("roles.engine.inventory_file").run_kit = forked.run_kit
     # Otherwise each run's garbage collector would touch, and so copy, all pages of memory.
     gc.freeze()

@@ -9,7 +9,7 @@ import atexit
 import json
 import os
 import sys
-from functools import cache
+from contextlib import contextmanager
 from pathlib import Path
 from subprocess import PIPE, CompletedProcess, Popen
 from tempfile import TemporaryDirectory
@@ -20,23 +20,34 @@ PROJECT = Path(__file__).parents[3]
 # For an inventory with example addresses, in case a run isn't refused as its test expects.
 NO_CONNECTION = f"--data=ssh_config_file={Path(__file__).with_name('no_connection.conf')}"
 WITHOUT_PYINFRA = {"init", "check", "verify", "host-keys", "schedule", "prometheus", "docs"}
+TIMEOUT_SECONDS = 120
+# A server has one run at a time, so runs in parallel threads start further servers.
+IDLE_SERVERS = {"plain": [], "pyinfra": []}
 
 
-@cache
-def server(kind):
+def start_server(kind):
     command = [sys.executable, "-P", "-m", "tests.unit.doubles.fork_server", kind]
     process = Popen(command, cwd=PROJECT, stdin=PIPE, stdout=PIPE, text=True)
     atexit.register(process.__exit__, None, None, None)
     return process
 
 
+@contextmanager
 def _server_for(command):
     """pyinfra patches Python's standard library, so the commands without it have their own."""
     is_plain = not WITHOUT_PYINFRA.isdisjoint(command[1:2]) or "--check" in command
-    return server("plain" if is_plain else "pyinfra")
+    kind = "plain" if is_plain else "pyinfra"
+    try:
+        server = IDLE_SERVERS[kind].pop()
+    except IndexError:
+        server = start_server(kind)
+    yield server
+    IDLE_SERVERS[kind].append(server)
 
 
-def run_forked(*command, cwd=PROJECT, env=None, merges_output=False) -> CompletedProcess[str]:
+def run_forked(
+    *command, cwd=PROJECT, env=None, merges_output=False, timeout=TIMEOUT_SECONDS
+) -> CompletedProcess[str]:
     """Run a command to its end, without input and without a terminal."""
     command = list(map(os.fspath, command))
     with TemporaryDirectory() as folder:
@@ -47,10 +58,11 @@ def run_forked(*command, cwd=PROJECT, env=None, merges_output=False) -> Complete
             "cwd": str(cwd),
             "environment": dict(os.environ if env is None else env),
             "outputs": [str(stdout), str(stdout if merges_output else stderr)],
+            "timeout": timeout,
         }
-        process = _server_for(command)
-        print(json.dumps(request), file=process.stdin, flush=True)
-        exit_code = int(process.stdout.readline())
+        with _server_for(command) as server:
+            print(json.dumps(request), file=server.stdin, flush=True)
+            exit_code = int(server.stdout.readline())
         output = [file.read_text("utf-8", "replace") for file in (stdout, stderr)]
     return CompletedProcess(command, exit_code, *output)
 
