@@ -18,6 +18,8 @@ from tests.lab.moving import APP, PATIENT, Move
 from tests.lab.neighbours import page_of
 from tests.lab.rig import JAR_BOOT4, Rig
 
+pytestmark = pytest.mark.thorough
+
 # Each secret begins with "only-".
 PASSWORD = "only-for-redis"
 COMMAND = (

@@ -21,6 +21,8 @@ from tests.lab.reports import report_in
 from tests.lab.rig import ACTIVE_UNIT, VISITORS, Rig, wait_until
 from tests.lab.totals import assert_nothing_lost
 
+pytestmark = pytest.mark.thorough
+
 ROUTINE = blocks("../README#Deploy, switch and verify")
 
 

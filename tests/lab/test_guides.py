@@ -40,6 +40,8 @@ from tests.lab.readers_project import (
 from tests.lab.rig import CLOUD, Rig, wait_until
 from tests.lab.updates import TOOLS, without_debians_updates
 
+pytestmark = pytest.mark.thorough
+
 
 class TestFirstSite:
     @pytest.fixture(scope="class")

@@ -16,6 +16,8 @@ from tests.lab.habit_sites import browse, editions_of, habit_sites, log_out
 from tests.lab.rig import APP, Rig
 from tests.lab.summaries import Sessions, sessions_in
 
+pytestmark = pytest.mark.thorough
+
 # The pages that keep a session from moving, and the class or field that is to blame.
 OBSTACLES = {
     "note": "kit.habits.Note.text",

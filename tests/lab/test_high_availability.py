@@ -22,6 +22,8 @@ from tests.lab.shop import SHOP
 from tests.lab.stranger import alone
 from tests.lab.watched import visitor_with_session
 
+pytestmark = pytest.mark.thorough
+
 SITE = (
     *SHOP,
     "tls=self_signed",

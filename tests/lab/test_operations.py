@@ -45,6 +45,8 @@ from tests.lab.status_table import read_rows
 from tests.lab.updates import TOOLS, without_debians_updates
 from tests.lab.watched import unnoticed_at, watched_at
 
+pytestmark = pytest.mark.thorough
+
 LAB = "story-operations"
 # The operator's own files.
 FOLDER = STATE / LAB

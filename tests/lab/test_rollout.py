@@ -28,6 +28,8 @@ from tests.lab.sequences import assert_slots_match, model_of, play
 from tests.lab.updates import without_debians_updates
 from tests.unit.doubles.locking_runs import WAITS
 
+pytestmark = pytest.mark.thorough
+
 HOSTS = {"lb1", "app1", "app2", "redis1"}
 BOTH_PORTS = {"8080", "18080"}
 PRINT_OUTCOME = "echo $SESSION_CLUSTER_WORK $SESSION_CLUSTER_OUTCOME"

@@ -16,6 +16,8 @@ from tests.lab.rig import STICKY, Rig
 from tests.lab.summaries import failed_requests_in, returning_visitors_in, sessions_in
 from tests.lab.twin_sites import CLUSTERED, assert_one_jvm_per_server, twin_sites
 
+pytestmark = pytest.mark.thorough
+
 # The visitors who arrive for each killed swap, and count up.
 COUNTERS = 6
 

@@ -13,6 +13,8 @@ from tests.lab.earlier_kits import CLUSTERED, NO_WATCH, ONE_OF_EACH, ONE_VM, Sit
 from tests.lab.regulars import regulars
 from tests.lab.rig import APP, STICKY
 
+pytestmark = pytest.mark.thorough
+
 LAST_RELEASE = "e99301da"
 FIRST_WITH_BACKUPS = "7b47fce"
 

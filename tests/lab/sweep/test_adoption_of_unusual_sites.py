@@ -91,7 +91,8 @@ class TestAppOfACiJob:
     """
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with one_vm("ci-job") as rig:
             yield rig
 
@@ -187,7 +188,8 @@ class TestSiteWithCertbot:
     """The operator's certbot goes on renewing after the adoption, until the kit takes that over."""
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with one_vm("certbot") as rig:
             yield rig
 
@@ -257,12 +259,14 @@ class TestSiteInContainers:
     """
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with one_vm("containers", light=False) as rig:
             yield rig
 
     @pytest.fixture(scope="class")
-    def reader(self, rig):
+    @classmethod
+    def reader(cls, rig):
         """Provide a reader whose VM runs the guide's example."""
         kit = Move.kept_with(rig).kit
         plain, folder, secret = Reader.on(rig, kit), kit.folder, f"GUESTBOOK_PASSWORD={PASSWORD}\n"
@@ -286,7 +290,8 @@ class TestSiteInContainers:
             yield ComposeReader(kit, names, options, variables, compose)
 
     @pytest.fixture(scope="class")
-    def guests(self, rig, reader):
+    @classmethod
+    def guests(cls, rig, reader):
         with staying(*(Guest(rig.address(HOST), f"entry {n}") for n in range(3))) as guests:
             yield guests
 

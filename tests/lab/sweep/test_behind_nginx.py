@@ -47,7 +47,8 @@ class TestBusySite:
     """
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-busy-site", "bookworm", servers=1).running() as rig:
             yield rig
 
@@ -131,7 +132,8 @@ class TestSiteBehindAProxy:
     """An app that knows nothing of the kit sees its visitors through a proxy, and has streams."""
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-mirror", "bookworm").running() as rig:
             yield rig
 

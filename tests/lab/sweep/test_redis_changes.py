@@ -45,7 +45,8 @@ class TestThreeHostsWithTlsBecomeOne:
     """
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         counts = {"lb": 1, "app": 1, "redis": 3}
         with Rig(Topology("sweep-redis-changes", "bookworm", counts)).running() as rig:
             yield rig
@@ -161,7 +162,8 @@ class TestExternalRedis:
     PASSWORD = "S/e+c=r&t-of-the-provider"
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         with Rig.of("sweep-external-redis", "bookworm", servers=1).running() as rig:
             yield rig
 
@@ -203,7 +205,8 @@ class TestMoveToNewerDebian:
     PORTS = ("redis_port=6390", "sentinel_port=26390")
 
     @pytest.fixture(scope="class")
-    def rig(self):
+    @classmethod
+    def rig(cls):
         counts, newer = {"lb": 2, "app": 2, "redis": 6}, frozenset(self.NEW)
         topology = Topology("sweep-newer-debian", "bookworm", counts, light=True, newer=newer)
         with Rig(topology).running() as rig:
