@@ -207,7 +207,7 @@ class TestMoveToNewerDebian:
     @pytest.fixture(scope="class")
     @classmethod
     def rig(cls):
-        counts, newer = {"lb": 2, "app": 2, "redis": 6}, frozenset(self.NEW)
+        counts, newer = {"lb": 2, "app": 2, "redis": 6}, frozenset(cls.NEW)
         topology = Topology("sweep-newer-debian", "bookworm", counts, light=True, newer=newer)
         with Rig(topology).running() as rig:
             yield rig
