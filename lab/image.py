@@ -45,7 +45,6 @@ PYTHON = (
     "apt-get update -qq && apt-get install -qq --no-install-recommends python3 python3-apt"
     " >/dev/null && apt-get clean && rm -rf /var/lib/apt/lists/* && touch -d @0 /var/lib/apt/lists"
 )
-PULL_SECONDS = 10
 SETUP = Path(__file__).parent.parent / "setup"
 
 

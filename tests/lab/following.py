@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 
 from lab import commands
-from tests.advice import command_in, settings_in
+from tests.advice import command_in
 from tests.lab.rig import APP, Rig
 
 
@@ -15,10 +15,6 @@ def refusal_of(rig: Rig, *data: str, **options: object) -> str:
     assert outcome.exit_code == 1 and rig.started() == before, outcome.output
     assert "None will end" not in outcome.output, outcome.output
     return outcome.output
-
-
-def data_in(refusal: str, after: str) -> list[str]:
-    return [f"{key}={value}" for key, value in settings_in(refusal, after).items()]
 
 
 def follow(

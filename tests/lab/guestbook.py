@@ -3,8 +3,7 @@
 import re
 from contextlib import contextmanager
 
-from tests.lab.removal import ADMIN
-from tests.lab.rig import wait_until
+from tests.lab.rig import REDIS_ADMIN, wait_until
 from tests.lab.stranger import Stranger, Written, journey
 
 APP = "guestbook"
@@ -76,7 +75,7 @@ def start_sessions(app, *journeys):
 
 def content_of_redis(rig):
     """Return each of the app's keys with its expiry and a digest of its value."""
-    return set(rig.run("redis1", f"{ADMIN} eval '{CONTENT}' 0").split())
+    return set(rig.run("redis1", f"{REDIS_ADMIN} eval '{CONTENT}' 0").split())
 
 
 def dangling_index_entries(rig):
@@ -84,7 +83,7 @@ def dangling_index_entries(rig):
 
     Each login to the account looks up all sessions in the index.
     """
-    sessions = SESSION_ID.findall(rig.run("redis1", f"{ADMIN} smembers {USER_INDEX}keeper"))
+    sessions = SESSION_ID.findall(rig.run("redis1", f"{REDIS_ADMIN} smembers {USER_INDEX}keeper"))
     assert sessions
-    exists = f"{ADMIN} exists guestbook:sessions:"
+    exists = f"{REDIS_ADMIN} exists guestbook:sessions:"
     return [each for each in sessions if rig.run("redis1", exists + each).strip() == "0"]

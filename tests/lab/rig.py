@@ -36,6 +36,7 @@ APP = "image-studio"
 CLOUD = Cloud(nat=True, open_ports=(22, 80))
 ROLLOUT = ROLLOUT_STEP
 ACTIVE_UNIT = Paths(APP).active_unit
+REDIS_ADMIN = f"REDISCLI_AUTH=$(cat {Paths.redis_admin_password_file}) redis-cli"
 STICKY = "session_profile=sticky"
 # Enables HTTPS, with a self-signed certificate on each load balancer.
 SELF_SIGNED = ("tls=self_signed", 'server_names=["studio.example"]')
@@ -198,9 +199,7 @@ class Rig(Lab):
 
     def session_keys(self) -> set[str]:
         """Return the keys of the sessions in Redis."""
-        scan = "redis-cli --scan --pattern 'spring:session:*'"
-        password = f"$(cat {Paths.redis_admin_password_file})"
-        return set(self.run("redis1", f"REDISCLI_AUTH={password} {scan}").split())
+        return set(self.run("redis1", f"{REDIS_ADMIN} --scan --pattern 'spring:session:*'").split())
 
     def serves(self) -> None:
         """Check that the site answers through the load balancer."""

@@ -16,8 +16,7 @@ from tests.lab.guestbook import GUEST, GUESTBOOK, KEEPER, SESSION_ENDED
 from tests.lab.mirror import sources
 from tests.lab.public_lb import public_lb
 from tests.lab.releases import with_renamed_class
-from tests.lab.removal import ADMIN
-from tests.lab.rig import STICKY, Rig
+from tests.lab.rig import REDIS_ADMIN, STICKY, Rig
 from tests.lab.stranger import SECONDS, alone, journey
 from tests.lab.summaries import returning_visitors_in
 from tests.lab.twin_sites import CLUSTERED
@@ -58,7 +57,7 @@ def files_with_password(rig, host, user):
 
 
 def is_cached(rig, product):
-    return rig.run("redis1", f"{ADMIN} exists prices::{product}").strip() == "1"
+    return rig.run("redis1", f"{REDIS_ADMIN} exists prices::{product}").strip() == "1"
 
 
 class TestGuestbook:
@@ -118,12 +117,12 @@ class TestGuestbook:
         assert guestbook.dangling_index_entries(rig) == []
 
     def test_servers_hear_of_an_expiry_with_the_rights_of_their_redis_user(self, rig, app):
-        rig.run("redis1", f"{ADMIN} acl log reset")
+        rig.run("redis1", f"{REDIS_ADMIN} acl log reset")
         guestbook.start_sessions(app, GUEST)
-        keys = rig.run("redis1", f"{ADMIN} keys 'guestbook:sessions:expires:*'").split()
+        keys = rig.run("redis1", f"{REDIS_ADMIN} keys 'guestbook:sessions:expires:*'").split()
         with guestbook.heard_by_all_servers(app, SESSION_ENDED):
-            rig.run("redis1", f"{ADMIN} pexpire {keys[0]} 1")
-        assert rig.run("redis1", f"{ADMIN} acl log").strip() == ""
+            rig.run("redis1", f"{REDIS_ADMIN} pexpire {keys[0]} 1")
+        assert rig.run("redis1", f"{REDIS_ADMIN} acl log").strip() == ""
 
     @pytest.mark.parametrize("profile", ["sticky", "clustered"])
     def test_guestbook_stays_available_during_a_swap(self, app, profile):
@@ -133,7 +132,7 @@ class TestGuestbook:
 
     def test_rehearsal_stops_a_renamed_class_and_leaves_no_trace(self, rig, app, renamed):
         app.deploy_well(*REHEARSING)
-        rig.run("redis1", f"{ADMIN} flushall")
+        rig.run("redis1", f"{REDIS_ADMIN} flushall")
         with_entries, without = [GUEST] * 2, [GUEST_WITHOUT_ENTRY] * 2
         guestbook.start_sessions(app, *with_entries, *without, GUEST[:1])
         content, events = guestbook.content_of_redis(rig), guestbook.logged_events(app)

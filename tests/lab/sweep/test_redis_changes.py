@@ -11,8 +11,7 @@ from tests.lab import external_redis, redis_faults
 from tests.lab.following import refusal_of, retire
 from tests.lab.inventories import with_hosts, with_one_redis_host
 from tests.lab.redis_hosts import RedisHosts
-from tests.lab.removal import ADMIN
-from tests.lab.rig import APP, Rig, wait_until
+from tests.lab.rig import APP, REDIS_ADMIN, Rig, wait_until
 from tests.lab.watched import Watched, visitor_with_session, watched_at
 
 pytestmark = pytest.mark.sweep
@@ -20,7 +19,7 @@ TLS = "redis_tls=true"
 CACHE = 'redis_key_prefixes=["prices::"]'
 SESSIONS = 3000
 # A single command creates them all, so that they have the same age. They expire in half an hour.
-MAKE_SESSIONS = f"""{ADMIN} eval "for i = 1, {SESSIONS} do
+MAKE_SESSIONS = f"""{REDIS_ADMIN} eval "for i = 1, {SESSIONS} do
     redis.call('set', 'spring:session:sessions:made-' .. i, string.rep('s', 1000), 'EX', 1800)
 end" 0"""
 # Writes 180 MB as fast as possible, in entries of 1 KB without expiry.
@@ -29,7 +28,7 @@ value=$(head -c 1000 /dev/zero | tr '\\0' x)
 awk -v value="$value" 'BEGIN {{ for (i = 0; i < 180000; i++) {{
     key = "prices::" i
     printf "*3\\r\\n$3\\r\\nSET\\r\\n$%d\\r\\n%s\\r\\n$1000\\r\\n%s\\r\\n", length(key), key, value
-}} }}' | {ADMIN} --pipe 2>&1 | tail -n 1
+}} }}' | {REDIS_ADMIN} --pipe 2>&1 | tail -n 1
 """
 
 
@@ -116,7 +115,7 @@ class TestThreeHostsWithTlsBecomeOne:
         outdated = r"tls-port 6380\ntls-replication yes\ntls-cert-file /gone\ntls-key-file /gone\n"
         rig.run("redis2", f"printf '{outdated}' >>/etc/redis/redis.conf")
         rig.run("redis2", "systemctl restart redis-server")
-        wait_until(lambda: rig.run("redis2", f"{ADMIN} ping") == "PONG\n", 30)
+        wait_until(lambda: rig.run("redis2", f"{REDIS_ADMIN} ping") == "PONG\n", 30)
 
     def test_deploy_announces_a_restart_of_redis_and_keeps_sessions(self, rig, site, deploy_to_one):
         other_log = "/var/log/redis/other.log"
@@ -131,18 +130,18 @@ class TestThreeHostsWithTlsBecomeOne:
         assert redis_process(rig, "redis2") != process
 
     def test_growing_cache_evicts_no_sessions(self, rig):
-        rig.run("redis2", f"{ADMIN} flushall && {ADMIN} config set maxmemory 60mb")
+        rig.run("redis2", f"{REDIS_ADMIN} flushall && {REDIS_ADMIN} config set maxmemory 60mb")
         rig.run("redis2", MAKE_SESSIONS)
         assert "180000" in rig.run("redis2", FILL_CACHE)
-        kept = rig.run("redis2", f"{ADMIN} --scan --pattern 'spring:session:sessions:made-*'")
+        kept = rig.run("redis2", f"{REDIS_ADMIN} --scan --pattern 'spring:session:sessions:made-*'")
         assert len(kept.split()) == SESSIONS
-        assert rig.run("redis2", f"{ADMIN} set spring:session:sessions:new s ex 9") == "OK\n"
+        assert rig.run("redis2", f"{REDIS_ADMIN} set spring:session:sessions:new s ex 9") == "OK\n"
 
     def test_memory_limit_is_raised_without_a_restart(self, rig, deploy_to_one):
         process = redis_process(rig, "redis2")
         deploy_to_one("redis_memory_percent=50")
         memory_mb = int(rig.run("redis2", "grep MemTotal /proc/meminfo").split()[1]) // 1024
-        limit = int(rig.run("redis2", f"{ADMIN} config get maxmemory").split()[1])
+        limit = int(rig.run("redis2", f"{REDIS_ADMIN} config get maxmemory").split()[1])
         assert limit == memory_mb * 50 // 100 * 2**20
         assert redis_process(rig, "redis2") == process
 
