@@ -28,6 +28,7 @@ def test_clustered_configures_redis_for_spring_boot_3_and_4() -> None:
     found = environment(session_namespace="site:session", redis_port=6380, app_name="site")
     assert found["SPRING_DATA_REDIS_HOST"] == "192.0.2.21"
     assert found["SPRING_DATA_REDIS_PORT"] == "6380"
+    assert found["SPRING_DATA_REDIS_DATABASE"] == "0"
     assert found["SPRING_DATA_REDIS_USERNAME"] == "site"
     assert found["SPRING_DATA_REDIS_PASSWORD"] == PASSWORD
     assert found["SPRING_SESSION_REDIS_NAMESPACE"] == "site:session"

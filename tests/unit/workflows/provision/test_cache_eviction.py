@@ -39,3 +39,12 @@ def test_only_cache_entries_are_deleted(namespace, tmp_path):
     assert (sessions, locks) == (30, 30)
     # The entries are picked at random, so a few may be left.
     assert products < 10 and pages < 10
+
+
+def test_full_redis_without_cache_entries_may_evict_sessions(tmp_path):
+    settings = cluster(redis_key_prefixes=["products::"]).settings
+    command = eviction_files(settings.paths)[settings.paths.redis_room_command]
+    with local_redis(settings, tmp_path) as redis:
+        redis.ask("eval", FILL, "0", "spring:session:sessions:")
+        redis.ask("config", "set", "maxmemory", "2mb", "maxmemory-policy", "noeviction")
+        assert redis.ask("eval", command, "0", "products::").strip() == "volatile-ttl"

@@ -65,6 +65,23 @@ def test_restarts_in_place_come_in_batches(batch, keep, sizes):
     assert not planned.held and not planned.refusal
 
 
+def test_server_that_does_not_answer_makes_the_batches_smaller():
+    found = site_after("clustered", servers=4).site()
+    *healthy, silent = found.servers
+    silent = replace(silent, slots=tuple(replace(slot, answers=False) for slot in silent.slots))
+    revisions = {server.name: ("new", Profile.CLUSTERED) for server in healthy}
+    goal = Goal("run", (8080,), revisions, batch=3, keep=1)
+    planned = plan_rollout(replace(found, servers=(*healthy, silent)), goal)
+    assert [len(step.slots) for step in planned.steps if step.action == "start"] == [2, 1]
+
+
+@pytest.mark.parametrize("action", ["assign", "move_out", "move"])
+def test_goal_remembers_each_slot_that_has_refused(action):
+    goal = Goal("run", PORTS, {})
+    one_by_one = goal.after_refusal(action, {"first"}).after_refusal(action, {"second"})
+    assert one_by_one == goal.after_refusal(action, {"first", "second"}) != goal
+
+
 def test_restart_that_leaves_too_few_servers_is_refused():
     assert (
         "rolling_keep" in plan(site_after("sticky", servers=2), "sticky", (8080,), keep=2).refusal

@@ -45,12 +45,15 @@ def test_user_can_let_the_sessions_drain(options):
 
 
 @pytest.mark.parametrize(("room_mb", "is_refused"), [(12, True), (13, False)])
-def test_sessions_must_fit_into_redis(room_mb, is_refused):
-    found = site_after("sticky").site()
-    (server,) = found.servers
-    slots = tuple(replace(slot, kilobytes=10 * 1024) for slot in server.slots)
-    site = replace(found, servers=(replace(server, slots=slots),), redis_room_kb=room_mb * 1024)
-    planned = plan_rollout(site, Goal("run", PORTS, {"app1": ("new", Profile.CLUSTERED)}))
+def test_sessions_of_all_servers_must_fit_into_redis(room_mb, is_refused):
+    found = site_after("sticky", servers=2).site()
+    servers = tuple(
+        replace(server, slots=tuple(replace(slot, kilobytes=5 * 1024) for slot in server.slots))
+        for server in found.servers
+    )
+    site = replace(found, servers=servers, redis_room_kb=room_mb * 1024)
+    revisions = dict.fromkeys(("app1", "app2"), ("new", Profile.CLUSTERED))
+    planned = plan_rollout(site, Goal("run", PORTS, revisions))
     assert ("need about 13 MB" in planned.refusal) == is_refused
 
 
