@@ -140,7 +140,7 @@ library: python ## Rebuild the committed JARs of the Java library
 
 jars: $(SAMPLE_JARS) $(APP_JARS) $(OLD_BOOT_JARS) $(COUNTER_JARS) $(HABITS_JARS)
 
-core-jars: $(SAMPLE_JAR) tests/apps/shop/target/shop.jar
+core-jars: $(SAMPLE_JAR) tests/apps/shop/target/shop.jar $(lastword $(COUNTER_JARS))
 
 lab-up: set-up engine ## Start bare hosts
 	@$(PYTHON) -m lab up

@@ -13,7 +13,7 @@ from time import monotonic
 from lab.topology import PROJECT
 from lab.visitor_threads import VisitorThreads
 
-# As in the Makefile. `make test` collects the tests without building these JARs.
+# As in the Makefile. `make test` collects all tests, but builds only the JAR for Boot 4.
 BOOT_VERSIONS = {"2.7": "2.7.18", "4": "4.1.2"}
 JOURNEY = [
     {"post": "/login", "form": {"username": "{unique}", "password": "secret"}},

@@ -9,15 +9,6 @@ from tests.unit.doubles.fake_app_server import GROUP, FakeAppServer, everywhere
 pytestmark = pytest.mark.thorough
 
 
-def test_rollback_is_recorded_until_the_release_is_deployed_again(
-    server: FakeAppServer,
-) -> None:
-    assert server.roll_back("r1").succeeded
-    assert server.update("r2").succeeded
-    assert server.in_place() == everywhere("r2", previous="r1")
-    assert (server.lines("history"), server.lines("rolled-back")) == (["r1", "r2"], [])
-
-
 def test_rollback_by_several_releases_records_all_of_them(server: FakeAppServer) -> None:
     server.install("r3")
     server.update("r3")

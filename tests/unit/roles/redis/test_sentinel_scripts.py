@@ -10,8 +10,6 @@ from roles.redis.sentinel_files import sentinel_texts
 from tests.unit.doubles.redis_group import HOSTS
 from tests.unit.doubles.redis_peers import RedisPeers
 
-pytestmark = pytest.mark.thorough
-
 NO_QUORUM = "NOQUORUM 1 usable Sentinels."
 PRIMARY, NEXT, THIRD = HOSTS
 SCRIPTS = sentinel_texts(RedisPaths("site"))
@@ -41,6 +39,12 @@ def test_sentinel_accepts_apps_only_while_it_can_know_primary(
     assert peers.run(SCRIPTS["alone_script"], "+sdown").returncode == 0
     assert f"{PRIMARY} ACL SETUSER site {'on' if accepts_apps else 'off'}" in peers.told
     assert (f"{PRIMARY} CLIENT KILL TYPE normal" in peers.told) is not accepts_apps
+
+
+def test_sentinel_accepts_apps_again_when_other_hosts_return(peers: RedisPeers) -> None:
+    peers.write("quorum", "OK 3 usable Sentinels.")
+    assert peers.run(SCRIPTS["alone_script"], "-sdown").returncode == 0
+    assert peers.told == [f"{PRIMARY} ACL SETUSER site on"]
 
 
 def test_primary_hands_over_before_it_stops(peers: RedisPeers) -> None:

@@ -50,6 +50,14 @@ class Cart {
         items.add(item);
     }
 
+    @GetMapping("/add-around-commit")
+    void addAroundCommit(Writer body) throws Exception {
+        List<Object> items = items();
+        items.add("before");
+        current().getResponse().flushBuffer();
+        items.add("after");
+    }
+
     @GetMapping("/add-in-callable")
     Callable<Boolean> addInCallable(@RequestParam("item") String item) {
         List<Object> items = items();
