@@ -1,4 +1,4 @@
-"""A Spring site with two app servers meets a real browser, and one fault after the other.
+"""A Spring site with two app servers meets real browsers, and one fault after the other.
 
 Redis stalls and stops, hosts reboot and vanish, and a release fails after its cutover. No visitor
 loses a session. In the end, the app moves to a context path and a separate Actuator port.
@@ -76,9 +76,9 @@ def test_site_is_deployed(rig):
     rig.deploy_well()
 
 
-def test_browser_and_slow_uploads_continue_through_a_release(rig, target):
+def test_browsers_and_slow_uploads_continue_through_a_release(rig, target):
     with chromium() as browser:
-        steps = journey(arrive(browser, rig.url, KINDS[0]))
+        steps = zip(*(journey(arrive(browser, rig.url, kind)) for kind in KINDS), strict=True)
         for _ in range(STEPS_BEFORE_DEPLOY):
             next(steps)
         with Traffic(target, VISITORS, slow_senders=[SLOW_SENDER] * 4) as traffic:
