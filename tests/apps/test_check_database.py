@@ -75,6 +75,8 @@ def test_renamed_column_is_an_error_if_a_deploy_would_keep_the_previous_release(
     assert (report["previous"]["survives"], report["previous"]["deploy"]) == (False, "compatible")
     (migration,) = [each for each in report["findings"] if each["kind"] == "migration"]
     assert migration["severity"] == "error" and ERROR_PAGE_FOUND in ended.stdout
+    again = check(site, *arguments)
+    assert again.returncode == 2 and "db.changelog-master.yaml::rename" in again.stderr
 
 
 @pytest.mark.sweep

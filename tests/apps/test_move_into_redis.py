@@ -24,6 +24,7 @@ from tests.apps.old_boot import notes
 
 pytestmark = pytest.mark.thorough
 INDEXED = "--spring.session.data.redis.repository-type=indexed"
+LAZY = "--spring.main.lazy-initialization=true"
 OWN_COOKIE = "--server.servlet.session.cookie.name=SHOP"
 MOVE = "Session-Cluster-Move"
 TOMCATS_LONGEST_MESSAGE = 8192
@@ -109,8 +110,8 @@ def test_login_and_token_move_and_a_logout_holds_in_both_slots(swap):
 
 
 @pytest.mark.sweep
-def test_indexed_repository_and_one_name_for_both_cookies_are_used(tmp_path):
-    with both_slots(tmp_path, "4", "--csrf=true", INDEXED, OWN_COOKIE) as swap:
+def test_lazy_app_with_the_indexed_repository_and_one_name_for_both_cookies(tmp_path):
+    with both_slots(tmp_path, "4", "--csrf=true", LAZY, INDEXED, OWN_COOKIE) as swap:
         assert_login_and_token_move(swap)
 
 

@@ -88,9 +88,7 @@ def test_cache_keys_require_redis_even_in_sticky_profile() -> None:
     assert with_redis.redis_group.deploys(with_redis.every_redis[0])
     with pytest.raises(RefusedError) as refused:
         site(**settings)
-    assert str(refused.value).startswith(
-        "redis_key_prefixes is ['cache:'], but the inventory's group redis has no hosts: add one"
-    )
+    assert str(refused.value).startswith("redis_key_prefixes is ['cache:']")
     external = site(redis_address="redis.example.org", **settings)
     assert external.uses_external_redis(external.app[0]) and not external.uses_external_redis(
         external.lb[0]

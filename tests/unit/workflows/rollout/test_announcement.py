@@ -10,6 +10,7 @@ from session_cluster.rollout import announcement
 from session_cluster.rollout.announcement import Announcer
 from session_cluster.rollout.goals import goal_of
 from session_cluster.shared.output.plan import plan_lines
+from tests.phrases import UNLOADABLE_SESSIONS
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -104,7 +105,7 @@ def test_watch_promises_a_rollback_only_if_it_would_make_one(plan, step, rolls_b
 @pytest.mark.parametrize("restarts", ["in_place", "auto"])
 def test_restart_that_cannot_be_avoided_may_end_sessions(plan, restarts):
     said = plan("sticky", "sticky", ["blue_sessions 3", "blue_unsaveable 0"], restarts=restarts)
-    assert (f"If the release can't load the sessions on {BOTH}" in said) == (restarts == "in_place")
+    assert (f"{UNLOADABLE_SESSIONS} {BOTH}" in said) == (restarts == "in_place")
 
 
 def test_swap_announces_the_move_into_redis(plan, hosts):

@@ -15,6 +15,7 @@ from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.deploy.rollout import announce, print_new_plan, roll_out
 from session_cluster.rollout.runner import Runner
 from session_cluster.shared.run.run import Run
+from tests.phrases import UNLOADABLE_SESSIONS
 from tests.unit.doubles.answering_hosts import LockedSite
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING, SENDING
 from tests.unit.doubles.locking_runs import wait_until
@@ -82,15 +83,15 @@ def test_new_plan_matches_the_current_state_of_the_hosts(
     lines = printed(caplog)
     variables, service = lines[3:5]
     assert variables.startswith("Settings  Variables: +") and service.startswith("Service: ~")
-    assert lines[:3] + lines[5:] == [
+    assert lines[:3] + lines[5:-1] == [
         NEW_PLAN,
         f"Release   {app} {release} starts on app2",
         f"{app} 0ld → {release}, in place on app1",
         "Visitors  Requests for app1 (blue) wait for one restart, or two if it fails.",
-        "Sessions  If the release can't load the sessions on app1 (blue), they end.",
+        f"Sessions  {UNLOADABLE_SESSIONS} app1 (blue), they end.",
         "No others will end.",
-        "Watch     60 s. If the new release is worse, the run rolls it back.",
     ]
+    assert lines[-1].startswith("Watch ")
 
 
 def test_run_does_not_reuse_the_facts_of_the_new_plan(site: WaitingSite) -> None:

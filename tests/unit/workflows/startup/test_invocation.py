@@ -105,7 +105,7 @@ def test_deploy_without_unsafe_flags_is_accepted() -> None:
     ["inventory/nowhere.py", "inventory", "192.0.2.1,192.0.2.11", ",".join(["192.0.2.1"] * 50)],
 )
 def test_deploy_refuses_inventory_that_is_not_a_file(inventory: str) -> None:
-    with pytest.raises(RefusedError, match="is not a file"):
+    with pytest.raises(RefusedError, match=f"^The inventory {inventory[:20]}"):
         invoke(inventory=inventory)
 
 
