@@ -93,19 +93,17 @@ class TestFormat2:
     def test_earlier_kit_deploys_the_site(self, site):
         site.run_earlier("deploy.py", site.release("1.jar"), STICKY)
 
-    def test_upgrade_keeps_both_instances(self, rig, site):
+    def test_upgrade_keeps_both_instances_and_the_earlier_kit_leaves_them_alone(self, rig, site):
         second = (site.release("2.jar"), STICKY)
         with regulars(rig) as visitors:
             # The first release lingers, and neither process can save its sessions.
             site.run_earlier("deploy.py", *second)
+            # This version finds the newer instance only by a cookie of its own.
             visitors.join(with_api_clients=False)
             started = rig.started()
             site.run("deploy.py", *second)
-        assert rig.started() == started and "draining" in rig.slots()
-
-    def test_earlier_kit_leaves_the_upgraded_site_alone(self, rig, site):
-        with regulars(rig):
             site.assert_earlier_kit_stops(site.release("1.jar"), STICKY)
+        assert rig.started() == started and "draining" in rig.slots()
 
 
 class TestFormat3:
