@@ -6,7 +6,8 @@ from typing import NamedTuple
 from session_cluster.shared.visits.returning import RETURNING
 from tests.lab.reports import report_in
 
-COUNTS = re.compile(r"([\w ]+) moved, ([\w ]+) still on the old release, ([\w ]+) ended\.")
+# A site that is `clustered` before and after the run reports only the ended sessions.
+COUNTS = re.compile(r"(?:([\w ]+) moved, ([\w ]+) still on the old release)?, ([\w ]+) ended\.")
 
 
 class Sessions(NamedTuple):
@@ -21,7 +22,8 @@ def sessions_in(output):
     summary = report_in(output)["measured"]
     counts = COUNTS.search(summary)
     assert counts, summary
-    return Sessions(*(int(each) if each.strip().isdigit() else None for each in counts.groups()))
+    numbers = counts.groups(default="0")
+    return Sessions(*(int(each) if each.strip().isdigit() else None for each in numbers))
 
 
 def returning_visitors_in(output):

@@ -11,11 +11,13 @@ from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.visits.clients import lb_client
 from session_cluster.shared.visits.walk import StepFailedError
 from tests.lab import guestbook, shop
+from tests.lab.agreement import KEPT
 from tests.lab.counters import environment
 from tests.lab.guestbook import GUEST, GUESTBOOK, KEEPER, SESSION_ENDED
 from tests.lab.mirror import sources
 from tests.lab.public_lb import public_lb
 from tests.lab.releases import with_renamed_class
+from tests.lab.reports import report_in
 from tests.lab.rig import REDIS_ADMIN, STICKY, Rig
 from tests.lab.stranger import SECONDS, alone, journey
 from tests.lab.summaries import returning_visitors_in
@@ -235,7 +237,8 @@ class TestSingleLogin:
     )
     def test_run_checks_that_sessions_survive_and_logs_out(self, rig, user, script, change):
         output = rig.deploy_well(*SINGLE_LOGIN, change, "watch_seconds=2", script=script).output
-        assert returning_visitors_in(output) == [True] and user.is_logged_in()
+        # The watch's login may log the returning visitor out, so its last check can be missing.
+        assert KEPT in report_in(output)["measured"] and user.is_logged_in()
         rig.verify_well(*SINGLE_LOGIN, change, only="sessions")
 
     def test_rotation_fails_if_redis_comes_back_empty(self, rig):

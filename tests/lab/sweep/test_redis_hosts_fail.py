@@ -67,9 +67,14 @@ def test_apps_leave_a_primary_that_the_other_redis_hosts_cannot_reach(rig, site,
     assert redis.leading() == "redis1"
     totals = visit_while_primary_fails(rig, site, faults.cut_off, faults.let_back)
     assert totals.lost == 0, str(totals)
-    # Writes to the isolated primary are lost: visitors may see their previous picture.
-    wrong_pictures = {entry.seen for entry in totals.bad if entry.verdict is Verdict.WRONG}
-    assert wrong_pictures <= {"an older one of its own"}
+    # Writes to the isolated primary are lost: visitors may see their previous picture. Their next
+    # edit then changes that picture, and the ledger doesn't know the result.
+    wrong = {(entry.path, entry.seen) for entry in totals.bad if entry.verdict is Verdict.WRONG}
+    assert wrong <= {
+        ("/image/raw", "an older one of its own"),
+        ("/edit/raw", "an older one of its own"),
+        ("/edit/raw", "no picture of this run"),
+    }, str(totals)
 
 
 @pytest.mark.parametrize(

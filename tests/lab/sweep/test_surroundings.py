@@ -152,6 +152,7 @@ class TestSharedHostsBehindABastion:
         rig.deploy_well(inventory=through_bastion, script="unlock.py")
         rig.verify_well(inventory=through_bastion, only="sessions")
 
+    @pytest.mark.in_place
     def test_deploy_and_verification_work_after_the_hosts_have_lost_ipv6(self, rig, request):
         for host in rig.topology.hosts:
             rig.run(host.name, DISABLE_IPV6)
