@@ -242,9 +242,12 @@ class TestSingleLogin:
         rig.verify_well(*SINGLE_LOGIN, change, only="sessions")
 
     def test_rotation_fails_if_redis_comes_back_empty(self, rig):
+        # With a single test user, the returning visitor would log out before it could notice.
+        many_users = (*counter_data("4"), CLUSTERED)
+        rig.deploy_well(*many_users)
         forgetful = "[Service]\nExecStartPre=+/usr/bin/find /var/lib/redis -mindepth 1 -delete"
         drop_in = "/etc/systemd/system/redis-server.service.d/forgets.conf"
         rig.run("redis1", f"echo '{forgetful}' >{drop_in} && systemctl daemon-reload")
         restart = f"docker exec {rig.container('redis1').name} systemctl restart redis-server"
-        failed = rig.deploy(*SINGLE_LOGIN, CLUSTERED, f"before_roll={restart}", script="rotate.py")
+        failed = rig.deploy(*many_users, f"before_roll={restart}", script="rotate.py")
         assert failed.exit_code == 1 and returning_visitors_in(failed.output) == [False]
