@@ -129,6 +129,11 @@ def _on_redis_hosts(run: Run, action: Callable[[RedisAccess], ScriptResult]) -> 
     login = redis_listing_access(run.redis.group)
     hosts = [replace(login, member=member) for member in run.cluster.redis] or [login]
     results = Group().map(action, hosts)
+    # Only the primary can make copies, so the failures of other hosts then don't matter. After a
+    # crash, for example, the former primary claims its role for some seconds, and rejects writes.
+    for result in results:
+        if result.succeeded and printed(result.lines, "copied"):
+            return result.lines
     for access, result in zip(hosts, results, strict=True):
         if not result.succeeded:
             raise RehearsalError(f"{access.member.name}: {''.join(result.lines[-1:])}")
