@@ -1,9 +1,11 @@
 """The sample of live sessions, and the removal of its copies."""
 
+from dataclasses import replace
 from uuid import uuid4
 
 import pytest
 
+from roles.engine.scripts import ScriptResult
 from session_cluster.rollout.rehearsal import copies
 from session_cluster.rollout.rehearsal.copies import RehearsalError, delete_copies, make_copies
 from tests.unit.doubles.examples import cluster
@@ -65,3 +67,22 @@ def test_redis_that_allows_no_scripts_is_reported(site):
     site.user = cluster().settings.app_name
     with pytest.raises(RehearsalError, match="redis1: Redis answered: NOPERM"):
         make_copies(site.hosts.run(), "own")
+
+
+def test_only_the_host_that_makes_the_copies_must_succeed(site, monkeypatch):
+    run, run_script = site.hosts.run(), copies._change
+    (primary,), others = run.cluster.redis, run.cluster.app
+
+    def reject_except_on_primary(run, access, script, variables):
+        if access.member == primary:
+            return run_script(run, access, script, variables)
+        return ScriptResult(script == "background", ["live 2", "Redis answered: NOREPLICAS"])
+
+    monkeypatch.setattr(copies, "_change", reject_except_on_primary)
+    run.cluster = replace(run.cluster, every_redis=(*others, primary))
+    site.add(3)
+    made, live = make_copies(run, "own")
+    assert (len(made), live) == (3, 3)
+    site.redis.ask("config", "set", "min-replicas-to-write", "1")
+    with pytest.raises(RehearsalError, match="NOREPLICAS"):
+        make_copies(run, "own")
