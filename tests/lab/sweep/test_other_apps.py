@@ -149,6 +149,7 @@ class TestGuestbook:
         assert "kit.guestbook.Entries" in tolerated.output
 
 
+@pytest.mark.holds_requests
 class TestShop:
     """A login, CSRF, a cart as JSON, a cache in Redis, a database file, and a secret."""
 
