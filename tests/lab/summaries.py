@@ -7,7 +7,9 @@ from session_cluster.shared.visits.returning import RETURNING
 from tests.lab.reports import report_in
 
 # A site that is `clustered` before and after the run reports only the ended sessions.
-COUNTS = re.compile(r"(?:([\w ]+) moved, ([\w ]+) still on the old release)?, ([\w ]+) ended\.")
+COUNTS = re.compile(
+    r"(?:([\w ]+) moved, ([\w ]+) still on the old release|in Redis), ([\w ]+) ended\."
+)
 
 
 class Sessions(NamedTuple):
