@@ -21,6 +21,9 @@ pytestmark = pytest.mark.thorough
 
 THREADS, TIMEOUT_SECONDS = 4, 2
 LIMIT = 2**20
+# Spring Security adds its headers while another thread may be sending the response. With or without
+# the library, that sometimes corrupts a header: https://github.com/spring-projects/spring-security/issues/15510
+OPTIONS = ("--security.headers=false", "--server.shutdown=immediate")
 # Much more than the sockets' buffers hold.
 LARGE_KB = 30_000
 PAGE = "/download?kilobytes=100"
@@ -49,7 +52,7 @@ def swap(tmp_path_factory):
     options = (
         f"--server.tomcat.threads.max={THREADS}",
         f"--server.tomcat.connection-timeout={TIMEOUT_SECONDS}s",
-        "--server.shutdown=immediate",
+        *OPTIONS,
     )
     folder = tmp_path_factory.mktemp("buffering")
     with both_slots(folder, "4", *options) as started:
@@ -91,7 +94,7 @@ def test_pages_and_downloads_are_buffered_but_streams_are_not(swap, jvm):
 @pytest.mark.sweep
 def test_oldest_tomcat_has_the_same_responses_buffered(tmp_path):
     with (
-        local_swap(tmp_path, counter_jar("2.7"), "--server.shutdown=immediate") as (site, _),
+        local_swap(tmp_path, counter_jar("2.7"), *OPTIONS) as (site, _),
         site.running(Profile.CLUSTERED, NEW_ID) as url,
     ):
         assert answers_of(url) == EXPECTED

@@ -70,7 +70,11 @@ public class Counter implements WebSocketConfigurer {
 
     @Bean
     SecurityFilterChain security(HttpSecurity http, @Value("${csrf:false}") boolean checksPuts,
-            @Value("${logins.most:1}") int mostLogins, @Value("${logins.refuse:false}") boolean refusesLogins) throws Exception {
+            @Value("${logins.most:1}") int mostLogins, @Value("${logins.refuse:false}") boolean refusesLogins,
+            @Value("${security.headers:true}") boolean addsHeaders) throws Exception {
+        if (!addsHeaders) {
+            http.headers(headers -> headers.disable());
+        }
         return http.csrf(csrf -> {
                     if (checksPuts) {
                         csrf.requireCsrfProtectionMatcher(request -> request.getMethod().equals("PUT"));
