@@ -13,9 +13,11 @@ from roles.engine.errors import RefusedError
 from roles.engine.text_files import read_text
 from roles.lb.existing_sites import Listen, NginxSite, http_blocks, listens_of, site_of
 from roles.lb.includes import NginxFiles, in_configuration
-from roles.lb.syntax import Directive, kilobytes_in, seconds_in
+from roles.lb.syntax import Directive, kilobytes_in, parse, seconds_in
 
 MOST_BYTES = 2**20
+# Nested blocks are processed recursively, so Python's stack limits their depth.
+MOST_LEVELS = 100
 TIMEOUTS = ("proxy_read_timeout", "proxy_send_timeout")
 
 
@@ -131,13 +133,26 @@ def with_host_files(own: OwnSite, files: NginxFiles) -> OwnSite:
     return replace(own, files=files)
 
 
+def _refuse_deep_nesting(own: OwnSite) -> None:
+    blocks = [parse(own.text)]
+    for _ in range(MOST_LEVELS + 1):
+        blocks = [child for block in blocks for child in block.children if child.inside]
+    if blocks:
+        raise RefusedError(
+            f"{own.place(blocks[0])} (nginx_site) opens a block at level {MOST_LEVELS + 1}: "
+            f"expected at most {MOST_LEVELS} levels. Add any missing }}, or nest fewer blocks."
+        )
+
+
 @cache
 def read_own_site(path: str, app_name: str) -> OwnSite:
     """Read the file, cached so that all hosts get the same text; raises RefusedError."""
     file = Path(path)
     try:
         if file.is_file() and file.stat().st_size <= MOST_BYTES:
-            return OwnSite(path, read_text(file), app_name)
+            own = OwnSite(path, read_text(file), app_name)
+            _refuse_deep_nesting(own)
+            return own
         found = "it is larger than 1 MB" if file.is_file() else "this machine has no such file"
     except OSError as error:
         found = f"it can't be read ({error.strerror})"

@@ -174,3 +174,12 @@ def test_name_of_another_site_is_refused_unless_that_is_being_adopted(
         nginx_clashes(settings(CERTBOT), facts)
     )
     assert any(nginx_clashes(settings(CERTBOT, adopt_nginx=[other]), facts)) == is_refused
+
+
+def test_deep_nesting_is_refused_with_its_line(settings):
+    def nested(levels):
+        return f"server {{ {ROOT}\n" + "location /a {\n" * (levels - 1) + "}" * levels
+
+    assert completed(settings(nested(100))).text
+    with pytest.raises(RefusedError, match=r"\.conf:101 .*at most 100 levels"):
+        settings(nested(2000))
