@@ -24,6 +24,8 @@ LITERALS = {"true": "True", "false": "False", "null": "None", "yes": "True", "no
 # The kit's groups, and pyinfra's group of all hosts.
 ROLES = ("lb", "app", "redis", "all")
 HOST = 'a host is a name, "app1", or a name with its data, ("app1", {"ssh_hostname": "…"})'
+# Far above any real site. The time to validate an inventory grows faster than its number of hosts.
+MOST_HOSTS = 1000
 # Keep two former module names of `transport` working. An operator may still use a group_data/all.py
 # from a previous kit version, and that file imports the module by a former name.
 sys.modules.update(dict.fromkeys(("roles.transport", "roles.connection.transport"), transport))
@@ -133,14 +135,22 @@ def misnamed_file(folder: Path, groups: set[str]) -> str | None:
 
 
 def groups_of(path: Path, names: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the groups of hosts; raises RefusedError for entries that pyinfra would ignore."""
-    return {
+    """Return the groups of hosts; raises RefusedError for ignored entries or too many hosts."""
+    groups = {
         name: _group(path, name, value)
         for name, value in names.items()
         if not name.startswith("_") and isinstance(value, list | tuple)
         # The lists named in ROLES are always groups. Any other list must look like a list of hosts.
         if name in ROLES or (name not in Settings.model_fields and _is_host_list(value))
     }
+    lists = (group[0] if _has_data(group) else group for group in groups.values())
+    count = len({host[0] if _is_pair(host) else host for hosts in lists for host in hosts})
+    if count > MOST_HOSTS:
+        raise RefusedError(
+            f"{path} has {count:,} hosts: expected at most {MOST_HOSTS:,}. List only this site's "
+            "hosts, and start the name of any other list with _."
+        )
+    return groups
 
 
 def stray_settings(names: Mapping[str, Any]) -> dict[str, Any]:

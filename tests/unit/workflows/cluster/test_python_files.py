@@ -99,3 +99,12 @@ def test_misnamed_group_data_file_is_reported(
     (tmp_path / name).touch()
     found = misnamed_file(tmp_path, {"site", "lb", "all"})
     assert (message in found) if message and found else found is message
+
+
+def test_thousands_of_hosts_are_refused(tmp_path: Path) -> None:
+    text = 'lb = ["lb"], {}\napp = redis = [(f"app{n}", {}) for n in range(%d)]\n'
+    found = refusal(tmp_path, text % 1000)
+    assert "site.py has 1,001 hosts" in found and "at most 1,000" in found
+    file = tmp_path / "site.py"
+    file.write_text(text % 999)
+    assert len(groups_of(file, run_file(file))["app"]) == 999
