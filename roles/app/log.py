@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable
+from itertools import groupby
 from posixpath import dirname, splitext
 from urllib.parse import quote
 
@@ -9,6 +10,8 @@ from roles.app.passwords import without_url_passwords
 from roles.app.redis_needs import KEEP_REDIS
 
 LOG_LINES, LINE_LENGTH = 12, 400
+# Matches what differs between repeats of a message: the time, and the number in a thread's name.
+TIME_OR_THREAD = re.compile(r"\d\d:\d\d:\d\d(?:[.,]\d+)?|(?<=-)\d+(?=\])")
 # Matches three forms of a cause: Spring Boot's description of a failed start, a line with an
 # exception or a JVM error, and an exception in a JSON log.
 CAUSE = re.compile(
@@ -91,15 +94,26 @@ def masked(text: str, secrets: Iterable[str]) -> str:
 def log_summary(lines: Iterable[str], secrets: Iterable[str]) -> list[str]:
     """Return the end of a log, and the cause of its last error."""
     log = masked("\n".join(lines), secrets)
+    if not log.strip():
+        return ["no lines were found in its log"]
     cause = root_cause(log)[:LINE_LENGTH]
     # Put the advice on the same line as the cause, because the watch (the monitoring of errors
     # after the cutover) prints only that line.
     cause += f" ({hint})" if (hint := _advice(cause, log)) else ""
     return [
         "the last lines of its log:",
-        *(line[:LINE_LENGTH] for line in log.splitlines()[-LOG_LINES:] if line),
+        *_without_repeats(log)[-LOG_LINES:],
         f"root cause: {cause}" if cause else "its log has no exception",
     ]
+
+
+def _without_repeats(log: str) -> list[str]:
+    """Return a log's shortened lines. Consecutive repeats become their last line and a count."""
+    lines, shown = filter(str.strip, log.splitlines()), []
+    for _, repeats in groupby(lines, lambda line: TIME_OR_THREAD.sub("", line)):
+        *earlier, last = repeats
+        shown.append(last[:LINE_LENGTH] + (f" ({len(earlier) + 1} times)" if earlier else ""))
+    return shown
 
 
 def _advice(cause: str, log: str) -> str:

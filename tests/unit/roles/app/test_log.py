@@ -26,7 +26,7 @@ def test_last_cause_is_found(log, cause):
 
 
 def test_cause_is_shown_after_many_other_lines_and_without_secrets():
-    log = [f"log: {line}" for line in [*TRACE.splitlines(), *["closing"] * 50]]
+    log = [f"log: {line}" for line in [*TRACE.splitlines(), *(f"closing {n}" for n in range(50))]]
     lines = log_summary([line.removeprefix("log: ") for line in log], ["sesame"])
     assert len(lines) == 14 and lines[-1] == "root cause: a.InnerException: ***"
 
@@ -34,3 +34,21 @@ def test_cause_is_shown_after_many_other_lines_and_without_secrets():
 def test_visitors_escape_sequences_are_shown_and_not_obeyed():
     summary = log_summary(["java.lang.NumberFormatException: \x1b[2J\r\x9b\u202e장"], [])
     assert summary[-1].endswith(r": \x1b[2J\r\x9b\u202e장")
+
+
+@pytest.mark.parametrize("log", [[], ["", " "]])
+def test_empty_log_announces_no_lines(log):
+    assert log_summary(log, []) == ["no lines were found in its log"]
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "a.BadException: no",
+        "2026-01-02T10:00:{0:02}.123Z  WARN 7 --- [nio-8080-exec-{0}] a.B : a.BadException: no",
+        "2026-01-02 10:00:{0:02},123 [http-{0}] WARN a.BadException: no",
+    ],
+)
+def test_repeated_line_is_shown_once_and_leaves_room_for_earlier_lines(line):
+    log = ["port 1", "port 2", *map(line.format, range(30))]
+    assert log_summary(log, [])[1:-1] == ["port 1", "port 2", f"{log[-1]} (30 times)"]
