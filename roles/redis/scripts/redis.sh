@@ -38,7 +38,8 @@ users() {
 # Updates the users in the running Redis. The commands go through standard input, so that process lists don't show the
 # password hashes. ACL LOAD isn't used, because before Redis 7.4 it would close every app's connections.
 set_users() {
-    own_users | sed 's/^user \([^ ]*\)/ACL SETUSER \1 reset/' | ask_redis | sort -u | grep -qx OK || {
+    accepted=$(own_users | sed 's/^user \([^ ]*\)/ACL SETUSER \1 reset/' | ask_redis | grep -cx OK || true)
+    [ "$accepted" = "$(own_users | grep -c '^user ')" ] || {
         report_rejected "the users in $redis_users"
         return 1
     }
