@@ -11,6 +11,7 @@ from roles.app.settings import AppSettings
 from roles.app.spring import application_json, canonical, flattened
 
 PLACEHOLDER = re.compile(r"\$\{([^${}:]+)(?::((?:[^{}]|(?<!\$)\{\w*\})*))?\}")
+VARIABLE = re.compile(r"[A-Z][A-Z0-9_]*")
 SYSTEM_PROPERTY = re.compile(r"""-D([\w.-]+)=["']?([^\s"']*)""")
 JVM_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS")
 # The maximum number of placeholders to replace in one text. Without a limit, properties that refer
@@ -88,6 +89,21 @@ class Configuration:
         # The constructor converts a list from YAML or from the settings to a string such as "['a',
         # 'b']". Strip the brackets and quotes that this conversion adds.
         return [element for part in parts if (element := part.strip("[]'\" \t\r\n"))]
+
+    def unset_variables(self, text: str) -> list[str]:
+        """Return the variables, such as ${MAIL_KEY}, that `text` needs and that have no value."""
+        for _ in range(MOST_REPLACEMENTS):
+            if not (found := PLACEHOLDER.search(text)):
+                break
+            name, default = found[1], found[2]
+            entry = self.entries.get(canonical(name))
+            if not VARIABLE.fullmatch(name) or (entry and entry.name.isupper()):
+                left = ""
+            else:
+                # Only mark the name, because it may be the unused default in ${SET:${UNSET}}.
+                left = f"\0{name}\0" if default is None else default
+            text = text[: found.start()] + left + text[found.end() :]
+        return re.findall(rf"\0({VARIABLE.pattern})\0", text)
 
     def _text(self, name: str) -> str:
         entry = self.entries.get(canonical(name))

@@ -15,6 +15,7 @@ from roles.app.dependencies import (
 from roles.app.own_values import TIMEOUTS
 from roles.app.spring import canonical
 from roles.engine.errors import RefusedError
+from roles.engine.short_messages import shortened
 from roles.profile import Profile
 from session_cluster.commands.init.app import (
     missing_libraries,
@@ -34,7 +35,14 @@ from session_cluster.shared.cluster.redis_use import (
     forced_redis_sessions,
     redis_warnings,
 )
-from session_cluster.shared.comparison.overrides import overrides_of
+from session_cluster.shared.comparison.overrides import example_environment, overrides_of
+
+# The variables that systemd or Spring Boot gives to every app.
+PROVIDED = (
+    *("HOME", "USER", "LOGNAME", "PATH", "LANG", "PID"),
+    *("STATE_DIRECTORY", "LOGS_DIRECTORY", "CACHE_DIRECTORY"),
+)
+MOST_NAMED = 10
 
 
 def explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
@@ -64,10 +72,33 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     yield from forced_redis_sessions(artifact, settings)
     yield from data_without_redis(artifact, settings)
     yield from missing_database(artifact, settings)
+    yield from _unset_variables(artifact, cluster)
     yield from ddl_warnings(artifact, settings)
     configuration = Configuration(artifact, settings, {})
     if jobs := list(unlocked_job_warnings(artifact, configuration, len(cluster.app))):
         yield "\n".join([*jobs, LOCK_ADVICE])
+
+
+def _unset_variables(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
+    """Yield a warning, not an error, because Spring resolves only the properties that are read."""
+    environment = dict.fromkeys((*PROVIDED, *cluster.settings.app_secrets), "")
+    environment |= example_environment(cluster, artifact, {})
+    configuration = Configuration(artifact, cluster.settings, environment)
+    users = {
+        variable: entry.name
+        for entry in configuration.entries.values()
+        # A variable's value may be a secret, and Logback has its own variables for patterns.
+        if entry.source not in ("app_secrets", "app_env_file")
+        and not entry.name.startswith("logging.pattern.")
+        for variable in configuration.unset_variables(entry.text)
+    }
+    named = [f"${{{shortened(name)}}} (in {shortened(user)})" for name, user in users.items()]
+    if named:
+        more = f" and {len(named) - MOST_NAMED} more" if named[MOST_NAMED:] else ""
+        yield (
+            f"Nothing sets {', '.join(named[:MOST_NAMED])}{more}, so the app may not start. Set "
+            "each variable in app_environment, app_secrets or app_env_file: docs/apps.md."
+        )
 
 
 def app_errors(artifact: Artifact, cluster: Cluster) -> Iterator[str]:

@@ -12,7 +12,14 @@ from session_cluster.shared.cluster.peers import app_peers
 def overrides_of(
     cluster: Cluster, artifact: Artifact, secrets: Mapping[str, str]
 ) -> list[Override]:
+    environment = example_environment(cluster, artifact, secrets)
+    return list(overrides(artifact, cluster.settings, environment))
+
+
+def example_environment(
+    cluster: Cluster, artifact: Artifact, secrets: Mapping[str, str]
+) -> dict[str, str]:
+    """Return the first app server's environment, without contacting a host."""
     # Use a placeholder, because the real Redis password may not have been generated yet.
     peers = app_peers(cluster, redis_password="unknown")
-    environment = app_environment(cluster.settings, cluster.every_app[0], peers, artifact, secrets)
-    return list(overrides(artifact, cluster.settings, environment))
+    return app_environment(cluster.settings, cluster.every_app[0], peers, artifact, secrets)

@@ -48,3 +48,18 @@ def test_url_in_the_jar_is_overridden_or_named(target, name):
     written = runpy.run_path("group_data/production.py")["app_environment"]
     assert written["SPRING_DATASOURCE_URL"] == URL
     assert not bypass_errors(artifact, app_settings(app_environment=written), {})
+
+
+def test_variables_that_nothing_sets_are_named(target):
+    lines = [
+        "mail.key=${MAIL_KEY}",
+        "pay.url=https://${PAY_HOST:${FALLBACK_HOST}}/${PAY_PATH:}",
+        "own.port=${SERVER_PORT:${OTHER_PORT}} ${mail.key} ${random.uuid} ${STATE_DIRECTORY}",
+        "own.password=${DB_PASSWORD}",
+        "spring.datasource.url=${OVERRIDDEN_URL}",
+        "logging.pattern.console=${LOG_LEVEL_PATTERN}",
+    ]
+    write_app(target / "shop.jar", *LIBRARIES, application="\n".join(lines))
+    login = {"database_user": "shop", "database_password_from": "DB_PASSWORD"}
+    output = init({**HOSTS, "database": URL, **login}).output
+    assert "Nothing sets ${MAIL_KEY} (in mail.key), ${FALLBACK_HOST} (in pay.url), so" in output
