@@ -94,7 +94,7 @@ def test_wrong_settings_and_untrusted_hosts_are_refused_before_any_change(rig, t
     with known_with_key_of(rig, "app1", "app2"):
         assert_refused(rig.deploy(), f"ssh-keygen -R {rig.address('app1')}")
     with known_with_key_of(rig, "app1", None):
-        assert_refused(rig.deploy(), f"ssh-keyscan {rig.address('app1')}")
+        assert_refused(rig.deploy(), "app1 is not in", "session-cluster host-keys")
     without_sudo = inventory_with(tmp_path, "for _, data in lb + app + redis: del data['_sudo']")
     assert_refused(rig.deploy(inventory=without_sudo), "_sudo")
     assert rig.files() == before

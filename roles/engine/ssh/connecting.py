@@ -119,13 +119,9 @@ def _advice(name: str, route: SshRoute, error: Exception, authentication: Authen
     if isinstance(error, BadHostKeyException):
         return changed_key_advice(name, route)
     if "No host key for" in str(error):
-        file, with_port = _known_hosts_in_shell(route), "" if port == SSH_PORT else f" -p {port}"
-        add = f"ssh-keyscan{with_port} {address} >> {file}"
-        if route.proxy_command:
-            add = "session-cluster host-keys INVENTORY"
         return (
-            f"{name} is not in {file}: add it ({add}) and compare its fingerprint with the host's "
-            "own before you deploy."
+            f"{name} is not in {_known_hosts_in_shell(route)}: add it (session-cluster host-keys "
+            "INVENTORY) and compare its fingerprint with the host's own before you deploy."
         )
     if isinstance(error, AuthenticationException):
         if locked := authentication.locked_files:
