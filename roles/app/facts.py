@@ -168,6 +168,8 @@ class AppFacts(SystemFacts):
 
     app_user: str | None = text()
     has_app_group: bool = flag()
+    # The login shell of the SSH user.
+    login_shell: str = text("")
     folders: dict[str, str] = by_name("folder")
     # Whether the host has the sysctl file with which previous kit versions lowered
     # net.ipv4.tcp_retries2.

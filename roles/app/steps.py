@@ -147,6 +147,22 @@ def _is_prepared(run: AppRun, member: Member) -> bool:
     return facts.app_user == f"{paths.home}:{SHELL}" and facts.folders == folders
 
 
+def login_shell_error(run: AppRun, member: Member) -> str | None:
+    """Return an error if `prepare` would fail because of the SSH user's login shell.
+
+    pyinfra reads the host's users with a quoted command of several lines, which C shells can't
+    parse. A server that is already prepared doesn't get that command, and so is accepted.
+    """
+    shell = run.facts(member).login_shell
+    if not shell.endswith("csh") or _is_prepared(run, member):
+        return None
+    return (
+        f"its SSH user's login shell is {shell}, which can't run the commands that set up an app "
+        "server: run `chsh -s /bin/bash` as that user, or set ssh_user to a user with a POSIX "
+        "shell."
+    )
+
+
 def prepare(run: AppRun, member: Member) -> None:
     """Create the user and the folders that releases need."""
     app_name = run.settings.app_name

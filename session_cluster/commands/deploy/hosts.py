@@ -7,6 +7,7 @@ from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
 
 from roles.app.java import choose_java, java_error
+from roles.app.steps import login_shell_error
 from roles.engine.agent import PYTHON_PACKAGE, variables_of
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -66,6 +67,8 @@ def _host_errors(run: Run, member: Member) -> list[str]:
     upload = None if run.decision.release in facts.whole else run.decision.artifact
     reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
     reasons += adoption_errors(run, member)
+    if member in cluster.app:
+        reasons.append(login_shell_error(run, member))
     if run.needs_update(member):
         reasons.append(_forwarding_error((run, member)))
     if not run.command.rolls_back:

@@ -20,7 +20,13 @@ print_javas() {
     done
 }
 
+print_login_shell() {
+    account=$(getent passwd "${SUDO_USER:-${DOAS_USER:-root}}")
+    echo "login_shell ${account##*:}"
+}
+
 print_app_facts() {
+    print_login_shell
     user=$(getent passwd "$app_name") && home=${user%:*} && echo "app_user ${home##*:}:${user##*:}"
     [ -n "$user" ] || ! getent group "$app_name" >/dev/null || echo "has_app_group yes"
     stat -c 'folder %n %U:%G %a' "${releases%/*}" "$releases" 2>/dev/null
