@@ -21,7 +21,7 @@ print_javas() {
 }
 
 print_login_shell() {
-    account=$(getent passwd "${SUDO_USER:-${DOAS_USER:-root}}")
+    account=$(getent passwd "${SUDO_USER:-${DOAS_USER:-root}}" || true)
     echo "login_shell ${account##*:}"
 }
 

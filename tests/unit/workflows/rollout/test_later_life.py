@@ -1,0 +1,73 @@
+"""Servers leave and return, revisions are pruned, and browsers keep their old cookies."""
+
+from dataclasses import replace
+
+import pytest
+
+from session_cluster.rollout.plan.id_prefixes import ALL_PREFIXES
+from session_cluster.rollout.plan.model import Goal
+from session_cluster.rollout.plan.planner import plan_rollout
+from tests.unit.workflows.rollout.model import KEEP_RELEASES, LINGER, PORTS, Model
+
+HOSTS = pytest.mark.parametrize("host", [{}, {"obstacle": "memory"}], ids=["two JVMs", "in place"])
+ABSENCES = pytest.mark.parametrize("is_skipped", [False, True], ids=["removed", "skipped"])
+
+
+def deploy_in_turn(site, *profiles):
+    for profile in profiles:
+        site.deploy(profile)
+        for _ in range(4):
+            site.arrive()
+
+
+def site_after(host, *profiles):
+    site = Model({"app1": host, "app2": host})
+    deploy_in_turn(site, *profiles)
+    return site
+
+
+def assert_everybody_stays(site, *profiles):
+    visitors = set(site.visitors)
+    deploy_in_turn(site, *profiles)
+    assert visitors and visitors <= site.visitors.keys()
+
+
+@HOSTS
+@ABSENCES
+@pytest.mark.parametrize("meanwhile", [["clustered", "sticky"], ["clustered"]], ids=" ".join)
+def test_returning_server_takes_nobodys_visitors(host, is_skipped, meanwhile):
+    site = site_after(host, "clustered", "sticky")
+    site.remove_server("app1", is_skipped)
+    deploy_in_turn(site, *meanwhile)
+    site.wait(LINGER + 60)
+    site.log_in_again()
+    site.return_server("app1")
+    assert_everybody_stays(site, meanwhile[-1], "sticky", "clustered", "sticky")
+
+
+@HOSTS
+def test_old_cookie_is_deleted_after_its_revision_has_been_pruned(host):
+    site = site_after(host, "clustered", *["sticky"] * (KEEP_RELEASES + 1))
+    site.expire_all_sessions()
+    site.log_in_again()
+    assert_everybody_stays(site, "clustered", "sticky")
+
+
+@ABSENCES
+def test_last_line_admits_the_loss_on_an_absent_server(is_skipped):
+    site = site_after({}, "clustered", "sticky")
+    visitors = set(site.visitors)
+    site.remove_server("app1", is_skipped)
+    # The model checks the last line of each run.
+    site.deploy("clustered")
+    assert visitors - site.visitors.keys()
+
+
+def test_deploy_repairs_contradicting_routes_and_admits_the_loss():
+    site = site_after({}, "clustered", "sticky")
+    first, second = site.lbs[0].backends
+    contradicting = (first, replace(second, prefixes=ALL_PREFIXES))
+    goal = Goal("run", PORTS, {})
+    plan = plan_rollout(replace(site.site(), loaded=(contradicting,)), goal)
+    assert plan.cutover.backends == (first, second)
+    assert plan.losses == {"on app2": None} and plan.cutover.strands_sessions
