@@ -58,13 +58,13 @@ class SessionCookies:
         return self._name_in(Profile.CLUSTERED, SPRING_COOKIE)
 
     @property
-    def is_redis_name_reported(self) -> bool:
-        """Return whether a JVM has reported the cookie name for sessions in Redis.
+    def reported(self) -> dict[Profile, str]:
+        """Return the name that a JVM has last reported for each profile; "" if there is none."""
+        return {each: self._reported(each) or "" for each in (Profile.STICKY, Profile.CLUSTERED)}
 
-        The JVM needn't be running any more, because the hosts store the name with the JVM's
-        revision (release plus settings). The name is forgotten when the last revision that used
-        Redis is deleted.
-        """
+    @property
+    def is_redis_name_reported(self) -> bool:
+        """Return whether a JVM, running or not, has reported the cookie name for Redis."""
         return bool(self._reported(Profile.CLUSTERED))
 
     @property
@@ -90,8 +90,7 @@ class SessionCookies:
             return False
         # With a wrong name, nginx might delete a cookie of another site on this domain. So trust
         # the names only if JVMs have reported both, or if both are the defaults.
-        are_reported = all(map(self._reported, (Profile.STICKY, Profile.CLUSTERED)))
-        return are_reported or pair == (SERVLET_COOKIE, SPRING_COOKIE)
+        return all(self.reported.values()) or pair == (SERVLET_COOKIE, SPRING_COOKIE)
 
     def _name_in(self, profile: Profile, default: str) -> str:
         return self.override or self._reported(profile) or self.names.configured or default

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from roles.certificates.facts import CertificateFacts
-from roles.engine.facts import all_of, content, fact, facts, flag, number, text
+from roles.engine.facts import all_of, by_name, content, fact, facts, flag, number, text
 from roles.lb.backends import Backend
 from roles.lb.existing_sites import NginxSite, NginxUpstream, read_nginx
 from roles.lb.syntax import files_in
@@ -79,6 +79,9 @@ class LbFacts(SystemFacts, CertificateFacts):
     # The slots (JVM instances) listed in the upstream file; empty if a kit version without slots
     # wrote that file.
     backends: tuple[Backend, ...] = all_of("backend", Backend.parse)
+    # The name of each session profile's cookie, by profile, once the site has swapped. The name is
+    # "" if no JVM has reported it.
+    cookie_of_profile: dict[str, str] = by_name()
     # Whether nginx still routes some visitors to an app that was started by hand, before the kit
     # adopted (took over) the site. `backends` omits such apps.
     has_adopted_backends: bool = flag()

@@ -122,6 +122,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         has_lasting_cookie=app.has_lasting_cookie,
         redis_cookie=cookies.in_redis,
         has_two_cookies=app.has_swapped and cookies.may_delete_other_cookie,
+        reported_cookies=cookies.reported if app.has_swapped else {},
         cookie_path=app.path,
     )
     return "\n".join(map(render_part, TEMPLATES))

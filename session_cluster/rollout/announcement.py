@@ -148,7 +148,7 @@ class Announcer:
         all_facts = map(self.facts, self.cluster.app)
         has_run = any(site.loaded) or any(each.release or each.old_apps for each in all_facts)
         if has_run or plan.losses:
-            losses = [*lost_on_skipped(self.cluster), *self._unknown_cookies(plan), *other_losses]
+            losses = [*lost_on_skipped(site), *self._unknown_cookies(plan), *other_losses]
             yield from sessions(self.cluster.settings, self.command, site, plan, losses)
         yield from self._redis_obstacles(site, plan)
 
@@ -219,11 +219,12 @@ def announced_skipped_hosts(cluster: Cluster) -> list[str]:
     return sentences
 
 
-def lost_on_skipped(cluster: Cluster) -> list[str]:
-    servers = _skipped_names(cluster, cluster.every_app)
-    if servers and not cluster.settings.session_profile.in_redis:
-        return [f"Sessions in the memory of {_names(servers)} are lost."]
-    return []
+def lost_on_skipped(site: Site) -> list[str]:
+    """Report the skipped servers that nginx still lists with sessions in memory."""
+    routed = (backend for backends in site.loaded for backend in backends)
+    hosts = {each.host for each in routed if each.profile and not each.profile.in_redis}
+    servers = [each.name for each in site.servers if not each.slots and each.host in hosts]
+    return [f"Sessions in the memory of {_names(servers)} are lost."] if servers else []
 
 
 def _skipped_names(cluster: Cluster, members: tuple[Member, ...]) -> list[str]:

@@ -13,10 +13,9 @@ from typing import TypeVar
 from gevent.pool import Group
 
 from roles.agent.limits import LEAST_LINGER
-from roles.agent.slots.revisions import newest_revisions
 from roles.app.actuator import path_on_site_port
 from roles.app.environment import configured_cookie_value
-from roles.app.facts import AppFacts, Revision
+from roles.app.facts import AppFacts
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.lb import steps as lb
@@ -25,6 +24,7 @@ from roles.lb.cookies import CookieNames
 from roles.lb.static_files import bridge_between
 from roles.lb.steps import Routing
 from roles.lb.upstream import ProxiedApp
+from roles.profile import Profile
 from session_cluster.rollout.plan.model import AFTER_LINGER, Plan, Problem, Slot, Step, problems_of
 from session_cluster.rollout.progress import Progress
 from session_cluster.shared.cluster.cluster import Cluster
@@ -98,44 +98,41 @@ class Router:
         settings, decision = self.cluster.settings, self.decision
         servers = [self.facts(server) for server in self.cluster.app]
         urls = {decision.actuator, *(each.actuator or "" for each in servers if not is_final)}
-        profiles = {
-            decision.profile,
-            *(revision.profile for each in servers for revision in self._kept_revisions(each)),
-        }
         return ProxiedApp(
             settings.actuator.site,
             self._cookie_names(servers),
-            has_swapped=len(profiles) > 1,
+            has_swapped=self._has_swapped(servers),
             has_lasting_cookie=(configured_cookie_value(settings, "max-age") or "-")[0] != "-",
             actuators={path for url in urls if (path := path_on_site_port(url))},
         )
 
+    def _has_swapped(self, servers: Sequence[AppFacts]) -> bool:
+        """Return whether the site has ever swapped, or is about to."""
+        lbs = [self.facts(each) for each in self.cluster.lb]
+        profiles = {
+            self.decision.profile,
+            *(revision.profile for each in servers for revision in each.revisions),
+            *(backend.profile for each in lbs for backend in each.backends),
+            *(Profile(name) for each in lbs for name in each.cookie_of_profile),
+        }
+        return len({profile.in_redis for profile in profiles if profile}) > 1
+
     def _cookie_names(self, servers: Sequence[AppFacts]) -> CookieNames:
         of_slots = {slot.id: slot.cookie for server in servers for slot in server.slots}
         of_profiles = {
-            revision.profile: server.cookie_of[revision.name]
-            for server in servers
-            for revision in self._kept_revisions(server)
-            if revision.name in server.cookie_of
+            Profile(profile): name
+            for member in self.cluster.lb
+            for profile, name in self.facts(member).cookie_of_profile.items()
+            if name
         }
+        for server in servers:
+            profiles = {each.name: each.profile for each in server.revisions}
+            # `history` begins with the oldest revision, so the newest name wins.
+            for revision in server.history:
+                if revision in profiles and revision in server.cookie_of:
+                    of_profiles[profiles[revision]] = server.cookie_of[revision]
         configured = configured_cookie_value(self.cluster.settings, "name")
         return CookieNames(configured, {**of_slots, **self.accepted_cookies}, of_profiles)
-
-    def _kept_revisions(self, server: AppFacts) -> list[Revision]:
-        """Return the revisions that a server will keep after this deploy, oldest first.
-
-        A revision is a release with its settings. nginx's configuration covers the session profiles
-        and cookie names of all returned revisions.
-        """
-        history, new = list(server.history), self.decision.revision
-        if self.decision.artifact and server.revision != new:
-            history = [*(name for name in history if name != new), new]
-        # Leave out the old revisions that this deploy will delete. Otherwise their cookie names and
-        # profiles would remain in nginx's configuration. The next deploy would then have to reload
-        # nginx just to remove these leftovers.
-        kept = newest_revisions(history, self.cluster.settings.keep_releases)
-        revisions = {each.name: each for each in server.revisions}
-        return [revisions[name] for name in reversed(kept) if name in revisions]
 
     def static_by_revision(self) -> dict[str, str]:
         servers = map(self.facts, self.cluster.app)

@@ -27,7 +27,6 @@ from session_cluster.rollout.out_of_redis import OutOfRedis, list_sessions
 from session_cluster.rollout.plan.advice import stop_draining_command
 from session_cluster.rollout.plan.id_prefixes import reason_against_routing
 from session_cluster.rollout.plan.model import (
-    IN_REDIS,
     Goal,
     Plan,
     Problem,
@@ -145,8 +144,7 @@ class Runner:
                 self.revert_unfinished()
                 done = 0
         self._watch_moved_sessions(began)
-        if IN_REDIS in self.plan.losses:
-            self.progress.record.has_left_redis = True
+        self.progress.plan_completed(self.plan)
 
     # Executing the steps. The methods of `Actions` run on the app servers.
 

@@ -7,11 +7,12 @@ session_cluster/shared/run/scripts/facts.sh prints.
 
 from base64 import b64decode
 from collections.abc import Iterator, Sequence
+from itertools import permutations
 from typing import NamedTuple
 
 from roles.agent.facts import ReportedFacts
 from roles.agent.health.symptoms import SENTENCES, Symptom
-from roles.agent.hold.backends import backends_in
+from roles.agent.hold.backends import UpstreamEntry, backends_in
 
 REDIS_ROOM_UNIT = "session-cluster-redis-room.service"
 
@@ -79,10 +80,19 @@ def _serves_site(facts: ReportedFacts) -> bool:
     A server that the kit is restarting counts as usable, although it is marked `down` in the
     upstream block. Requests for that server do not fail: nginx delays them until the restart ends.
     """
-    backends = backends_in("".join(f"# Backend: {line}\n" for line in facts.all("backend")))
     has_server = any(each.endswith(" up") for each in facts.all("upstream"))
     is_enabled = facts["nginx"] == "active" and bool(facts["site_enabled"])
-    return is_enabled and (has_server or any(each.held_by for each in backends))
+    return is_enabled and (has_server or any(each.held_by for each in _backends(facts)))
+
+
+def _backends(facts: ReportedFacts) -> list[UpstreamEntry]:
+    return backends_in("".join(f"# Backend: {line}\n" for line in facts.all("backend")))
+
+
+def _contested_hosts(facts: ReportedFacts) -> list[str]:
+    """Return the app servers that share a session ID prefix with another server."""
+    pairs = permutations(_backends(facts), 2)
+    return sorted({a.host for a, b in pairs if a.host != b.host and {*a.prefixes} & {*b.prefixes}})
 
 
 def _replication(facts: ReportedFacts) -> Sequence[str]:
@@ -120,6 +130,8 @@ def _lb_drift(facts: ReportedFacts, expected: Expected) -> Iterator[str]:
         yield stopped_keepalived
     if facts["lb_installed"] not in ("", facts["lb_loaded"]):
         yield "nginx' files are not what the last deploy loaded"
+    if hosts := _contested_hosts(facts):
+        yield f"nginx routes the same session IDs to {' and '.join(hosts)}: deploy again"
     if facts["lacks_hold"]:
         yield "the service that holds requests does not run"
     if facts["lb_installed"] and not facts["site_enabled"]:

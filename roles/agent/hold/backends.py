@@ -26,6 +26,11 @@ class UpstreamEntry(NamedTuple):
     def host(self) -> str:
         return self.address.rpartition(":")[0]
 
+    @property
+    def prefixes(self) -> str:
+        """The first characters of the session IDs that nginx routes to this backend."""
+        return "".join(each[1:] for each in self.families if each.startswith("@"))
+
 
 def backends_in(upstream: str) -> list[UpstreamEntry]:
     return [_backend(*fields) for fields in LINE.findall(upstream)]

@@ -10,12 +10,29 @@ from collections.abc import Collection, Iterable, Sequence
 
 from roles.agent.slots.names import merged_prefixes
 from roles.lb.cookies import PLAIN_UUID
-from session_cluster.rollout.plan.model import Slot
+from session_cluster.rollout.plan.model import Site, Slot
 
 ALL_PREFIXES = "0123456789abcdef"
 TOMCAT_ID = r"[0-9A-F]{16,}\.[0-9a-f]{8,10}"
 # Matches random (version 4) UUIDs, which are Spring Session's default session IDs.
 RANDOM_UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
+
+
+def hosts_by_prefix(site: Site) -> dict[str, str]:
+    """Return the one host that owns each prefix. Prefixes without an owner are missing.
+
+    The routes that nginx has loaded decide, because a server that has been away still claims the
+    prefixes that it had when it left. If routes contradict each other, the first wins, as in nginx.
+    """
+    routed = [backend for backends in site.loaded for backend in backends]
+    claims = sorted(routed, key=lambda backend: not backend.profile.pins_visitors)
+    shares = [(backend.host, backend.prefixes) for backend in claims]
+    for server in site.servers:
+        # A server may keep a prefix that has no route, unless another server uses Redis. The IDs of
+        # that server's sessions could begin with the prefix.
+        if not any(each.profile.in_redis and each.host != server.host for each in routed):
+            shares += [(server.host, slot.prefixes) for slot in server.slots]
+    return {prefix: host for host, prefixes in reversed(shares) for prefix in prefixes}
 
 
 def share_out(slots: Sequence[Slot], all_slots: Iterable[Slot]) -> dict[str, str]:

@@ -216,6 +216,9 @@ class Step:
     is_final: bool = False
     # For a reload: the revision of each active slot.
     revisions: tuple[str, ...] = ()
+    # Whether the step may cut visitors off from sessions that no host can count, such as those on a
+    # removed or skipped server.
+    strands_sessions: bool = False
     # For a start or a stop: whether to skip any slot on which the step would lose session data. A
     # skipped slot keeps running.
     is_optional: bool = False

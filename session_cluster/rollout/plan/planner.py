@@ -25,7 +25,7 @@ from roles.agent.slots.names import FAMILY_LENGTH, State, families_of, merged_pr
 from roles.lb.backends import ID_LENGTH, Backend
 from roles.profile import Profile
 from session_cluster.rollout.plan.advice import deploy_command
-from session_cluster.rollout.plan.id_prefixes import share_out
+from session_cluster.rollout.plan.id_prefixes import hosts_by_prefix, share_out
 from session_cluster.rollout.plan.model import (
     AFTER_LINGER,
     IN_REDIS,
@@ -101,6 +101,10 @@ class Planner:
         # The slots that restart in place from `clustered` to `sticky`, as they will be after the
         # restart. nginx is configured with this future state before the restart begins.
         self.successors: dict[str, Slot] = {}
+        self.hosts_by_prefix = hosts_by_prefix(site)
+        # Whether the load balancers route a prefix to more than one server.
+        self.has_contested_prefixes = False
+        self._drop_foreign_prefixes()
         for slot in self._slots_in_state("active"):
             if slot.server in goal.failing:
                 self._note(replace(slot, answers=False))
@@ -205,9 +209,8 @@ class Planner:
         slots = [self.slots[slot.key] for slot in server.slots]
         active, other = sorted(slots, key=lambda slot: slot.state != "active")
         in_place, blue_green = self._updated(active, other), self._updated(other, active)
-        in_place = replace(
-            in_place, takes_saved=self._will_move_to_redis(active) and not active.redis_obstacle
-        )
+        can_move = not (active.redis_obstacle or self._would_get_visitors_of(other, active))
+        in_place = replace(in_place, takes_saved=can_move and self._will_move_to_redis(active))
         if self._runs_as(in_place):
             return None
         if self._runs_as(blue_green) and other.answers:
@@ -223,6 +226,15 @@ class Planner:
         if prefers_one_jvm and cost_in_place == 0:
             return in_place
         return in_place if cost_in_place < self._cost(other, blue_green) else blue_green
+
+    def _would_get_visitors_of(self, draining: Slot, active: Slot) -> bool:
+        """Return whether nginx routes `active`'s visitors to `draining` once `active`'s ID is gone.
+
+        Their sessions would then be unreachable in Redis.
+        """
+        is_routed = draining.profile.pins_visitors and draining in self._in_use(draining.server)
+        ids = (active.id, *active.families)
+        return is_routed and any(each.startswith(draining.families) for each in ids)
 
     def _updated(self, slot: Slot, other: Slot) -> Slot:
         """Return a slot as it would be if it were active with the desired revision."""
@@ -785,7 +797,12 @@ class Planner:
         is_export = action == "start" and any(slot.loads_exported for slot in slots)
         leaves_redis = is_export or action == "move_out"
         owners = (*self._in_memory(), *self._redis_slots()) if leaves_redis else ()
-        self.plan.steps.append(Step(action, slots, is_optional=is_optional, owners=owners))
+        # A removed server may have moved sessions into Redis, and may still forward their requests.
+        # It can't follow these sessions into the memory of another server.
+        strands = leaves_redis and any(e.state == "removed" for each in self.loaded for e in each)
+        self.plan.steps.append(
+            Step(action, slots, strands_sessions=strands, is_optional=is_optional, owners=owners)
+        )
         # A slot that is started or checked is only a candidate. Its state changes with "accept".
         if action not in ("start", "check", "try_redis"):
             self.slots |= {slot.key: slot for slot in slots}
@@ -888,8 +905,21 @@ class Planner:
         routed = (*backends, *self._removed_backends(is_final))
         if self._slots_in_state("active") and (is_final or self.loaded != {routed}):
             revisions = tuple(slot.revision for slot in self._slots_in_state("active"))
-            self.plan.steps.append(Step("route", (), routed, drains, is_final, revisions))
+            strands = self.has_contested_prefixes or self._strands_sessions(routed)
+            self.plan.steps.append(Step("route", (), routed, drains, is_final, revisions, strands))
             self.loaded = {routed}
+
+    def _strands_sessions(self, routed: Sequence[Backend]) -> bool:
+        """Return whether `routed` lacks a route that leads to a removed or skipped server now."""
+        present = {server.host for server in self.site.servers if server.slots}
+        remaining = {(each.id, each.prefixes) for each in routed}
+        return any(
+            (each.id, each.prefixes) not in remaining
+            for backends in self.loaded
+            for each in backends
+            if each.host not in present and each.profile.pins_visitors and each.state != STANDBY
+            if each.state != "removed" or not 0 <= each.until < self.site.now
+        )
 
     def _backends(self, server: Server, held: Sequence[Slot]) -> Iterator[Backend]:
         for slot in self._in_use(server.name):
@@ -924,24 +954,40 @@ class Planner:
             if each.state != "removed":
                 self._count_loss(f"on {each.host} when linger ends", None)
                 each = replace(each, state="removed", until=AFTER_LINGER)
-            if each.prefixes and any(
-                slot.profile.in_redis for slot in self._slots_in_state("active")
-            ):
-                # Drop the removed server's session ID prefixes, because an active slot uses Redis.
-                # The ID of a session in Redis could start with one of these prefixes, and nginx
-                # would wrongly send that session to the removed server. Count a loss, because some
-                # sessions on the removed server may be reachable only by prefix.
+            if (prefixes := self._prefixes_after_removal(each)) != each.prefixes:
+                # Some sessions on the removed server may be reachable only by prefix.
                 self._count_loss(f"on {each.host}", None)
-                each = replace(each, prefixes="")
+                each = replace(each, prefixes=prefixes)
             if is_final and self.goal.draining == "stop":
                 self._count_loss(f"on {each.host}", None)
             elif each.until == AFTER_LINGER or each.until >= self.site.now:
                 yield each
 
+    def _prefixes_after_removal(self, removed: Backend) -> str:
+        """Return the prefixes that nginx can still route to a server that has been removed."""
+        if any(slot.profile.in_redis for slot in self._slots_in_state("active")):
+            # The ID of a session in Redis can begin with any prefix.
+            return ""
+        taken = "".join(slot.prefixes for slot in self.slots.values())
+        return "".join(p for p in self._owned(removed.host, removed.prefixes) if p not in taken)
+
     # Tracking the state that the slots have after the steps added so far.
 
     def _note(self, slot: Slot) -> None:
         self.slots[slot.key] = slot
+
+    def _drop_foreign_prefixes(self) -> None:
+        """Leave each slot only the prefixes that its server owns."""
+        for server in self.site.servers:
+            for slot in server.slots:
+                self._note(replace(slot, prefixes=self._owned(server.host, slot.prefixes)))
+        for each in (backend for backends in self.site.loaded for backend in backends):
+            if each.prefixes != self._owned(each.host, each.prefixes):
+                self._count_loss(f"on {each.host}", None)
+                self.has_contested_prefixes = True
+
+    def _owned(self, host: str, prefixes: str) -> str:
+        return "".join(each for each in prefixes if self.hosts_by_prefix.get(each) == host)
 
     def _note_sharing(self, slot: Slot) -> None:
         """Record a handover, during which both slots can serve every session of their server."""

@@ -203,6 +203,8 @@ def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
         counts.append(f"{_format_total(_on_old_release(run, measured))} still on the old release")
     if record_of(run).has_left_redis:
         ended = [*ended, _left_in_redis(run, measured)]
+    elif record_of(run).has_begun_to_leave_redis:
+        ended = [*ended, None]
     return ", ".join([*counts, f"{_format_total(ended)} ended"])
 
 

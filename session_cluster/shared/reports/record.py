@@ -68,6 +68,9 @@ class RunRecord:
     # Whether the run has stopped the last slot that used Redis for sessions. If so, the report
     # counts the sessions that remain in Redis as ended.
     has_left_redis: bool = False
+    # Whether a plan that gives up the sessions in Redis has begun to take effect. If the run then
+    # fails, only the visitors who came in the meantime have lost their sessions.
+    has_begun_to_leave_redis: bool = False
     # The number of sessions that were moved to a new JVM, or into or out of Redis. The key is a
     # server, such as "app1", or a draining slot, such as "app1 (blue)".
     moved_sessions: dict[str, int] = field(default_factory=dict)

@@ -1,23 +1,37 @@
-"""A load balancer: nginx routes as slots.conf.j2 says, and asks the real hold service's code."""
+"""A load balancer that follows nginx's rendered maps, and asks the real hold service's code."""
 
-from roles.agent.hold.backends import STANDBY, backends_in
+import re
+from functools import cache, lru_cache
+
+from roles.agent.hold.backends import backends_in
 from roles.agent.hold.choosing import RoutingQuery, address_for
 from roles.agent.hold.holds import held, next_holds
-from roles.lb.backends import balancing_of
+from roles.lb.facts import LbFacts
+from roles.lb.upstream import variable_name
+from tests.unit.doubles.lb import lb_settings
+from tests.unit.doubles.nginx_maps import Maps
 
 # Among the addresses of a request: it may have to wait.
 HELD = None
+SETTINGS = lb_settings()
+APP = variable_name(SETTINGS)
+IN_REDIS = f"{APP}_in_redis"
+
+maps_of = lru_cache(maxsize=2)(Maps)
 
 
 class Balancer:
     def __init__(self, start_seconds):
         self._start_seconds, self.holds = start_seconds, {}
-        self.load(())
+        self.load((), "")
 
-    def load(self, backends):
-        self.backends = backends
-        self._lines = backends_in("".join(f"# Backend: {each}\n" for each in backends))
+    def load(self, backends, upstream):
+        self.backends, self._maps = backends, maps_of(upstream)
+        self._lines = backends_in(upstream)
         self._servers = [each for each in backends if each.state in ("active", "out")]
+        self.slots_for = cache(self._slots_for)
+        cookies = dict(re.findall(r"^# Cookie of: (\w+) ?(.*)$", upstream, re.MULTILINE))
+        self.facts = LbFacts(backends=backends, cookie_of_profile=cookies)
 
     def reboot(self):
         """Keep nginx's files, and forget what the hold service has seen."""
@@ -27,10 +41,10 @@ class Balancer:
         self._moment = moment
         self.holds = next_holds(self._lines, self.holds, moment, self._start_seconds)
 
-    def addresses(self, slot_id, prefix="0", affinity=""):
-        """Return where a request may end up; `slot_id` is "" for Redis, None without a session."""
+    def addresses(self, slots):
+        """Return where a request may end up that nginx has mapped to one of `slots`."""
         found = set()
-        for slot in self._slots_for(slot_id, prefix, affinity):
+        for slot in slots:
             direct = [s for s in self._servers if s.id == slot and s.profile == "sticky"]
             if slot == "any":
                 tried = self._pool()
@@ -42,32 +56,22 @@ class Balancer:
                 found |= {address} if self._is_served(address) else self._fail_over(address)
         return set(filter(self._is_served, found))
 
-    def _slots_for(self, slot_id, prefix, affinity):
-        in_memory = [s for s in self.backends if s.profile == "sticky" and s.state != STANDBY]
-        in_redis = [s.id for s in self.backends if s.profile == "clustered" and s.state != "out"]
-        own = [each.id for each in in_memory if each.id == slot_id]
-        heirs = [each.id for each in in_memory if slot_id and slot_id.startswith(each.families)]
-        if own or heirs:
-            return (own + heirs)[:1]
-        without_share = [s.id for s in self.backends if s.state == "active" and not s.prefixes]
-        owners = [each.id for each in in_memory if slot_id is not None and prefix in each.prefixes]
-        is_moved = any(
-            s.id in in_redis and (slot_id or "").startswith(s.families) for s in self.backends
-        )
-        if owners and not is_moved and not (affinity in in_redis and affinity in without_share):
-            return owners[:1]
-        pinned = [s.id for s in self.backends if s.id in in_redis and prefix in s.prefixes]
-        if pinned and slot_id is not None and any(each.prefixes for each in in_memory):
-            return pinned[:1]
-        # Both the new cookie and that of a slot that is gone lead to Redis.
-        if (
-            slot_id is not None
-            and in_redis
-            and balancing_of(self.backends, "cookie") != "round_robin"
-        ):
-            return in_redis
-        first = min(self._servers, key=lambda each: (not each.in_rotation, not each.held_by))
-        return [first.id if first.held_by else "any"]
+    def _slots_for(self, cookie_header):
+        slot = self._maps.value(f"{APP}_slot", {"http_cookie": cookie_header, IN_REDIS: IN_REDIS})
+        return tuple(self._maps.choices(IN_REDIS)) if slot == IN_REDIS else (slot,)
+
+    def set_cookie_headers(self, browser, address, name, value):
+        """Return the headers that a browser gets if the JVM at `address` sets a cookie."""
+        of_app = f"{name}={value}; Path=/"
+        request = {
+            **{f"cookie_{each}": sent for each, sent in browser.cookies.items()},
+            f"{APP}_slot": self.slots_for(browser.header)[0],
+            "upstream_addr": address,
+            "upstream_http_set_cookie": of_app,
+            f"upstream_cookie_{name}": value,
+        }
+        added = (self._maps.value(f"{APP}_{each}", request) for each in ("cookie", "replaced"))
+        return [of_app, *added]
 
     def _pool(self):
         return {each.address for each in self._servers if each.in_rotation}

@@ -11,6 +11,7 @@ from roles.agent.limits import SILENCE_SECONDS, STOP_SECONDS
 from roles.agent.slots.handover import read_order
 from tests.unit.doubles.app_machine import CHECKS, AppMachine, SteppingClock
 from tests.unit.doubles.balancer import HELD, Balancer
+from tests.unit.doubles.browser import Browser
 from tests.unit.doubles.tomcat import Redis, Session, copies_in, sessions_in
 
 LONGEST_LEAP = 600
@@ -21,9 +22,10 @@ class RunningSite:
         self.clock, self.hosts, self.inventory = SteppingClock(), {}, []
         self.lbs = [Balancer(CHECKS.readiness_timeout) for _ in range(lbs)]
         self.numbers, self.live_run, self._silence = count(1), "", 0
-        # Each visitor's load balancer, by session.
+        # Each visitor's browser, by session.
         self.visitors, self.redis, self._alive, self._ended = {}, Redis(), set(), set()
-        self._affinities, self._of_redis = {}, set()
+        # The browsers whose sessions have ended.
+        self._logged_out, self._of_redis = [], set()
         # The places of the losses in the plans since the last complete run.
         self.doomed = set()
         # Those among them that dead runs have announced; such sessions may still be in a file.
@@ -140,25 +142,37 @@ class RunningSite:
     def arrive(self, is_saveable=True):
         self._look()
         for lb in filter(lambda lb: lb.backends, self.lbs):
-            for address in sorted(lb.addresses(None) - {HELD}):
-                jvm = self._jvm_at(address)
-                backend = next(each for each in lb.backends if each.address == address)
-                is_known = backend.profile == jvm.profile and jvm.id in ("", backend.id)
-                # A known limit: a run has died between a change of the store and nginx's reload.
-                if not is_known and backend.prefixes != jvm.prefixes:
-                    continue
-                if jvm.is_leaving:
-                    continue
-                # Another known limit: an attribute that can't be serialized appears in a handover.
-                number = next(self.numbers)
-                prefix = jvm.prefixes[number * 7 // 3 % len(jvm.prefixes)]
-                session = Session(number, jvm.id, is_saveable or jvm.is_sharing, prefix)
-                if any(each.profile == "sticky" for each in lb.backends):
-                    self._affinities[session] = backend.id
-                (jvm.begin if jvm.profile == "sticky" else self.in_redis.add)(session)
-                self.visitors[session] = lb
-                self._share_changes()
+            for address in sorted(self._open_to(Browser(lb))):
+                self._log_in(Browser(lb), address, is_saveable)
         self._alive = set(self.in_memory())
+
+    def log_in_again(self):
+        """Let the visitors whose sessions have ended return with their old cookies."""
+        self.check()
+        browsers, self._logged_out = self._logged_out, []
+        for number, browser in enumerate(browsers):
+            if addresses := sorted(self._open_to(browser) & self._open_to(Browser(browser.lb))):
+                self._log_in(browser, addresses[number % len(addresses)])
+        self._alive = set(self.in_memory())
+
+    def _open_to(self, browser):
+        return browser.lb.addresses(browser.lb.slots_for(browser.header)) - {HELD}
+
+    def _log_in(self, browser, address, is_saveable=True):
+        jvm, lb = self._jvm_at(address), browser.lb
+        backend = next(each for each in lb.backends if each.address == address)
+        is_known = backend.profile == jvm.profile and jvm.id in ("", backend.id)
+        # A known limit: a run has died between a change of the store and nginx's reload.
+        if jvm.is_leaving or (not is_known and backend.prefixes != jvm.prefixes):
+            return
+        # Another known limit: an attribute that can't be serialized appears in a handover.
+        number = next(self.numbers)
+        prefix = jvm.prefixes[number * 7 // 3 % len(jvm.prefixes)]
+        session = Session(number, jvm.id, is_saveable or jvm.is_sharing, prefix)
+        (jvm.begin if jvm.profile == "sticky" else self.in_redis.add)(session)
+        browser.receive(lb.set_cookie_headers(browser, address, jvm.cookie, session.cookie_value))
+        self.visitors[session] = browser
+        self._share_changes()
 
     def check(self):
         places = self.in_memory()
@@ -190,17 +204,19 @@ class RunningSite:
         }
         self._look()
         reach = cache(self._reach)
-        for lb in self.lbs:
-            reach(lb, None)
-        for session, lb in list(self.visitors.items()):
-            by_prefix = any(each.prefixes for each in lb.backends)
-            cookies = (session.prefix, self._affinities.get(session, "")) if by_prefix else ()
-            if (jvms := reach(lb, session.slot_id, *cookies)) is not None:
+        for lb in filter(lambda lb: lb.backends, self.lbs):
+            reach(lb, lb.slots_for(""), None)
+        for session, browser in list(self.visitors.items()):
+            slots = browser.lb.slots_for(browser.header)
+            if (jvms := reach(browser.lb, slots, session.slot_id)) is not None:
                 self._check_session(session, jvms, places.get(session))
 
-    def _reach(self, lb, slot_id, *cookies):
-        """Return the JVMs that may get a request; None if it can only wait."""
-        addresses = lb.addresses(slot_id, *cookies) if lb.backends else {HELD}
+    def _reach(self, lb, slots, slot_id):
+        """Return the JVMs that may get a request; None if it can only wait.
+
+        `slot_id` is "" for a session that began in Redis, and None without a session.
+        """
+        addresses = lb.addresses(slots)
         assert addresses or self.recovering, "nginx has nowhere to send a request"
         jvms = []
         for address in addresses - {HELD}:
@@ -235,8 +251,10 @@ class RunningSite:
             if all(jvm.profile == "clustered" or jvm.forwards_to_redis for jvm in jvms):
                 self._note_forwarded(jvms)
                 return
-            assert "in Redis" in self.doomed or self.recovering, "a session in Redis is lost"
-            self.in_redis.remove(session)
+            # Otherwise Redis has only a leftover copy of a session that has ended in memory.
+            if session in self._served_from_redis():
+                assert "in Redis" in self.doomed or self.recovering, "a session in Redis is lost"
+                self.in_redis.remove(session)
         elif place:
             if jvms and all(session in jvm.sessions for jvm in jvms):
                 return
@@ -244,9 +262,13 @@ class RunningSite:
             # In a handover, a crash is no excuse while the other JVM stands by.
             is_covered = session in self.hosts[name].shared_sessions() and any(
                 each.host == name and each.state == STANDBY and self._jvm_at(each.address)
-                for each in self.visitors[session].backends
+                for each in self.visitors[session].lb.backends
             )
             is_excused = name not in self.inventory or (name in self.recovering and not is_covered)
+            # A known limit: a server is removed while it moves its sessions into Redis. nginx still
+            # routes their visitors to that server after the sessions have left Redis again.
+            browser = self.visitors[session]
+            removed = {each.id for each in browser.lb.backends if each.state == "removed"}
+            is_excused |= not removed.isdisjoint(browser.lb.slots_for(browser.header))
             assert f"on {name} ({slot})" in self.doomed or is_excused, "it is cut off"
-        # The visitor's next session replaces the cookie.
-        del self.visitors[session]
+        self._logged_out.append(self.visitors.pop(session))

@@ -1,6 +1,7 @@
 """A JVM with Tomcat and the kit's Java library, as library/README.md describes them."""
 
 import json
+from base64 import b64encode
 from os.path import dirname
 from typing import NamedTuple
 
@@ -23,6 +24,13 @@ class Session(NamedTuple):
     @property
     def id(self):
         return f"{self.prefix}{self.number}.{self.slot_id}"
+
+    @property
+    def cookie_value(self):
+        if self.slot_id:
+            return f"{self.prefix.upper()}{self.number:031X}.{self.slot_id}"
+        uuid = f"{self.prefix}{self.number:07x}-0000-4000-8000-000000000000"
+        return b64encode(uuid.encode()).decode()
 
     def after_saving(self):
         return self if self.is_saveable else self._replace(number=-self.number, is_saveable=True)
@@ -121,6 +129,10 @@ class Jvm:
         return self.listens
 
     @property
+    def cookie(self):
+        return "SESSION" if self.profile == "clustered" else self.app.cookie
+
+    @property
     def is_sharing(self):
         return bool(self._shared)
 
@@ -210,7 +222,7 @@ class Jvm:
     def _describe(self):
         if not (folder := self._variables.get("SLOT_RUNTIME")):
             return
-        lines = f"ready 1\nserver Tomcat\nsessions memory\ncookie {self.app.cookie}\n"
+        lines = f"ready 1\nserver Tomcat\nsessions memory\ncookie {self.cookie}\n"
         if self._takes_sessions:
             lines += "takes 1\nexports 1\n" if self.app.knows_handover else ""
             lines += "javaserializer 1\n" * self.app.uses_java_serialization

@@ -92,3 +92,16 @@ def test_new_session_deletes_only_the_cookie_that_the_other_profile_has_used(
     with visitor(site) as client:
         cookies = client.get("/", headers=headers).headers.get_list("Set-Cookie")
     assert [each.partition("=")[0] for each in cookies if "Max-Age=0" in each] == deleted
+
+
+@pytest.mark.parametrize(
+    ("sent", "app_sets", "is_deleted"),
+    [(OLD, "SESSION=1", True), (OLD, "", False), ("", "SESSION=1", False)],
+)
+def test_new_session_in_redis_deletes_a_leftover_affinity_cookie(site, sent, app_sets, is_deleted):
+    route(site, CLUSTERED, CLUSTERED, CookieNames(), "active")
+    headers = {"Cookie": sent and f"image_studio_server={sent}", "X-Set-Cookie": app_sets}
+    with visitor(site) as client:
+        response = client.get("/", headers={name: each for name, each in headers.items() if each})
+    added = [each for each in response.headers.get_list("Set-Cookie") if each != app_sets]
+    assert added == ["image_studio_server=; Path=/; Max-Age=0"] * is_deleted

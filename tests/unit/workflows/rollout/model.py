@@ -2,20 +2,31 @@
 
 from contextlib import suppress
 from dataclasses import replace
+from unittest.mock import Mock
 
+from roles.agent.facts import facts_in
 from roles.agent.limits import LATEST_RESTART
+from roles.lb.upstream import render_upstream
 from roles.profile import Profile
 from session_cluster.rollout.goals import recovery_goal
+from session_cluster.rollout.load_balancers import Router
 from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.out_of_redis import id_lines
 from session_cluster.rollout.plan.model import AFTER_LINGER, Goal, Server, SessionList, Site
 from session_cluster.rollout.plan.planner import plan_rollout
+from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.runner import may_decline
+from tests.unit.doubles.balancer import SETTINGS
+from tests.unit.doubles.examples import site_of
 from tests.unit.doubles.running_site import RunningSite
 from tests.unit.doubles.tomcat import App
 
 LINGER = 1800
 PORTS = (8080, 18080)
+KEEP_RELEASES = 2
+SITE_SETTINGS = site_of(
+    ["192.0.2.1"], ["192.0.2.11"], ["192.0.2.21"], keep_releases=KEEP_RELEASES
+).settings
 
 
 class KilledError(Exception):
@@ -50,16 +61,23 @@ class Model(RunningSite):
         self.in_watch = None
         # Sessions couldn't move into Redis, or out of it, in this run.
         self.has_refused = False
+        # The slots that have refused to give their sessions away in this run.
+        self._staying = set()
         self._checked = set()
+        # The servers that the setting `without` names.
+        self.skipped = set()
         for name in servers:
             self.add_host(name)
 
     def site(self):
         now, servers = self.clock.now(), []
         self.facts = {name: self.hosts[name].inspected_facts() for name in self.inventory}
+        self._lb_facts = {lb: lb.facts for lb in self.lbs}
         for name, facts in self.facts.items():
             slots = tuple(slot_of(name, facts, each, each.revision, now) for each in facts.slots)
             servers.append(Server(name, name, slots, **self.objections.get(name, {})))
+        servers += [Server(name, name) for name in self.skipped]
+        servers.sort(key=lambda server: server.name)
         return Site(tuple(servers), tuple(lb.backends for lb in self.lbs), now, len(self.in_redis))
 
     def slots(self):
@@ -104,16 +122,20 @@ class Model(RunningSite):
             assert unit.jvm not in self.unchecked - self._checked, "a candidate skips its checks"
             self.passed.add((slot.server, slot.revision))
         is_kept = any(each.name == slot.revision for each in facts.revisions)
-        earlier_jvm = unit.jvm
+        earlier_jvm, before = unit.jvm, next(s for s in facts.slots if s.name == slot.name)
         has_succeeded = host.act(
             action,
             slot,
             lock_id=self.live_run,
             how="rollback" if is_kept else "deploy",
-            process=next(each.process for each in facts.slots if each.name == slot.name),
+            process=before.process,
+            keep_releases=KEEP_RELEASES,
             can_drain=can_drain,
             id_lines=id_lines(SessionList({each.id for each in self.in_redis}), slot, owners),
         )
+        self._progress.action_ran(action, slot, facts_in(host.said))
+        if has_succeeded:
+            self._progress.action_succeeded(action, slot, before, facts_in(host.said))
         # A start that the host declines leaves the checked JVM running.
         if action == "start" and unit.jvm is not earlier_jvm:
             self.unchecked.add(unit.jvm)
@@ -146,6 +168,7 @@ class Model(RunningSite):
                     staying.add(str(slot))
                     break
         self.has_refused |= bool(staying) and step.action != "share"
+        self._staying |= staying
         return staying
 
     def _carry_out(self, goal, fails_on=(), is_recovery=False):
@@ -168,8 +191,11 @@ class Model(RunningSite):
         self._allow(plan.losses, goal)
         while done < len(plan.steps):
             step, done = plan.steps[done], done + 1
+            self._progress.step_begins(step, plan)
             if step.action in ("share", "move", "assign", "move_out"):
-                if staying := self._give_away(step):
+                with self._progress.counting_imports(step.slots):
+                    staying = self._give_away(step)
+                if staying:
                     goal = goal.after_refusal(step.action, staying)
                     before, plan = plan, plan_rollout(site, goal)
                     assert plan.steps[: done - 1] == before.steps[: done - 1]
@@ -181,8 +207,11 @@ class Model(RunningSite):
             if step.action == "route":
                 if plan.begins_linger(step):
                     linger_ends = self.clock.now() + LINGER
+                backends = tuple(map(timed, step.backends))
+                app = self._router.proxied_app(step.is_final)
+                upstream = render_upstream(SETTINGS, backends, app)
                 for lb in self.lbs:
-                    lb.load(tuple(map(timed, step.backends)))
+                    lb.load(backends, upstream)
                     self._changed()
             if step.action == "recheck" and "previous" in fails_on:
                 return self._carry_out(replace(goal, migrates="breaking"))
@@ -216,6 +245,7 @@ class Model(RunningSite):
                 self.has_refused |= is_move and not works
                 if not works or (step.action == failing and slot.server in fails_on):
                     return False
+        self._progress.plan_completed(plan)
         assert not self.spare or not is_exact, "the plan has counted too many"
         # A dead run may have announced that loss.
         if "in Redis" in self.doomed and all(slot.profile != "clustered" for slot in self.slots()):
@@ -225,7 +255,7 @@ class Model(RunningSite):
         return True
 
     def _run(self, goal, fails_on):
-        slots, self.has_refused = self.slots(), False
+        slots, self.has_refused, self._staying = self.slots(), False, set()
         is_disturbed = any(
             (self.fuse, self.in_watch, self.recovering, fails_on, not goal.revisions)
         )
@@ -257,12 +287,34 @@ class Model(RunningSite):
         revisions = dict.fromkeys(self.inventory, revision) if revision else {}
         goal = Goal(f"run{next(self.numbers)}", PORTS, revisions, batch=self.batch, **options)
         goal, has_succeeded = replace(goal, lingers=self.lingers), False
+        self._begin_record(revision)
         with suppress(KilledError), self.locked(goal.lock_id):
+            self.check()
+            has_accident = bool(self.fuse or self.in_watch or self.recovering or then)
+            began, visitors = self.clock.now(), set(self.visitors)
+            ends = [each.until for each in self.lbs[0].backends]
             has_succeeded = self._run(goal, fails_on) and (not then or then(goal))
+            self.check()
+            if not (has_accident or any(began <= end + 1 <= self.clock.now() for end in ends)):
+                self._check_last_line(len(visitors - self.visitors.keys()))
             for host in self.hosts.values() if revision else ():
                 host.files.remove(f"{host.layout.state}/moved")
         self.fuse, self.spare, self.given_up = None, 0, set(self.doomed)
         return has_succeeded
+
+    def _begin_record(self, revision):
+        _, profile = revision or (self.history[-1] if self.history else ("", ""))
+        run = Mock(
+            facts=lambda member: (self.facts | self._lb_facts)[member],
+            cluster=Mock(app=self.inventory, lb=self.lbs, settings=SITE_SETTINGS),
+            decision=Mock(profile=Profile(profile), actuator=""),
+        )
+        self._router, self._progress = Router(run), Progress(run)
+
+    def _check_last_line(self, lost):
+        record = self._progress.record
+        if None not in record.lost_sessions and not record.has_begun_to_leave_redis:
+            assert sum(record.lost_sessions) >= lost, "the last line claims too little loss"
 
     def deploy(self, store, fails_on=(), watches=False, migrates="", **behaviour):
         revision = (f"r{next(self.numbers)}", store)
@@ -278,10 +330,9 @@ class Model(RunningSite):
         if len(self.history) > 1 and self.run(self.history[-2], draining="move"):
             self.history.pop()
             left = [s for s in self.slots() if s.revision not in ("", self.history[-1][0])]
-            assert all(
-                slot.state == "draining" and (slot.reason_to_stay or self.has_refused)
-                for slot in left
-            )
+            for slot in left:
+                assert slot.state == "draining"
+                assert slot.reason_to_stay or self.has_refused or slot.key in self._staying
 
     def patch(self, name):
         def reboot_and_resume(goal):
@@ -313,3 +364,17 @@ class Model(RunningSite):
 
     def add_server(self):
         self.add_host(f"app{len(self.hosts) + 1}")
+
+    def remove_server(self, name, is_skipped=False):
+        """Leave a server out of the next runs. It keeps running, with all its state."""
+        self.inventory.remove(name)
+        self.skipped |= {name} if is_skipped else set()
+
+    def return_server(self, name):
+        self.skipped.discard(name)
+        self.inventory = sorted([*self.inventory, name])
+
+    def expire_all_sessions(self):
+        for _, unit in self.units():
+            if unit.jvm and unit.jvm not in self.unchecked:
+                self.expire_sessions(unit.jvm)

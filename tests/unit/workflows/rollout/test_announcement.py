@@ -124,7 +124,9 @@ def test_swap_inspects_a_jvm_that_saves_no_sessions(plan, hosts):
     )
 
 
-def test_plan_that_skips_a_server_does_not_say_that_no_session_ends(plan):
+def test_plan_that_skips_a_server_does_not_say_that_no_session_ends(plan, hosts):
+    backend = "backend 0123456789 192.0.2.12:8080 sticky active 0"
+    hosts.all_facts["192.0.2.1"] = [*FRESH_HOST.splitlines(), backend]
     said = plan("sticky", "sticky", without="app2")
     assert "Sessions in the memory of app2 are lost." in said and "None will end" not in said
 

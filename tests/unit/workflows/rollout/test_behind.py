@@ -1,14 +1,17 @@
 """The plan lists the hosts that `without` skips, and the consequences."""
 
+import pytest
+
 from session_cluster.rollout.announcement import announced_skipped_hosts, lost_on_skipped
 from tests.unit.doubles.examples import site_of
+from tests.unit.workflows.rollout.test_planner import site_after
 
 LBS, SERVERS = ["192.0.2.1", "192.0.2.2"], ["192.0.2.11", "192.0.2.12", "192.0.2.13"]
 
 
-def report(without: str, profile: str = "clustered") -> list[str]:
-    site = site_of(LBS, SERVERS, ["192.0.2.21"], without=without, session_profile=profile)
-    return announced_skipped_hosts(site) + lost_on_skipped(site)
+def report(without: str) -> list[str]:
+    site = site_of(LBS, SERVERS, ["192.0.2.21"], without=without)
+    return announced_skipped_hosts(site)
 
 
 def test_plan_reports_nothing_if_no_host_is_skipped() -> None:
@@ -22,9 +25,13 @@ def test_plan_reports_that_skipped_servers_get_no_requests() -> None:
     ]
 
 
-def test_plan_reports_lost_sessions_of_a_skipped_sticky_server() -> None:
-    _, sentence = report("192.0.2.12", "sticky")
-    assert "192.0.2.12" in sentence and "lost" in sentence
+@pytest.mark.parametrize(("profile", "is_lost"), [("sticky", True), ("clustered", False)])
+def test_plan_reports_lost_sessions_by_what_a_skipped_server_has_run(profile, is_lost) -> None:
+    site = site_after(profile, servers=2)
+    site.remove_server("app2", is_skipped=True)
+    assert lost_on_skipped(site.site()) == ["Sessions in the memory of app2 are lost."] * is_lost
+    site.deploy(profile)
+    assert lost_on_skipped(site.site()) == []
 
 
 def test_plan_warns_that_a_skipped_load_balancer_may_send_requests() -> None:

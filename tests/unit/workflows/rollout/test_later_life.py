@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from roles.profile import Profile
 from session_cluster.rollout.plan.id_prefixes import ALL_PREFIXES
 from session_cluster.rollout.plan.model import Goal
 from session_cluster.rollout.plan.planner import plan_rollout
@@ -71,3 +72,17 @@ def test_deploy_repairs_contradicting_routes_and_admits_the_loss():
     plan = plan_rollout(replace(site.site(), loaded=(contradicting,)), goal)
     assert plan.cutover.backends == (first, second)
     assert plan.losses == {"on app2": None} and plan.cutover.strands_sessions
+
+
+def test_swap_in_place_announces_a_loss_if_the_draining_slot_would_get_its_visitors():
+    site = Model({"app1": {}})
+    deploy_in_turn(site, "sticky", "sticky")
+    site.arrive(is_saveable=False)
+    for _ in range(4):
+        site.arrive()
+    site.deploy("sticky")
+    site.arrive()
+    (active,) = (slot for slot in site.slots() if slot.state == "active")
+    plan = site.plan(Goal("run", PORTS, {"app1": ("new", Profile.CLUSTERED)}))
+    assert plan.losses == {f"on {active}": active.sessions}
+    site.deploy("clustered")

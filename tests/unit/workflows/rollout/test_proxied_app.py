@@ -3,6 +3,8 @@
 import re
 from pathlib import Path
 
+import pytest
+
 from roles.lb.steps import Routing, installed_files
 from session_cluster.rollout.load_balancers import Router
 from session_cluster.shared.reports.record import record_of
@@ -45,12 +47,25 @@ def test_rollback_blocks_actuator_path_of_restored_revision(hosts: AnsweringHost
     assert blocked(run, is_final=True) == {"/old"}
 
 
-def test_revision_that_the_run_deletes_does_not_count_as_a_swap(hosts, tmp_path):
-    kept = ["kept a.1 a x sticky", "kept b.1 b x clustered", "history a.1", "history b.1"]
-    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *kept]
-    for keep, has_swapped in ((2, False), (3, True)):
-        run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")), keep_releases=keep)
-        assert Router(run).proxied_app(is_final=True).has_swapped == has_swapped
+@pytest.mark.parametrize(
+    ("on_server", "on_lb", "has_swapped"),
+    [
+        ([], [], False),
+        (["kept a.1 a x sticky"], [], True),
+        ([], ["backend 0123456789 192.0.2.11:8080 sticky active 0"], True),
+        ([], ["backend 0123456789 192.0.2.11:8080 none out 0"], False),
+        ([], ["cookie_of_profile sticky", "cookie_of_profile clustered DESK"], True),
+    ],
+)
+def test_any_host_can_show_that_the_site_has_swapped(
+    hosts, tmp_path, on_server, on_lb, has_swapped
+):
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *on_server]
+    hosts.all_facts["192.0.2.1"] = [*FRESH_HOST.splitlines(), *on_lb]
+    run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")), session_profile="clustered")
+    app = Router(run).proxied_app(is_final=True)
+    assert app.has_swapped == has_swapped
+    assert app.cookies.of_profiles == ({"clustered": "DESK"} if on_lb[1:] else {})
 
 
 def test_cookie_names_come_from_the_hosts_and_from_the_slots_that_the_run_accepts(hosts, tmp_path):

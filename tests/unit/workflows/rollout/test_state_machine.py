@@ -139,11 +139,32 @@ class Rollouts(RuleBasedStateMachine):
             self.site.add_server()
             self.site.run(self.site.history[-1])
 
-    @rule(server=ANY)
-    def remove_server(self, server):
+    @rule(server=ANY, is_skipped=st.booleans(), profiles=st.lists(PROFILES, max_size=2))
+    def remove_server(self, server, is_skipped, profiles):
         if len(self.site.inventory) > 1:
-            self.site.inventory.remove(one_of(self.site.inventory, server))
-            self.site.run(self.site.history[-1])
+            self.site.remove_server(one_of(self.site.inventory, server), is_skipped)
+            self.deploy_in_turn(profiles or [self.site.history[-1][1]])
+
+    @rule(server=ANY, profile=PROFILES, is_rollback=st.booleans())
+    def return_server(self, server, profile, is_rollback):
+        if absent := sorted(self.site.hosts.keys() - self.site.inventory):
+            self.site.return_server(one_of(absent, server))
+            if is_rollback:
+                self.site.rollback()
+            else:
+                self.site.deploy(profile)
+
+    @rule(profiles=st.lists(PROFILES, min_size=2, max_size=4))
+    def deploy_in_turn(self, profiles):
+        for profile in profiles:
+            self.site.deploy(profile)
+            self.site.arrive()
+
+    @rule(expire=st.booleans())
+    def log_in_again(self, expire):
+        if expire:
+            self.site.expire_all_sessions()
+        self.site.log_in_again()
 
     @rule()
     def unsaveable_sessions(self):
