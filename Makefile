@@ -60,7 +60,7 @@ rest-tests:
 	@$(PARALLEL) -m "thorough and not sweep" $(TESTS)
 
 sweep-tests:
-	@$(PARALLEL) -m sweep tests/lab tests/apps
+	@$(PARALLEL) -m sweep tests/lab tests/apps tests/unit
 
 lint: set-up ## Check style, types, shell scripts and licences
 	@.venv/bin/ruff format --check --quiet
@@ -94,7 +94,7 @@ app-tests: browser jars ## The tests with local JVMs, and those of the error pag
 	@$(PARALLEL) -m "not sweep" tests/apps tests/browser
 
 unit: browser ## The tests that need no hosts
-	@$(PARALLEL) tests/unit
+	@$(PARALLEL) -m "not sweep" tests/unit
 
 site: set-up engine core-jars ## The story of the main job: deploy, both swaps, verify
 	@$(PYTEST) -q $(REPORT) tests/lab/test_main_job.py

@@ -108,6 +108,8 @@ class SlotFacts:
     # it can import them into its memory.
     can_export: bool = flag()
     can_import: bool = flag()
+    # The path and domain of Spring Session's cookie, as in Set-Cookie; "" if the JVM reports none.
+    cookie_scope: str = text("")
     # The next five facts are set only by the inspection before a swap to Redis.
     # Why Java's serialization can't store an attribute in Redis, so that new visitors would fail.
     redis_fault: str = text("")

@@ -118,3 +118,8 @@ class SessionCookies:
 def fits_nginx_variable(cookie_name: str) -> bool:
     """Return whether nginx can read a cookie as $cookie_NAME."""
     return bool(re.fullmatch(r"\w+", cookie_name, re.ASCII))
+
+
+def safe_cookie_attribute(value: str | None) -> str:
+    """Return a cookie's path or domain; "" if nginx could mistake a part of it for syntax."""
+    return value if value and re.fullmatch(r"[\w./~-]+", value, re.ASCII) else ""

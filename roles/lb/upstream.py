@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 
 from roles.agent.hold.backends import STANDBY
@@ -48,6 +48,15 @@ class ProxiedApp:
     actuators: Collection[str] = ()
     # Whether the app's properties give the session cookie a Max-Age.
     has_lasting_cookie: bool = False
+    # The session cookie's path and domain, if the operator's properties set them.
+    cookie_path: str = ""
+    cookie_domain: str = ""
+
+    @property
+    def cookie_scope(self) -> str:
+        """The attributes with which nginx deletes an outdated session cookie."""
+        domain = f"; Domain={self.cookie_domain}" if self.cookie_domain else ""
+        return f"Path={self.cookie_path or self.path or '/'}{domain}"
 
 
 def is_upstream(app_name: str, name: str) -> bool:
@@ -93,6 +102,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         routes += routes_to_redis(cookies) if in_memory else [CookieRoute(IN_REDIS, ".")]
     if in_memory and (adopted or not preferred.held_by):
         routes.append(route_by_address(cookies))
+    unavailable = [each.id for each in backends if each.held_by or each.state == "out"]
     render_part = partial(
         render,
         app_name=settings.app_name,
@@ -112,7 +122,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         servers=servers,
         default=preferred.id if preferred.held_by else BALANCED,
         routes=routes,
-        routing_id=checksum(*map(" ".join, routes))[:16],
+        routing_id=checksum(*map(" ".join, routes), *unavailable)[:16],
         in_memory=in_memory,
         with_assets=with_assets if settings.asset_paths and with_assets[1:] else [],
         in_redis=in_redis,
@@ -123,6 +133,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         redis_cookie=cookies.in_redis,
         has_two_cookies=app.has_swapped and cookies.may_delete_other_cookie,
         reported_cookies=cookies.reported if app.has_swapped else {},
-        cookie_path=app.path,
+        cookie_scope=app.cookie_scope,
+        slashed_scope=replace(app, path=f"{app.path}/").cookie_scope,
     )
     return "\n".join(map(render_part, TEMPLATES))

@@ -20,7 +20,7 @@ from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.lb import steps as lb
 from roles.lb.backends import Backend
-from roles.lb.cookies import CookieNames
+from roles.lb.cookies import CookieNames, SessionCookies, safe_cookie_attribute
 from roles.lb.static_files import bridge_between
 from roles.lb.steps import Routing
 from roles.lb.upstream import ProxiedApp
@@ -104,7 +104,17 @@ class Router:
             has_swapped=self._has_swapped(servers),
             has_lasting_cookie=(configured_cookie_value(settings, "max-age") or "-")[0] != "-",
             actuators={path for url in urls if (path := path_on_site_port(url))},
+            cookie_path=safe_cookie_attribute(configured_cookie_value(settings, "path")),
+            cookie_domain=safe_cookie_attribute(configured_cookie_value(settings, "domain")),
         )
+
+    def can_delete_redis_cookie(self) -> bool:
+        """Return whether browsers drop Spring Session's cookie when they get Tomcat's."""
+        app, servers = self.proxied_app(is_final=True), map(self.facts, self.cluster.app)
+        cookies = SessionCookies((), app.cookies, self.cluster.settings.session_cookie)
+        scopes = {slot.cookie_scope for each in servers for slot in each.slots if slot.cookie_scope}
+        is_replaced = cookies.in_memory == cookies.in_redis or cookies.may_delete_other_cookie
+        return is_replaced and scopes <= {app.cookie_scope}
 
     def _has_swapped(self, servers: Sequence[AppFacts]) -> bool:
         """Return whether the site has ever swapped, or is about to."""

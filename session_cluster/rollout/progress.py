@@ -10,7 +10,7 @@ from roles.agent.facts import Found
 from roles.app.facts import SlotFacts
 from roles.engine.steps.run import FAILED, PHASE
 from session_cluster.rollout.migrations.log import outcomes
-from session_cluster.rollout.plan.model import IN_REDIS, Plan, Slot, Step, listed
+from session_cluster.rollout.plan.model import Plan, Slot, Step, listed
 from session_cluster.shared.reports.record import HealthCheckResult, RunRecord, record_of
 from session_cluster.shared.run.run import Run
 
@@ -118,11 +118,11 @@ class Progress:
         # Record these losses before the step, which may fail after it has changed some hosts.
         if step.strands_sessions:
             self.record.lost_sessions.append(None)
-        if IN_REDIS in plan.losses and (step.is_final or step.action in ("accept", "stop")):
+        if plan.gives_up_redis and (step.is_final or step.action in ("accept", "stop")):
             self.record.has_begun_to_leave_redis = True
 
     def plan_completed(self, plan: Plan) -> None:
-        self.record.has_left_redis |= IN_REDIS in plan.losses
+        self.record.has_left_redis |= plan.gives_up_redis
 
     def phase_begins(self, title: str) -> None:
         """Begin an output phase that doesn't correspond to a step of the plan."""

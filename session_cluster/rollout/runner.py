@@ -25,7 +25,10 @@ from session_cluster.rollout.load_balancers import LoadBalancers, Router
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.out_of_redis import OutOfRedis, list_sessions
 from session_cluster.rollout.plan.advice import stop_draining_command
-from session_cluster.rollout.plan.id_prefixes import reason_against_routing
+from session_cluster.rollout.plan.id_prefixes import (
+    depends_on_cookie_deletion,
+    reason_against_routing,
+)
 from session_cluster.rollout.plan.model import (
     Goal,
     Plan,
@@ -449,7 +452,13 @@ class Runner:
         if plan.moves_out_of_redis:
             found = self._out_of_redis.list_sessions()
             reason = found.failure or reason_against_routing(found.ids, len(self.site.servers))
-            self.site = replace(self.site, reason_to_stay_in_redis=reason)
+            may_misroute = (
+                depends_on_cookie_deletion(found.ids - found.test_ids, len(self.site.servers))
+                and not self.router.can_delete_redis_cookie()
+            )
+            self.site = replace(
+                self.site, reason_to_stay_in_redis=reason, may_have_outdated_cookies=may_misroute
+            )
             plan = plan_rollout(self.site, self.goal)
         if self.goal.migrates == "breaking" and self._old_apps:
             plan.refusal = OLD_APP_HAS_VISITORS.format(drain=_drain_command(self.site))

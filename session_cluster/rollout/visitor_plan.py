@@ -39,7 +39,7 @@ def sessions(
     `other_losses` are sentences about sessions that end for reasons outside the rollout's steps.
     """
     is_forced = command is DRAIN and settings.allow_session_loss
-    risks = [*_in_restarts(site, plan), *other_losses]
+    risks = [*_in_restarts(site, plan), *_when_leaving_redis(site, plan), *other_losses]
     if is_forced and (plan.slots("share") or plan.emptied):
         risks.append("Those that don't move will end, because of allow_session_loss.")
     if command.rolls_back and any(slot.loads_exported for slot in plan.slots("start")):
@@ -170,6 +170,25 @@ def _moves_out_of_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str
         f"{_counted(site.sessions_in_redis)} will move from Redis into memory{when}. From then on, "
         f"a crash of their JVM ends them.{others}"
     )
+
+
+def _when_leaving_redis(site: Site, plan: Plan) -> Iterator[str]:
+    if plan.gives_up_redis and IN_REDIS not in plan.losses:
+        yield "Redis has no sessions now. Any that begin there during this run may end."
+    if not any(step.owners and step.strands_sessions for step in plan.steps):
+        return
+    if site.may_have_outdated_cookies:
+        yield (
+            "nginx can't delete the session cookie of `clustered`, because of its name, path or "
+            "domain. If the site has swapped to `sticky` before, visitors who still have their "
+            "cookie from before that swap may lose their session."
+        )
+    backends = (each for step in plan.steps for each in step.backends)
+    if removed := sorted({each.host for each in backends if each.state == "removed"}):
+        yield (
+            f"nginx still sends visitors to {', '.join(removed)}, outside the inventory. Any "
+            "sessions that have moved from there into Redis will end."
+        )
 
 
 def _reasons_to_stay_in_redis(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:

@@ -1,7 +1,8 @@
 """Sessions move from Tomcat's memory into Redis, with real apps and the kit's Redis user."""
 
 from base64 import b64encode
-from contextlib import contextmanager
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from itertools import product
@@ -138,6 +139,11 @@ def test_request_whose_session_has_ended_fails_only_if_it_loses_a_change(
     late = httpx.post(f"{swap.new}/note", content=form_after_logout(), headers=headers, timeout=60)
     assert late.status_code == status and "Set-Cookie" not in late.headers
     assert visitor.ask(swap.new).text == "nobody"
+
+
+def test_jvm_reports_the_scope_that_its_cookie_really_has(swap):
+    header = httpx.get(f"{swap.new}/note?text=a", timeout=60).headers["Set-Cookie"]
+    assert "; Path=/;" in header and "cookiescope Path=/\n" in swap.description()
 
 
 def test_idle_time_goes_on(swap):
@@ -297,7 +303,7 @@ def test_oauth2_tokens_outside_the_sessions_prevent_the_move_but_not_the_test(tm
             visitor = Visitor(url, "ada")
             Visitor(url, note="lock")
             assert "gives 1" not in report.read_text()
-            assert "Keep them in the session" in report.read_text()
+            assert "HttpSessionOAuth2AuthorizedClientRepository" in report.read_text()
             assert swap.inspect()[-1].startswith("unfit the class java.lang.Object")
         (tmp_path / "sessions/SESSIONS.ser").rename(tmp_path / "sessions/saved.ser")
         with swap.running(Profile.CLUSTERED, NEW_ID, options=["--json=plain"]) as swap.new:
@@ -313,3 +319,26 @@ def test_same_deploy_can_add_spring_session(tmp_path):
         cookie = cookie_in(httpx.post(old, data={"text": "from memory"}, timeout=60))
         assert swap.give("move") == ["moved 1", ALL_MOVED]
         assert "from memory" in httpx.get(swap.new, headers={"Cookie": cookie}, timeout=60).text
+
+
+@pytest.mark.parametrize("boot", ["4", pytest.param("2.7", marks=pytest.mark.sweep)])
+def test_stopping_jvm_waits_for_a_forwarded_request_but_not_for_an_event_stream(tmp_path, boot):
+    log = tmp_path / OLD_ID / "app.log"
+    with local_swap(tmp_path, counter_jar(boot)) as (swap, stack):
+        old_jvm = stack.enter_context(ExitStack())
+        old = old_jvm.enter_context(swap.running(Profile.STICKY, OLD_ID))
+        swap.new = stack.enter_context(swap.running(Profile.CLUSTERED, NEW_ID))
+        visitor = Visitor(old, "slow")
+        assert ALL_MOVED in swap.give("move")
+        events = httpx.stream("GET", f"{old}/events", headers={"Cookie": visitor.cookie})
+        with events, ThreadPoolExecutor() as pool:
+            slow = pool.submit(visitor.ask, old, "/cart/add-in-callable?item=late")
+            httpx.get(f"{swap.new}/cart/await-pause", timeout=60)
+            stop = pool.submit(old_jvm.close)
+            eventually(lambda: "Commencing graceful shutdown" in log.read_text())
+            # A JVM that doesn't wait is gone within this time.
+            with pytest.raises(TimeoutError):
+                stop.result(timeout=5)
+            httpx.get(f"{swap.new}/cart/resume", timeout=60)
+        assert slow.result().status_code == 200
+        assert "Graceful shutdown complete" in log.read_text()

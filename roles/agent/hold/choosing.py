@@ -29,6 +29,32 @@ class RoutingQuery(NamedTuple):
     cookies: str = ""
 
 
+def choose(
+    routes: Sequence[CookieRoute],
+    backends: Sequence[UpstreamEntry],
+    coming: Sequence[UpstreamEntry],
+    held: Collection[UpstreamEntry],
+    moment: HoldContext,
+    question: RoutingQuery,
+) -> str | None:
+    """Return the response to a query: an address, ANY, or None while the request must wait.
+
+    `coming` are the backends that only other load balancers have loaded so far.
+    """
+    if question.has_failed:
+        return address_for(question, backends, held, moment)
+    known = [*backends, *coming] if question.cookies else backends
+    if corrected := rerouted(question, routes, known):
+        return address_for(corrected, known, held, moment)
+    # A new visitor normally stays with the old worker's slots, because only for those can that
+    # worker set the affinity cookie. But such a slot may be restarting, or may create a session in
+    # Redis after all others have left.
+    is_unsafe = held or any(each.prefixes or each.state == "out" for each in backends)
+    if question.slot == BALANCED and is_unsafe:
+        return address_for(question, backends, held, moment)
+    return ANY
+
+
 def rerouted(
     question: RoutingQuery, routes: Sequence[CookieRoute], backends: Sequence[UpstreamEntry]
 ) -> RoutingQuery | None:

@@ -20,7 +20,7 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.counts import Counts, count_sessions, is_vacant
-from roles.agent.slots.description import broken_hooks, has_flag
+from roles.agent.slots.description import broken_hooks, has_flag, reported_cookie_scope
 from roles.agent.slots.environment import (
     CONFIGURE_ACTIONS,
     comment_in,
@@ -133,6 +133,7 @@ def _running(
         "state": slot.state,
         "release": release,
         "cookie": files.line(f"{slot.files}/cookie"),
+        "cookie_scope": reported_cookie_scope(files, slot),
         "process": process,
         "mb": machine.processes.megabytes(process),
         "is_fresh": is_fresh,

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from roles.agent.deploy_lock import is_alive
 from roles.agent.earlier_formats.perl_hold import PerlHoldProcess
 from roles.agent.hold.backends import backends_in
-from roles.agent.hold.choosing import ANY, RoutingQuery, address_for, rerouted
+from roles.agent.hold.choosing import choose
 from roles.agent.hold.disk import update_full_disk_marker
 from roles.agent.hold.holds import HoldContext, Holds, held, next_holds
 from roles.agent.hold.probes import Probes
@@ -83,15 +83,7 @@ def _poll_and_respond(
     run_is_alive = partial(is_alive, machine, site.lock_file)
     context = HoldContext(int(machine.clock.now()), cache(probes.is_open), run_is_alive)
     holds = next_holds(backends, holds, context, site.readiness_timeout)
-    restarting = held(holds)
-
-    def choose(question: RoutingQuery) -> str | None:
-        if question.has_failed or not question.cookies:
-            return address_for(question, backends, restarting, context)
-        corrected = rerouted(question, routes, backends + coming)
-        return address_for(corrected, backends + coming, restarting, context) if corrected else ANY
-
-    questions.answer(choose)
+    questions.answer(partial(choose, routes, backends, coming, held(holds), context))
     return holds
 
 

@@ -65,6 +65,10 @@ def reported_cookie(files: Files, slot: HostSlot) -> str:
     return name if COOKIE_NAME.fullmatch(name) else ""
 
 
+def reported_cookie_scope(files: Files, slot: HostSlot) -> str:
+    return dict(_lines(files, slot)).get("cookiescope", "")
+
+
 def read_description(files: Files, slot: HostSlot) -> Description | None:
     """Parse a JVM's description; return None if the library is missing or too old to write it."""
     lines = _lines(files, slot)

@@ -69,6 +69,12 @@ def give(machine: Machine, phase: str, slot: HostSlot, redis_slot: HostSlot) -> 
     return order
 
 
+def is_for(files: Files, slot: HostSlot) -> bool:
+    """Return whether a slot has an order, and so forwards requests to the slot that uses Redis."""
+    order = read(files, slot.layout)
+    return order is not None and order.slot_id == slot.record.id
+
+
 def pause(files: Files, slot: HostSlot) -> bool:
     """Tell a slot to stop moving sessions but keep forwarding; return False if it has no order."""
     order = read(files, slot.layout)

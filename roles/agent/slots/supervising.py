@@ -10,7 +10,7 @@ from typing import NamedTuple
 from roles.agent.deploy_lock import has_live_run, is_alive
 from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, MIN_AVAILABLE_MB, NO_STOP_SECONDS
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import changes, handover, out_of_redis
+from roles.agent.slots import changes, handover, move_order, out_of_redis
 from roles.agent.slots.counts import Counts, count_sessions
 from roles.agent.slots.inspection import inspect_sessions
 from roles.agent.slots.installing import install_slot
@@ -102,9 +102,12 @@ class Supervisor(NamedTuple):
         # - Near the drain deadline. The load balancers would mistake the stop for the scheduled
         #   restart, and delay requests while waiting for the JVM to return.
         # - During a run, because the run may still make this slot active again.
+        # - While the slot forwards visitors whose sessions have moved into Redis. nginx routes them
+        #   here until the next run, and Tomcat resets connections that arrive as its port closes.
         elif (
             abs(seconds_overdue) > NO_STOP_SECONDS
             and not is_run_active
+            and (is_idle or not move_order.is_for(files, slot))
             and has_no_session(counts, is_idle)
         ):
             self._stop(slot, "has no sessions left, and stops")

@@ -64,6 +64,14 @@ def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
     return next((slot.server for slot in (*named, *by_prefix)), None)
 
 
+def depends_on_cookie_deletion(session_ids: Collection[str], servers: int) -> bool:
+    """Return whether an outdated cookie could lead to the wrong server after the move.
+
+    nginx prefers Spring Session's cookie, so only sessions that began in Tomcat are affected.
+    """
+    return servers > 1 and any(re.fullmatch(TOMCAT_ID, each) for each in session_ids)
+
+
 def reason_against_routing(session_ids: Collection[str], servers: int) -> str:
     """Return why nginx couldn't route some of these sessions after the move, or else ""."""
     # Kit version 0.4.0 renamed the sessions that it moved into Redis. For example, the cookie still

@@ -138,6 +138,8 @@ class Site:
     redis_room_kb: int | None = None
     # Why no session can move out of Redis, or "". Messages print this text after "because".
     reason_to_stay_in_redis: str = ""
+    # Whether a visitor with a session in Redis may also have a cookie that leads to another server.
+    may_have_outdated_cookies: bool = False
 
     @property
     def slots(self) -> list[Slot]:
@@ -236,6 +238,8 @@ class Plan:
     # The number of sessions that end, by location: IN_REDIS, or a key such as "on app1 (blue)".
     # None means that the number is unknown.
     losses: dict[str, int | None] = field(default_factory=dict)
+    # Whether the sessions in Redis end, including any that begin after the plan was made.
+    gives_up_redis: bool = False
     # The slots that restart while nginx holds (delays) their requests.
     held: list[Slot] = field(default_factory=list)
     # The slots that become active, grouped by how they do so.

@@ -198,7 +198,7 @@ class Planner:
         self._finish_swap()
         uses_redis = any(slot.profile.in_redis for slot in self.slots.values())
         if self._had_redis() and not uses_redis and not self.plan.moves_out_of_redis:
-            self._count_loss(IN_REDIS, self.site.sessions_in_redis)
+            self._count_redis_loss()
 
     # Updating a server.
 
@@ -727,7 +727,7 @@ class Planner:
         servers = {slot.server for slot in slots}
         has_other_owner = any(s.prefixes and s.server not in servers for s in self._in_memory())
         if has_other_owner and not all(slot.prefixes for slot in slots):
-            self._count_loss(IN_REDIS, self.site.sessions_in_redis)
+            self._count_redis_loss()
         return True
 
     def _with_exports(self, targets: list[Slot]) -> list[Slot]:
@@ -786,7 +786,7 @@ class Planner:
     def _count_exclusive_redis_loss(self, leaving: Slot) -> None:
         """Count the Redis sessions as lost if some of them can be served only by `leaving`."""
         if self._has_exclusive_redis_sessions(leaving) and not leaving.is_vacant:
-            self._count_loss(IN_REDIS, self.site.sessions_in_redis)
+            self._count_redis_loss()
 
     # Adding steps, together with the nginx reloads and the session losses that they cause.
 
@@ -799,7 +799,8 @@ class Planner:
         owners = (*self._in_memory(), *self._redis_slots()) if leaves_redis else ()
         # A removed server may have moved sessions into Redis, and may still forward their requests.
         # It can't follow these sessions into the memory of another server.
-        strands = leaves_redis and any(e.state == "removed" for each in self.loaded for e in each)
+        has_removed = any(each.state == "removed" for loaded in self.loaded for each in loaded)
+        strands = leaves_redis and (has_removed or self.site.may_have_outdated_cookies)
         self.plan.steps.append(
             Step(action, slots, strands_sessions=strands, is_optional=is_optional, owners=owners)
         )
@@ -890,6 +891,11 @@ class Planner:
     def _count_loss(self, where: str, sessions: int | None) -> None:
         if sessions != 0:
             self.plan.losses[where] = sessions
+
+    def _count_redis_loss(self) -> None:
+        self._count_loss(IN_REDIS, self.site.sessions_in_redis)
+        gets_sessions = any(s.state == "active" and s.profile.in_redis for s in self.site.slots)
+        self.plan.gives_up_redis = gets_sessions or IN_REDIS in self.plan.losses
 
     # The nginx backends.
 

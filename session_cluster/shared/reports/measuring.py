@@ -7,6 +7,7 @@ in each slot (one of the two JVM instances of an app server).
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from itertools import product
 from time import time
 
 from gevent import Timeout
@@ -110,9 +111,9 @@ def measure(run: Run, changed_or_failed: bool, began: float) -> Measured:
 
 
 def _crashed_slots(run: Run, measured: Measured) -> Iterator[SlotFacts]:
-    """Yield the initial facts of each active slot whose JVM crashed during the run."""
-    for server in run.cluster.app:
-        old, after = measured.before[server].slot("active"), measured.after[server]
+    """Yield the initial facts of each slot whose JVM crashed during the run."""
+    for server, state in product(run.cluster.app, ("active", "draining")):
+        old, after = measured.before[server].slot(state), measured.after[server]
         is_gone = after != HostFacts() and old.process not in (
             0,
             *(each.process for each in after.slots),
@@ -245,6 +246,9 @@ def sentence(run: Run, measured: Measured) -> str:
     if is_adopting or run.settings.release == ORIGINAL:
         gaps.append("for the old site")
     uncounted = [None for slot in crashed if slot.profile.saves_sessions and not slot.is_shared]
+    # Whatever has ended a test visitor's session may have ended those of real visitors too.
+    if record.returning.lost:
+        uncounted.append(None)
     # The `drill` command causes outages on purpose, and prints how many of its test requests
     # failed. The summary excludes the test requests, so it may still show "0 failed". Add a
     # sentence that explains the difference.

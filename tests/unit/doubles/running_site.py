@@ -30,12 +30,18 @@ class RunningSite:
         self.doomed = set()
         # Those among them that dead runs have announced; such sessions may still be in a file.
         self.given_up, self._places = set(), {}
+        # Whether a plan has said that a removed server can't follow sessions out of Redis.
+        self.is_stranding_announced = False
         # How many more sessions in memory may end.
         self.spare = 0
         # The JVMs that a run has started and not accepted; the releases that have passed.
         self.unchecked, self.passed = set(), set()
         # The servers that have crashed, until all their slots are back.
         self.recovering, self._orphans = set(), set()
+        # For each session with a slow upload under way: the nginx worker that receives it.
+        self._uploads = {}
+        # The JVMs that forward a visitor's requests to the JVM that uses Redis.
+        self._forwarding = set()
         self.clock.listeners.append(self._tick)
 
     def add_host(self, name):
@@ -93,7 +99,20 @@ class RunningSite:
             unit.tick()
         self.check()
         for host in self.hosts.values():
+            forwarding = self._forwarding.intersection(host.systemd.jvms())
+            slots = [unit for unit in host.systemd.slots.values() if unit.jvm in forwarding]
             host.supervise()
+            assert all(unit.jvm or unit.due for unit in slots), "forwarded requests are cut off"
+
+    @contextmanager
+    def slow_uploads(self):
+        """Let every visitor begin an upload, which may end at any moment in this block."""
+        workers = {lb: lb.worker() for lb in self.lbs}
+        self._uploads = {session: workers[each.lb] for session, each in self.visitors.items()}
+        try:
+            yield
+        finally:
+            self._uploads = {}
 
     def wait(self, seconds=60):
         """Let time pass: second by second while something happens, and otherwise in leaps."""
@@ -203,20 +222,22 @@ class RunningSite:
             name for name, unit in self.units() if unit.due or self.hosts[name].has_suspended_slot()
         }
         self._look()
-        reach = cache(self._reach)
+        self._forwarding = set()
+        addresses_of = cache(Balancer.addresses)
         for lb in filter(lambda lb: lb.backends, self.lbs):
-            reach(lb, lb.slots_for(""), None)
+            self._reach(addresses_of(lb, lb.slots_for("")), None)
         for session, browser in list(self.visitors.items()):
-            slots = browser.lb.slots_for(browser.header)
-            if (jvms := reach(browser.lb, slots, session.slot_id)) is not None:
+            addresses = addresses_of(browser.lb, browser.lb.slots_for(browser.header))
+            if (worker := self._uploads.get(session)) and worker.backends != browser.lb.backends:
+                addresses = addresses | worker.addresses_after_upload(browser.header)
+            if (jvms := self._reach(addresses, session.slot_id)) is not None:
                 self._check_session(session, jvms, places.get(session))
 
-    def _reach(self, lb, slots, slot_id):
+    def _reach(self, addresses, slot_id):
         """Return the JVMs that may get a request; None if it can only wait.
 
         `slot_id` is "" for a session that began in Redis, and None without a session.
         """
-        addresses = lb.addresses(slots)
         assert addresses or self.recovering, "nginx has nowhere to send a request"
         jvms = []
         for address in addresses - {HELD}:
@@ -231,10 +252,11 @@ class RunningSite:
         return None if addresses == {HELD} else jvms
 
     def _note_forwarded(self, jvms):
+        self._forwarding |= {jvm for jvm in jvms if jvm.forwards_to_redis}
         for host in self.hosts.values():
             running = host.systemd.jvms()
             for jvm in running if set(running) & set(jvms) else ():
-                if jvm.profile == "clustered":
+                if jvm.profile == "clustered" or jvm in jvms:
                     host.kernel.note_request(jvm.port)
 
     def _exported(self):
@@ -269,6 +291,7 @@ class RunningSite:
             # routes their visitors to that server after the sessions have left Redis again.
             browser = self.visitors[session]
             removed = {each.id for each in browser.lb.backends if each.state == "removed"}
-            is_excused |= not removed.isdisjoint(browser.lb.slots_for(browser.header))
+            is_on_removed = not removed.isdisjoint(browser.lb.slots_for(browser.header))
+            is_excused |= is_on_removed and self.is_stranding_announced
             assert f"on {name} ({slot})" in self.doomed or is_excused, "it is cut off"
         self._logged_out.append(self.visitors.pop(session))

@@ -2,7 +2,7 @@
 
 import json
 import subprocess
-from contextlib import closing
+from contextlib import closing, contextmanager
 from dataclasses import replace
 from http.client import HTTPConnection
 
@@ -12,6 +12,7 @@ from roles.engine.scripts import script_text
 from roles.lb.backends import Backend
 from roles.lb.cookies import CookieNames
 from roles.lb.upstream import ProxiedApp, render_upstream
+from session_cluster.rollout.plan.id_prefixes import ALL_PREFIXES
 from tests.unit.doubles.held_lock import hold_lock
 from tests.unit.doubles.hold_service import hold_service
 from tests.unit.doubles.loopback_nginx import reload_nginx
@@ -123,3 +124,56 @@ def test_moved_sessions_go_round_robin_without_the_hold_service_also_after_a_rol
     assert sorted(each["server"] for each in answers) == [OLD_SERVER] * 3 + [NEW_SERVER] * 3
     # A request that the hold service has routed would use a new connection.
     assert len({(each["server"], each["from_port"]) for each in answers}) == len(in_redis)
+
+
+@contextmanager
+def slow_upload(site, cookie, path="/", accept="*/*"):
+    """Begin an upload, and yield a function that finishes it and returns who has received it."""
+
+    def finish():
+        connection.send(body)
+        answer = json.load(connection.getresponse())
+        assert answer["body"] == len(body)
+        return answer["server"]
+
+    body = bytes(200_000)
+    headers = {"Cookie": cookie, "Accept": accept, "Content-Length": len(body)}
+    with closing(HTTPConnection("127.0.0.1", site.port, timeout=10)) as connection:
+        connection.request("POST", path, headers=headers | {"Expect": "100-continue"})
+        assert connection.sock.recv(1024).startswith(b"HTTP/1.1 100")
+        yield finish
+
+
+@pytest.mark.parametrize(
+    "upload",
+    [
+        (ON_GONE,),
+        ("",),
+        ("theme=dark",),
+        (ON_GONE, "/assets/"),
+        (ON_GONE, "/", "text/event-stream"),
+    ],
+    ids=["session", "new visitor", "other cookie", "asset path", "asks for events"],
+)
+def test_slow_upload_follows_the_sessions_out_of_redis(site, upload):
+    old, new = slots(site, CLUSTERED, STICKY)
+    load(site, old)
+    with slow_upload(site, *upload) as finish:
+        load(site, replace(new, prefixes=ALL_PREFIXES), replace(old, state="draining"))
+        assert finish() == NEW_SERVER
+
+
+def test_slow_upload_follows_its_session_into_redis(site):
+    old, new = slots(site, STICKY, CLUSTERED)
+    load(site, old)
+    with slow_upload(site, ON_OLD) as finish:
+        load(site, new)
+        assert finish() == NEW_SERVER
+
+
+def test_slow_upload_avoids_a_slot_that_has_begun_to_restart(site):
+    old, new = slots(site, CLUSTERED, CLUSTERED)
+    load(site, old)
+    with slow_upload(site, "DESK=1") as finish:
+        load(site, replace(old, held_by="run"), new)
+        assert finish() == NEW_SERVER

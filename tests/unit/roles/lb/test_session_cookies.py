@@ -1,6 +1,7 @@
 """Real nginx: a visitor reaches the slot with their session, whatever the app calls its cookie."""
 
 from base64 import b64encode
+from dataclasses import replace
 from uuid import UUID
 
 import pytest
@@ -105,3 +106,22 @@ def test_new_session_in_redis_deletes_a_leftover_affinity_cookie(site, sent, app
         response = client.get("/", headers={name: each for name, each in headers.items() if each})
     added = [each for each in response.headers.get_list("Set-Cookie") if each != app_sets]
     assert added == ["image_studio_server=; Path=/; Max-Age=0"] * is_deleted
+
+
+@pytest.mark.parametrize(
+    ("app", "scopes"),
+    [
+        (ProxiedApp("/shop"), ["Path=/shop", "Path=/shop/"]),
+        (ProxiedApp("/shop", cookie_path="/"), ["Path=/"]),
+        (ProxiedApp(cookie_domain="example.com"), ["Path=/; Domain=example.com"]),
+    ],
+)
+def test_outdated_cookie_is_deleted_with_its_path_and_domain(site, app, scopes):
+    backends = [Backend(NEW, f"127.0.0.1:{site.apps[0].server_port}", STICKY)]
+    upstream = render_upstream(site.settings, backends, replace(app, has_swapped=True))
+    (site.folder / "upstream.conf").write_text(upstream)
+    reload_nginx(site.folder)
+    with visitor(site) as client:
+        response = client.get("/", headers={"Cookie": "SESSION=1", "X-Set-Cookie": "JSESSIONID=2"})
+    deletions = [each for each in response.headers.get_list("Set-Cookie") if "Max-Age=0" in each]
+    assert deletions == [f"SESSION=; {scope}; Max-Age=0" for scope in scopes]

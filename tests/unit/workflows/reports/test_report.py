@@ -182,3 +182,21 @@ def test_timeline_follows_an_address_from_one_release_to_the_next():
 def test_folder_that_cannot_be_written_fails_no_run(hosts, caplog):
     write_report(hosts.run(report_folder="/dev/null/reports"), Outcome(HELD, None, False))
     assert "Set another report_folder" in caplog.text
+
+
+def test_crash_of_a_draining_jvm_is_an_unknown_loss(hosts):
+    before = slots(blue="draining sticky old 7", green="active sticky new 8")
+    after = slots(blue="draining sticky old 9", green="active sticky new 8")
+    assert ", an unknown number ended." in last_line(hosts.run(), before, after)
+
+
+def test_failed_run_that_has_begun_to_give_up_redis_has_an_unknown_loss(hosts):
+    run, server = hosts.run(), slots(blue="active clustered old 7")
+    record_of(run).has_begun_to_leave_redis = True
+    assert ", an unknown number ended." in last_line(run, server, server)
+
+
+def test_lost_test_session_makes_the_loss_unknown(hosts):
+    run, server = hosts.run(), slots(blue="active sticky old 7")
+    record_of(run).returning.lost.add("app1 (blue)")
+    assert ", an unknown number ended." in last_line(run, server, server)

@@ -192,6 +192,7 @@ class Model(RunningSite):
         while done < len(plan.steps):
             step, done = plan.steps[done], done + 1
             self._progress.step_begins(step, plan)
+            self.is_stranding_announced |= bool(step.owners and step.strands_sessions)
             if step.action in ("share", "move", "assign", "move_out"):
                 with self._progress.counting_imports(step.slots):
                     staying = self._give_away(step)
@@ -288,7 +289,7 @@ class Model(RunningSite):
         goal = Goal(f"run{next(self.numbers)}", PORTS, revisions, batch=self.batch, **options)
         goal, has_succeeded = replace(goal, lingers=self.lingers), False
         self._begin_record(revision)
-        with suppress(KilledError), self.locked(goal.lock_id):
+        with suppress(KilledError), self.locked(goal.lock_id), self.slow_uploads():
             self.check()
             has_accident = bool(self.fuse or self.in_watch or self.recovering or then)
             began, visitors = self.clock.now(), set(self.visitors)

@@ -9,6 +9,8 @@ from session_cluster.adoption.runner import runner_of
 from session_cluster.rollout import announcement
 from session_cluster.rollout.announcement import Announcer
 from session_cluster.rollout.goals import goal_of
+from session_cluster.rollout.plan.model import SessionList
+from session_cluster.rollout.visitor_plan import NONE_ENDS
 from session_cluster.shared.output.plan import plan_lines
 from tests.phrases import UNLOADABLE_SESSIONS
 from tests.unit.doubles.examples import RUNNING
@@ -145,3 +147,25 @@ def test_swap_to_sticky_warns_if_nginx_may_not_recognize_the_sessions(plan, fact
 def test_restart_in_place_warns_of_sessions_that_were_not_inspected(plan, unchecked):
     said = plan("sticky", "sticky", [f"blue_unchecked {unchecked}"], restarts="in_place")
     assert ("of the sessions on app1 (blue) could not be inspected" in said) == bool(unchecked)
+
+
+@pytest.mark.parametrize(
+    ("name", "scope", "properties", "is_at_risk"),
+    [
+        ("SESSION", "Path=/", {}, False),
+        ("SESSION", "Path=/; Domain=example.com", {}, True),
+        ("SESSION", "Path=/; Domain=example.com", {"domain": "example.com"}, False),
+        ("SESSION", "Path=/shop", {"path": "/shop"}, False),
+        ("SESSION", "unknown", {}, True),
+        ("desk-id", "Path=/", {}, True),
+    ],
+)
+def test_swap_to_sticky_names_a_cookie_that_nginx_cannot_delete(
+    plan, monkeypatch, name, scope, properties, is_at_risk
+):
+    in_redis = SessionList(frozenset([f"{'A' * 32}.0123456789"]))
+    monkeypatch.setattr("session_cluster.rollout.runner.list_sessions", lambda run: in_redis)
+    facts = ["blue_can_export yes", f"blue_cookie_scope {scope}", f"cookie_of 0ld.1 {name}"]
+    given = {f"server.servlet.session.cookie.{key}": value for key, value in properties.items()}
+    said = plan("clustered", "sticky", facts, spring_properties=given)
+    assert ("nginx can't delete" in said, NONE_ENDS in said) == (is_at_risk, not is_at_risk)

@@ -1,6 +1,7 @@
 """Servers leave and return, revisions are pruned, and browsers keep their old cookies."""
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
@@ -8,7 +9,10 @@ from roles.profile import Profile
 from session_cluster.rollout.plan.id_prefixes import ALL_PREFIXES
 from session_cluster.rollout.plan.model import Goal
 from session_cluster.rollout.plan.planner import plan_rollout
-from tests.unit.workflows.rollout.model import KEEP_RELEASES, LINGER, PORTS, Model
+from session_cluster.rollout.progress import Progress
+from session_cluster.rollout.visitor_plan import NO_OTHERS_END, sessions
+from session_cluster.shared.catalog import DEPLOY
+from tests.unit.workflows.rollout.model import KEEP_RELEASES, LINGER, PORTS, SITE_SETTINGS, Model
 
 HOSTS = pytest.mark.parametrize("host", [{}, {"obstacle": "memory"}], ids=["two JVMs", "in place"])
 ABSENCES = pytest.mark.parametrize("is_skipped", [False, True], ids=["removed", "skipped"])
@@ -86,3 +90,28 @@ def test_swap_in_place_announces_a_loss_if_the_draining_slot_would_get_its_visit
     plan = site.plan(Goal("run", PORTS, {"app1": ("new", Profile.CLUSTERED)}))
     assert plan.losses == {f"on {active}": active.sessions}
     site.deploy("clustered")
+
+
+def planned_swap_to_sticky(site, **options):
+    """Return the plan, and its lines about sessions."""
+    revisions = dict.fromkeys(site.inventory, ("new", Profile.STICKY))
+    plan = site.plan(Goal("run", PORTS, revisions, **options))
+    return plan, sessions(SITE_SETTINGS, DEPLOY, site.site(), plan, [])
+
+
+def test_sessions_that_begin_in_an_empty_redis_after_the_plan_are_announced_and_counted():
+    site = Model({"app1": {"obstacle": "memory"}})
+    site.deploy("clustered")
+    plan, lines = planned_swap_to_sticky(site, hands_over=False)
+    assert lines[0].startswith("Redis has no sessions now") and lines[-1] == NO_OTHERS_END
+    progress = Progress(Mock())
+    progress.plan_completed(plan)
+    assert progress.record.has_left_redis
+
+
+def test_move_out_of_redis_names_a_removed_server_that_still_gets_visitors():
+    site = site_after({}, "sticky")
+    site.remove_server("app1")
+    deploy_in_turn(site, "clustered")
+    _, lines = planned_swap_to_sticky(site)
+    assert "still sends visitors to app1" in lines[-2] and lines[-1] == NO_OTHERS_END

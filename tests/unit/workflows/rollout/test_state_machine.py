@@ -1,5 +1,8 @@
 """Random sequences of runs and failures keep the invariants of the planner and the agent."""
 
+import os
+from random import randrange
+
 import pytest
 from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis import strategies as st
@@ -185,6 +188,18 @@ class Rollouts(RuleBasedStateMachine):
     ("chosen_seed", "examples"), [(41, 25), pytest.param(40, 160, marks=pytest.mark.thorough)]
 )
 def test_random_sequences_keep_the_invariants(chosen_seed, examples):
+    run_sequences(chosen_seed, examples)
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("draw", range(5))
+def test_sequences_of_a_new_seed_keep_the_invariants(draw):
+    chosen_seed = int(os.environ.get("MODEL_SEED") or randrange(10**9))
+    print(f"To repeat these sequences, set MODEL_SEED={chosen_seed}")
+    run_sequences(chosen_seed, examples=10)
+
+
+def run_sequences(chosen_seed, examples):
     run_state_machine_as_test(
         seed(chosen_seed)(lambda: Rollouts()),
         settings=settings(

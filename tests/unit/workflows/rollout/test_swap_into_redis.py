@@ -7,7 +7,7 @@ import pytest
 from roles.profile import Profile
 from session_cluster.rollout.plan.model import Goal
 from session_cluster.rollout.plan.planner import plan_rollout
-from tests.unit.workflows.rollout.model import PORTS
+from tests.unit.workflows.rollout.model import LINGER, PORTS
 from tests.unit.workflows.rollout.test_planner import plan, site_after
 
 
@@ -86,3 +86,15 @@ def test_release_after_a_swap_in_place_keeps_the_moved_sessions():
     site.objections["app1"] = {}
     site.deploy("clustered")
     assert visitors <= site.in_redis
+
+
+def test_emptied_jvm_of_a_killed_swap_runs_until_it_has_nothing_to_forward():
+    site = site_after("sticky")
+    steps = actions(plan(site, "clustered")).split()
+    site.fuse = (steps.index("move"), site.kill)
+    site.deploy("clustered")
+    site.wait(600)
+    assert site.visitors and site.visitors.keys() <= site.in_redis and len(jvms(site)) == 2
+    site.visitors.clear()
+    site.wait(2 * LINGER)
+    assert len(jvms(site)) == 1

@@ -24,6 +24,7 @@ final class Description {
     // The name of the session cookie, if a framework (Spring Session, WebFlux or Shiro) manages the sessions. The
     // Optional is empty without such a framework. It contains "" if the framework's cookie name is unknown.
     private Optional<String> frameworkCookie = Optional.empty();
+    private String cookieScope = "";
     private String actuator = "";
     private boolean isReady;
 
@@ -57,6 +58,11 @@ final class Description {
 
     synchronized void setLibraryCookie(String name) {
         frameworkCookie = Optional.of(name);
+        write();
+    }
+
+    synchronized void setCookieScope(String attributes) {
+        cookieScope = attributes;
         write();
     }
 
@@ -100,6 +106,7 @@ final class Description {
         add(lines, "server", server);
         add(lines, "sessions", store.isEmpty() ? "memory" : store);
         add(lines, "cookie", frameworkCookie.orElse(containerCookie));
+        add(lines, "cookiescope", cookieScope);
         flags.forEach(name -> add(lines, name, "1"));
         broken.forEach(hook -> add(lines, "broken", hook.code()));
         add(lines, "actuator", actuator);

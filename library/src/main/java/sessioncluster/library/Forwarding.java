@@ -70,6 +70,15 @@ final class Forwarding {
     }
 
     void run(String mark) {
+        ShutdownDelay.begin(request);
+        try {
+            exchange(mark);
+        } finally {
+            ShutdownDelay.end(request);
+        }
+    }
+
+    private void exchange(String mark) {
         try {
             send(mark);
         } catch (IOException cutOff) {
@@ -147,6 +156,8 @@ final class Forwarding {
         }
         if (String.valueOf(response.getMimeHeaders().getHeader("Content-Type")).startsWith(EventStreams.EVENTS)) {
             request.setNote(EVENT_STREAM_NOTE, true);
+            // The stream never ends, and the browser reconnects.
+            ShutdownDelay.end(request);
         }
         // Send the headers now, because a stream's first event may come much later.
         flushToVisitor();

@@ -5,11 +5,12 @@ import static sessioncluster.library.Types.isA;
 
 import java.util.Objects;
 import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.context.ApplicationContext;
 import org.springframework.util.ClassUtils;
 
 /**
  * Finds the name of the session cookie, which nginx needs to route visitors. Reading the properties isn't enough,
- * because the app's code may set the name. Each method returns "" if it can't find the name.
+ * because the app's code may set the name. A name that can't be found is "".
  */
 final class SessionCookies {
 
@@ -28,12 +29,30 @@ final class SessionCookies {
     }
 
     static String ofSpringSession(Object filter) {
+        Object serializer = standardSerializerOf(filter);
+        return serializer == null ? "" : (String) field(serializer, "cookieName");
+    }
+
+    /** Returns the attributes that a Set-Cookie header needs in order to delete Spring Session's cookie, or "unknown". */
+    static String scopeOfSpringSession(Object filter, ApplicationContext context) {
+        Object serializer = standardSerializerOf(filter);
+        if (serializer == null || field(serializer, "domainNamePattern") != null) {
+            return "unknown";
+        }
+        String contextPath = context.getEnvironment().getProperty("server.servlet.context-path", "").replaceAll("/$", "");
+        String path = Objects.toString(field(serializer, "cookiePath"), contextPath.isEmpty() ? "/" : contextPath);
+        Object domain = field(serializer, "domainName");
+        return "Path=" + path + (domain == null ? "" : "; Domain=" + domain);
+    }
+
+    /** Returns null if the app reads and writes session IDs with a class of its own. */
+    private static Object standardSerializerOf(Object filter) {
         Object resolver = field(filter, "httpSessionIdResolver");
         if (!isA(SPRING_SESSION + "CookieHttpSessionIdResolver").test(resolver)) {
-            return "";
+            return null;
         }
         Object serializer = field(resolver, "cookieSerializer");
-        return isA(SPRING_SESSION + "DefaultCookieSerializer").test(serializer) ? (String) field(serializer, "cookieName") : "";
+        return isA(SPRING_SESSION + "DefaultCookieSerializer").test(serializer) ? serializer : null;
     }
 
     static String ofWebFlux(Object sessionManager) {

@@ -95,6 +95,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         slot.testOrders.springSessionFilter = filter;
         // Read the cookie's name first, because the hooks below hide the cookie's serializer behind a proxy.
         recordFrameworkCookie(() -> SessionCookies.ofSpringSession(filter));
+        Tasks.attempt(Description.TASK, () -> slot.description.setCookieScope(SessionCookies.scopeOfSpringSession(filter, context)));
         slot.install(Hook.REPOSITORY, () -> {
             Object repository = StoredSessions.targetOf(RepositoryProxy.repositoryBeanOf(filter));
             if (RedisSessions.supports(repository)) {
@@ -182,7 +183,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             slot.reasonToStay = Optional.empty();
         } else if (hasClientsInMemory.test(bean) && !areClientsInSession) {
             slot.reasonToStay = Optional.of("the app keeps OAuth2 tokens in memory, outside the sessions. "
-                    + "Keep them in the session or a database");
+                    + "Define an HttpSessionOAuth2AuthorizedClientRepository or JdbcOAuth2AuthorizedClientService bean");
         }
     }
 }
