@@ -12,7 +12,7 @@ from session_cluster.rollout.load_balancers import longest_linger
 from session_cluster.rollout.migrations.comparison import Changes, changes_of
 from session_cluster.rollout.migrations.wording import names, planned
 from session_cluster.rollout.plan.model import Method, Plan, Site, Slot, keys_of, listed
-from session_cluster.rollout.visitor_plan import redis_test, sessions, waits
+from session_cluster.rollout.visitor_plan import by_reason, redis_test, sessions, waits
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.facts import FactsOf
@@ -177,9 +177,9 @@ class Announcer:
     def _redis_obstacles(self, site: Site, plan: Plan) -> Iterator[str]:
         if not (self.decision.artifact and self.decision.profile.in_redis and plan.slots("accept")):
             return
-        for slot in site.slots:
-            if slot.redis_obstacle and slot.redis_obstacle != slot.reason_to_stay:
-                yield f"Sessions like those on {slot} fail in Redis: {slot.redis_obstacle}."
+        slots = (slot for slot in site.slots if slot.redis_obstacle != slot.reason_to_stay)
+        for reason, group in by_reason(slots, lambda slot: slot.redis_obstacle).items():
+            yield f"Sessions like those on {listed(group)} fail in Redis: {reason}."
 
     def _database(self, plan: Plan) -> Iterator[str]:
         yield from planned(self.changes)

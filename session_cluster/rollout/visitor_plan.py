@@ -3,11 +3,12 @@
 The lines are part of the plan that the user sees before the rollout.
 """
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from roles.engine.command import Command
 from session_cluster.rollout.goals import rehearses
 from session_cluster.rollout.load_balancers import longest_linger
+from session_cluster.rollout.plan.advice import stop_draining_command
 from session_cluster.rollout.plan.model import IN_REDIS, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.runner import rehearsed_slots
 from session_cluster.shared.catalog import DRAIN
@@ -58,6 +59,8 @@ def sessions(
         *risks,
         *_draining(settings, plan),
     ]
+    if command is DRAIN and any(slot.unsaveable is None for slot in plan.unmoved):
+        lines.append(f"To end them now, run {stop_draining_command(settings.session_profile)}.")
     if plan.losses:
         counts = (f"{count or 'an unknown number'} {where}" for where, count in plan.losses.items())
         return [*lines, f"Sessions that end: {', '.join(counts)}."]
@@ -90,6 +93,14 @@ def redis_test(plan: Plan) -> Iterator[str]:
         )
     elif plan.swapping and not any(slot.is_tested_for_redis for slot in plan.swapping):
         yield f"The active JVMs have no session to test for Redis. {USE_CHECK}"
+
+
+def by_reason(slots: Iterable[Slot], reason_of: Callable[[Slot], str]) -> dict[str, list[Slot]]:
+    """Group the slots that have a reason, so that the plan prints each reason once."""
+    groups: dict[str, list[Slot]] = {}
+    for slot in filter(reason_of, slots):
+        groups.setdefault(reason_of(slot), []).append(slot)
+    return groups
 
 
 def _counted(count: int | None, place: str = "") -> str:
@@ -207,9 +218,10 @@ def _reasons_to_stay_in_redis(settings: Settings, site: Site, plan: Plan) -> Ite
 
 
 def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
-    for slot in {slot.key: slot for slot in plan.held}.values():
-        if slot.reason_to_stay:
-            yield f"Sessions on {slot} may not survive the restart, because {slot.reason_to_stay}."
+    held = {slot.key: slot for slot in plan.held}.values()
+    for reason, group in by_reason(held, lambda slot: slot.reason_to_stay).items():
+        yield f"Sessions on {listed(group)} may not survive the restart, because {reason}."
+    for slot in held:
         if slot.unchecked:
             yield (
                 f"{slot.unchecked} of the sessions on {slot} could not be inspected. They may lose "
@@ -243,9 +255,9 @@ def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
     restarted = keys_of(plan.slots("start"))
     slots = {slot.key: slot for slot in (*plan.lingering, *plan.unmoved)}
     draining = [slot for name, slot in slots.items() if name not in restarted]
-    for slot in draining:
-        if reason := slot.reason_to_stay or slot.redis_obstacle:
-            yield f"{slot} drains, because {reason}."
+    groups = by_reason(draining, lambda slot: slot.reason_to_stay or slot.redis_obstacle)
+    for reason, group in groups.items():
+        yield f"{listed(group)} {'drain' if group[1:] else 'drains'}, because {reason}."
     unsaved = [
         slot
         for slot in draining

@@ -391,7 +391,9 @@ class Planner:
             revision = (self._slots_in_state("active", slot.server) or [slot])[0].revision
             must_move = self.goal.draining in ("move", "force") or slot.key in self.paused
             moves = must_move and slot.revision != revision
-            is_lost = moves and slot.profile.saves_sessions and slot.unsaveable is None
+            # `drain` has no revision to enforce, so it ends sessions only when told to "stop".
+            may_end = is_forced or bool(self.goal.revisions) or slot.loss() == 0
+            is_lost = moves and may_end and slot.profile.saves_sessions and slot.unsaveable is None
             if is_lost or self.goal.draining == "stop" or slot not in self._in_use(slot.server):
                 stopping.append(slot)
             elif moves and (is_forced or self._survives_restart(slot)):
