@@ -38,6 +38,7 @@ system.exclude_from_needrestart(run, member, unit_patterns(cluster, member))
 hosts.install_packages(run, member)
 firewall.allow_new_hosts(run, member)
 network.check_connections(run, member)
+firewall.protect_new_redis(run, member)
 
 # nginx gets its certificate and the static files (roles/lb/). The nginx configuration lists the
 # app's JVMs as upstream servers, so it is installed later, by the rollout.

@@ -6,7 +6,7 @@ pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop the old JV
 
 from roles.engine.steps import locking
 from session_cluster.adoption import steps as adoption
-from session_cluster.commands.deploy import hosts, nginx, rollout, session_check
+from session_cluster.commands.deploy import firewall, hosts, nginx, rollout, session_check
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import DRAIN
 
@@ -16,9 +16,11 @@ locking.take(run, member)
 rollout.print_new_plan(run, member)
 hosts.check_host(run, member)
 hosts.install_python(run, member)
+firewall.allow_redis_clients(run, member)
 if member in run.cluster.lb:
     nginx.prepare(run, member)
 rollout.apply(run, member)
 adoption.end_old_app(run, member)
+firewall.block_former_redis_clients(run, member)
 session_check.finish(run, member)
 locking.release(run, member)

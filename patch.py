@@ -4,7 +4,7 @@ pyinfra -y INVENTORY patch.py [--data patch_updates=security] [--data patch_wind
 """
 
 from roles.engine.steps import locking
-from session_cluster.commands.deploy import hosts, nginx, rollout
+from session_cluster.commands.deploy import firewall, hosts, nginx, rollout
 from session_cluster.commands.patch import steps as patching
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import PATCH
@@ -14,6 +14,7 @@ run, member = begin(PATCH)
 locking.take(run, member)
 hosts.check_host(run, member)
 hosts.install_python(run, member)
+firewall.allow_redis_clients(run, member)
 if member in run.cluster.lb:
     nginx.prepare(run, member)
 rollout.prepare(run, member)

@@ -33,5 +33,6 @@ else:
 
     hooks.run_command_before_roll(run, member)
     rollout.apply(run, member)
+    firewall.block_former_redis_clients(run, member)
 session_check.finish(run, member)
 locking.release(run, member)

@@ -5,7 +5,7 @@ pyinfra -y INVENTORY rotate.py
 
 from roles.engine.steps import locking
 from roles.redis import password_rotation
-from session_cluster.commands.deploy import hosts, nginx, rollout, session_check
+from session_cluster.commands.deploy import firewall, hosts, nginx, rollout, session_check
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import ROTATE
 from session_cluster.shared.hooks import steps as hooks
@@ -16,6 +16,7 @@ locking.take(run, member)
 rollout.print_new_plan(run, member)
 hosts.check(run, member)
 hosts.install_python(run, member)
+firewall.allow_redis_clients(run, member)
 
 if member in run.cluster.lb:
     nginx.prepare(run, member)
@@ -29,5 +30,6 @@ rollout.apply(run, member)
 if member in run.cluster.redis:
     password_rotation.disable_old_passwords(run.redis, member)
 
+firewall.block_former_redis_clients(run, member)
 session_check.finish(run, member)
 locking.release(run, member)

@@ -1,6 +1,7 @@
 """Renders an app's nftables rules, and the firewall files that all apps on a host share."""
 
-from collections.abc import Iterable, Iterator, Sequence
+import re
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from ipaddress import IPv4Network, IPv6Network, collapse_addresses, ip_network
 
 from roles.engine.templates import render
@@ -15,6 +16,10 @@ ENABLED_BY_MARKER = "# Asked for by "
 # The script that loads the firewall raises nf_conntrack_max to at least this value. Tracking that
 # many connections takes up to 80 MB of memory.
 CONNECTIONS = 262_144
+# A rule of `render_rules` that is limited to certain sources.
+LIMITED_RULE = re.compile(
+    r'(?P<head>.* input )ip6? saddr \{ (?P<sources>.*) \} (?P<tail>.*: (?P<service>\w+)")'
+)
 
 
 def _sources(networks: Iterable[str]) -> Iterator[str]:
@@ -58,6 +63,21 @@ def render_rules(
         for setting, protocol, networks in allowed
         for source in _sources(networks)
     ]
+
+
+def with_sources(
+    rules: Iterable[str], services: Collection[str], sources: Collection[str], keeps_others: bool
+) -> list[str]:
+    """Return installed `rules` with new `sources` for the named services, at the same ports."""
+    changed = []
+    for rule in rules:
+        found = LIMITED_RULE.fullmatch(rule)
+        if not found or found["service"] not in services:
+            changed.append(rule)
+            continue
+        allowed = [*sources, *(found["sources"].split(", ") if keeps_others else ())]
+        changed += [f"{found['head']}{source}{found['tail']}" for source in _sources(allowed)]
+    return list(dict.fromkeys(changed))
 
 
 def shared_firewall_files() -> dict[str, str]:

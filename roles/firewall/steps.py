@@ -122,9 +122,24 @@ def _variables(action: FirewallAction, rules: Sequence[str]) -> dict[str, str]:
     }
 
 
-def _open(run: FirewallRun, rules: Sequence[str]) -> PyinfraCommand:
+def set_rules(run: FirewallRun, rules: Sequence[str]) -> PyinfraCommand:
+    """Install rules without a trial, so they must not restrict SSH any further."""
     variables = _variables(FirewallAction.OPEN, rules)
     return script_step(run, "firewall", variables, TRIAL_TIMEOUT)
+
+
+def _try_rules(run: FirewallRun, rules: Sequence[str]) -> PyinfraCommand:
+    return FunctionCommand(on_trial, (run, "firewall", _variables(FirewallAction.TRY, rules)), {})
+
+
+def first_installation(
+    run: FirewallRun, member: Member, services: Sequence[Service]
+) -> PyinfraCommand | None:
+    """Return the command that installs a host's firewall; None if it has one, or gets none."""
+    facts = run.facts(member)
+    if facts.firewall.files is not None or not has_firewall(run.settings, services, facts):
+        return None
+    return _try_rules(run, _rules(run, member, services))
 
 
 @step("Open the firewall to new hosts")
@@ -136,9 +151,9 @@ def allow_new_hosts(run: FirewallRun, member: Member, services: Sequence[Service
     facts = run.facts(member)
     found, wanted = facts.firewall, _rules(run, member, services)
     if found.files is not None and not has_firewall(run.settings, services, facts):
-        yield _open(run, wanted)
+        yield set_rules(run, wanted)
     elif (during := rules_during_rollout(found, wanted)) != list(found.rules):
-        yield _open(run, during)
+        yield set_rules(run, during)
 
 
 @step("Close the firewall to all other hosts")
@@ -154,10 +169,9 @@ def block_other_hosts(
     if has_firewall(run.settings, services, facts):
         has_files = found.files == checksum(*shared_firewall_files().values())
         if not (is_current and found.is_loaded and has_files):
-            variables = _variables(FirewallAction.TRY, wanted)
-            yield FunctionCommand(on_trial, (run, "firewall", variables), {})
+            yield _try_rules(run, wanted)
     elif found.files is None and not is_current:
-        yield _open(run, wanted)
+        yield set_rules(run, wanted)
 
 
 def installed_files(

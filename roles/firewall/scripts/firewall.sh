@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Installs an app's firewall rules.
-#   action=open  installs the rules at once. Used for changes that can't lock anyone out, because they only
-#                allow more traffic or remove the firewall.
+#   action=open  installs the rules at once. Used for changes that can't lock anyone out, because they don't
+#                restrict SSH any further.
 #   action=try   loads the rules on trial. The kit must confirm the change through a new SSH connection within
 #                trial_seconds, or the host reverts the change.
 . engine/scripts/parts/common.sh

@@ -3,18 +3,26 @@
 The firewall changes in two steps. Before the rollout, `allow_new_hosts` adds rules for the
 connections that the new configuration needs. After the rollout, `block_other_hosts` blocks every
 connection that the new configuration doesn't need.
+
+`rollback`, `drain` and `rotate` don't apply the settings, so they close no port. They do add and
+remove app servers, and therefore update who may connect to Redis.
 """
 
 from contextlib import suppress
 from dataclasses import replace
 
-from pyinfra.api.state import StateStage
+from pyinfra.api import FunctionCommand, Host
+from pyinfra.api.state import State, StateStage
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
+from roles.engine.steps.changes import Commands, step
 from roles.firewall import steps as firewall
+from roles.firewall.files import with_sources
 from session_cluster.shared.cluster.peers import services
 from session_cluster.shared.run.run import Run
+
+REDIS_PORTS = ("redis_port", "redis_tls_port", "sentinel_port")
 
 
 def announced_firewall(run: Run) -> list[str]:
@@ -40,6 +48,60 @@ def block_other_hosts(run: Run, member: Member) -> None:
         return _draining_slot_needs_redis(run, member) or _still_needs_second_port(run, member)
 
     firewall.block_other_hosts(run, member, services(run.cluster, member), is_postponed)
+
+
+@step("Install the firewall of new Redis hosts")
+def protect_new_redis(run: Run, member: Member) -> Commands:
+    """Install the firewall before Redis starts, because Redis keeps running if the rollout fails.
+
+    A host that may already serve someone gets its first firewall only after the rollout.
+    """
+    facts, roles = run.facts(member), run.cluster.roles(member)
+    is_in_use = facts.redis or facts.release or facts.lb_installed or run.settings.adopt_redis
+    if "redis" not in roles or is_in_use:
+        return
+    # Before the first release, a load balancer or an app server may run a hand-made site.
+    if roles != ["redis"] and not any(run.facts(each).release for each in run.cluster.app):
+        return
+    if command := firewall.first_installation(run, member, services(run.cluster, member)):
+        yield command
+        yield FunctionCommand(_forget_facts, (run, member), {})
+
+
+def _forget_facts(state: State, host: Host, run: Run, member: Member) -> None:
+    run.forget(member)
+
+
+@step("Open Redis to returning servers")
+def allow_redis_clients(run: Run, member: Member) -> Commands:
+    if rules := _changed_redis_rules(run, member, keeps_others=True):
+        yield firewall.set_rules(run, rules)
+
+
+@step("Close Redis to removed servers")
+def block_former_redis_clients(run: Run, member: Member) -> Commands:
+    if not _changed_redis_rules(run, member) or _may_need_removed_redis_hosts(run):
+        return
+    if run.stage == StateStage.Execute:
+        # This run may have changed the rules before the rollout.
+        run.forget(member)
+    if rules := _changed_redis_rules(run, member):
+        yield firewall.set_rules(run, rules)
+
+
+def _changed_redis_rules(run: Run, member: Member, keeps_others: bool = False) -> list[str]:
+    """Return a host's rules with Redis open to the inventory's hosts; [] if that is no change."""
+    found = run.facts(member).firewall.rules
+    clients = [each.address for each in (*run.cluster.every_app, *run.cluster.every_redis)]
+    rules = with_sources(found, REDIS_PORTS, clients, keeps_others)
+    return rules if member in run.cluster.redis and set(rules) != set(found) else []
+
+
+def _may_need_removed_redis_hosts(run: Run) -> bool:
+    """Return whether Sentinel may depend on hosts outside the inventory until the next deploy."""
+    primaries = {run.facts(each).sentinel_primary for each in run.cluster.redis}
+    addresses = {each.address for each in run.cluster.every_redis}
+    return any(primaries) and not (len(addresses) > 1 and primaries <= addresses)
 
 
 def _still_needs_second_port(run: Run, member: Member) -> bool:

@@ -3,6 +3,9 @@
 import pytest
 
 from roles.firewall import steps
+from roles.firewall.files import render_rules
+from roles.firewall.plan import Service
+from session_cluster.commands.deploy import firewall
 from session_cluster.commands.deploy.firewall import announced_firewall, block_other_hosts
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.role import FRESH_HOST
@@ -43,3 +46,50 @@ def test_firewall_stays_open_while_a_draining_release_needs_redis(
 def test_plan_covers_hosts_of_all_roles(run):
     (enabled,) = announced_firewall(run)
     assert enabled.startswith("New firewall on 192.0.2.1, app1, app2, redis1: ")
+
+
+CLIENTS, REMOVED = ["192.0.2.11", "192.0.2.12", "192.0.2.21"], "192.0.2.13"
+CLOSE, OPEN = firewall.block_former_redis_clients, firewall.allow_redis_clients
+
+
+@pytest.mark.parametrize(
+    ("step", "before", "facts", "data", "after"),
+    [
+        (CLOSE, [*CLIENTS, REMOVED], [], {}, CLIENTS),
+        (CLOSE, [*CLIENTS, "2001:db8::1"], [], {"session_profile": "sticky"}, CLIENTS),
+        (CLOSE, CLIENTS, [], {"without": "app2"}, None),
+        (CLOSE, [*CLIENTS, REMOVED], ["sentinel_primary 192.0.2.21"], {}, None),
+        (OPEN, [*CLIENTS[1:], REMOVED], [], {}, [*CLIENTS, REMOVED]),
+        (OPEN, [*CLIENTS, REMOVED], [], {}, None),
+    ],
+)
+def test_only_the_clients_of_redis_follow_the_inventory(
+    hosts, monkeypatch, step, before, facts, data, after
+):
+    def rules(clients):
+        # The installed ports differ from the settings, and must remain.
+        ports = [Service("redis_port", "7000/tcp", clients), Service("app_port", "81/tcp", before)]
+        return render_rules(run.settings, ports, [2222], asks=True)
+
+    run = hosts.run("rollback", **data)
+    installed = [f"firewall_rule {rule}" for rule in rules(before)]
+    hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), *installed, *facts]
+    monkeypatch.setattr(steps, "set_rules", lambda _, changed: changed)
+    assert list(step._inner(run, run.cluster.member("redis1"))) == ([rules(after)] if after else [])
+
+
+@pytest.mark.parametrize(
+    ("facts", "data", "protected"),
+    [
+        ([], {}, ["redis1"]),
+        ([], {"firewall": "off"}, []),
+        ([], {"adopt_redis": True}, []),
+        (["redis sum"], {}, []),
+        (["firewall_files sum"], {}, []),
+    ],
+)
+def test_new_redis_host_gets_its_firewall_before_the_rollout(serving, facts, data, protected):
+    serving.all_facts["redis1"] = [*FRESH_HOST.splitlines(), *facts]
+    run = serving.run(**data)
+    early = [each.name for each in run.members if [*firewall.protect_new_redis._inner(run, each)]]
+    assert early == protected
