@@ -50,6 +50,7 @@ class KeyStatus(StrEnum):
     KNOWN = "known"
     NEW = "new"
     CHANGED = "different key"
+    REVOKED = "revoked"
     UNREACHABLE = "unreachable"
 
 
@@ -71,7 +72,11 @@ class HostKey:
     def status(self) -> KeyStatus:
         if self.key is None:
             return KeyStatus.UNREACHABLE
-        keys = known_hosts(list(map(str, self.files))).lookup(self.route.known_name) or KeysOfHost()
+        files = [*map(str, self.files), *self.route.system_known_hosts]
+        trusted = known_hosts(files, self.route.paths("revokedhostkeys"))
+        if trusted.revocation(self.key):
+            return KeyStatus.REVOKED
+        keys = trusted.lookup(self.route.known_name) or KeysOfHost()
         known = keys.get(self.key.get_name())
         if known is None:
             return KeyStatus.NEW

@@ -45,7 +45,7 @@ class HostKeyServers:
             }
 
     def run(self, ports: dict[str, int], *flags: str) -> subprocess.CompletedProcess[str]:
-        (self.folder / "config").write_text("")
+        (self.folder / "config").touch()
         inventory = self.folder / "site.py"
         login = {
             "ssh_hostname": LOOPBACK,
@@ -119,3 +119,20 @@ def test_missing_inventory_is_refused_without_traceback(site: HostKeyServers) ->
     )
     assert result.returncode == 1
     assert "not a file" in result.stderr and "Traceback" not in result.stderr
+
+
+def test_revoked_key_is_not_added_and_its_replacement_is(site: HostKeyServers) -> None:
+    old, revoked = site.keys["app1"], site.folder / "revoked"
+    revoked.write_text(f"{old.get_name()} {old.get_base64()}\n")
+    marked = site.keys["lb1"]
+    site.known_hosts.write_text(f"@revoked * {marked.get_name()} {marked.get_base64()}\n")
+    (site.folder / "config").write_text(f"RevokedHostKeys {revoked}")
+    site.keys["app1"] = ECDSAKey.generate()
+    with site.started() as ports:
+        with site.known_hosts.open("a") as file:
+            file.write(site.known_hosts_line("app1", ports["app1"], old))
+        result = site.run(ports, "--add")
+    assert result.returncode == 1 and "revoked" in result.stdout.split()
+    known = site.known_hosts.read_text()
+    added = [name for name, port in ports.items() if site.known_hosts_line(name, port) in known]
+    assert added == ["app1", "redis1"]

@@ -27,7 +27,7 @@ from pyinfra.connectors.sshuserclient.client import get_missing_host_key_policy
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_internals import client_with_host_keys
 from roles.engine.ssh.authentication import Authentication, inventory_key, read_key
-from roles.engine.ssh.known_hosts import known_hosts
+from roles.engine.ssh.known_hosts import RevocationError, UnlessRevoked, known_hosts
 from roles.engine.ssh.prompts import PROMPTS
 from roles.engine.ssh.route import SSH_PORT, SshRoute, read_route, unsupported_connector
 from roles.engine.ssh.transport import ProxyError, open_socket
@@ -75,7 +75,8 @@ def connect(host: Host, data: Mapping[str, Any]) -> SSHClient:
 
 
 def _connect(host: Host, route: SshRoute, data: Mapping[str, Any]) -> SSHClient:
-    keys, authentication = known_hosts(route.known_hosts), Authentication(route, data)
+    keys = known_hosts(route.known_hosts + route.system_known_hosts, route.paths("revokedhostkeys"))
+    authentication = Authentication(route, data)
     client = client_with_host_keys(keys, expanduser(route.known_hosts[0]))
     options: dict[str, Any] = {
         "hostname": route.address,
@@ -92,13 +93,13 @@ def _connect(host: Host, route: SshRoute, data: Mapping[str, Any]) -> SSHClient:
         options |= {"hostname": route.known_name, "port": SSH_PORT}
     try:
         policy = get_missing_host_key_policy(data["ssh_strict_host_key_checking"])
-        client.set_missing_host_key_policy(policy)
+        client.set_missing_host_key_policy(UnlessRevoked(policy, keys))
         options["sock"] = options.get("sock") or open_socket(route, options["timeout"])
         client.connect(**options)
     except (OSError, SSHException, EOFError) as error:
         client.close()
         host.connector_data[LAST_ADVICE] = _advice(host.name, route, error, authentication)
-        if isinstance(error, AuthenticationException | BadHostKeyException):
+        if isinstance(error, AuthenticationException | BadHostKeyException | RevocationError):
             raise ConnectError(f"SSH error ({error})") from None
         raise
     transport = client.get_transport()
@@ -118,6 +119,8 @@ def _advice(name: str, route: SshRoute, error: Exception, authentication: Authen
         return f"{name} can't be reached through {way} in {route.configuration} ({error}): {test}"
     if isinstance(error, BadHostKeyException):
         return changed_key_advice(name, route)
+    if isinstance(error, RevocationError):
+        return f"The SSH host key of {name} is refused: {error}"
     if "No host key for" in str(error):
         return (
             f"{name} is not in {_known_hosts_in_shell(route)}: add it (session-cluster host-keys "

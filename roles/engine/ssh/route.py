@@ -6,7 +6,7 @@ The host's settings in the inventory take precedence over ssh's configuration.
 import re
 import shlex
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache
 from getpass import getuser
@@ -21,6 +21,10 @@ from roles.engine.folders import BASE
 SSH_PORT = 22
 USER_CONFIGURATION = "~/.ssh/config"
 KNOWN_HOSTS = "~/.ssh/known_hosts"
+SYSTEM_KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts /etc/ssh/ssh_known_hosts2"
+# The tokens whose values only ssh knows for certain; %C differs between its versions. `ssh -G`
+# expands them in ControlPath, which a route doesn't need otherwise.
+LOCAL_TOKENS = ("%C", "%i", "%L", "%l", "%u")
 # One host in ProxyJump: [user@]host[:port]. ssh puts a numeric address into brackets.
 JUMP_HOST = re.compile(r"(?:ssh://)?(?:(?P<user>.+)@)?\[?(?P<name>.+?)]?(?::(?P<port>\d+))?")
 
@@ -62,7 +66,11 @@ class SshRoute:
     def known_hosts(self) -> tuple[str, ...]:
         if self.known_hosts_file:
             return (self.known_hosts_file,)
-        return tuple(self.option("userknownhostsfile", KNOWN_HOSTS).split())
+        return tuple(_files_in(self.option("userknownhostsfile", KNOWN_HOSTS)))
+
+    @property
+    def system_known_hosts(self) -> tuple[str, ...]:
+        return tuple(_files_in(self.option("globalknownhostsfile", SYSTEM_KNOWN_HOSTS)))
 
     @property
     def known_name(self) -> str:
@@ -91,6 +99,7 @@ class SshRoute:
     def _expand(self, text: str) -> str:
         """Replace the tokens that `ssh -G` leaves in commands and paths (ssh_config(5))."""
         tokens = {
+            **dict(zip(LOCAL_TOKENS, self.option("controlpath").split("/"), strict=False)),
             "%%": "%",
             "%d": expanduser("~"),
             "%h": self.address,
@@ -100,6 +109,17 @@ class SshRoute:
             "%r": self.user,
         }
         return re.sub("%.", lambda token: tokens.get(token[0], token[0]), text)
+
+
+def _files_in(option: str) -> Iterator[str]:
+    """Split a list of files, which `ssh -G` prints without quotes.
+
+    A space belongs to a path, unless an absolute path follows or the words name existing files.
+    """
+    for part in re.split(" (?=[/~])", option):
+        words = part.split()
+        is_list = not isfile(expanduser(part)) and any(isfile(expanduser(w)) for w in words)
+        yield from words if is_list else [part]
 
 
 def read_route(name: str, data: Mapping[str, Any]) -> SshRoute:
@@ -122,7 +142,7 @@ def read_route(name: str, data: Mapping[str, Any]) -> SshRoute:
 
 @cache
 def _options(name: str, file: str, user: str, port: str) -> Found:
-    flags = {"-F": file, "-l": user, "-p": port}
+    flags = {"-F": file, "-l": user, "-p": port, "-S": "/".join(LOCAL_TOKENS)}
     given = [word for flag, value in flags.items() if value for word in (flag, value)]
     try:
         # Set no timeout. A `Match exec` command in ssh's configuration may wait for the user to

@@ -122,3 +122,42 @@ def test_paramikos_own_options_apply(tmp_path):
     with ssh_server(KEY, RejectsForwarding) as port:
         known, own = write_known_hosts(tmp_path, port, KEY), {"pkey": KEY, "port": port}
         assert advice(unused_port(), known, ssh_paramiko_connect_kwargs=own) == ""
+
+
+WITH_KEY = {"ssh_paramiko_connect_kwargs": {"pkey": KEY}}
+
+
+def test_key_in_the_configured_global_file_is_known(tmp_path):
+    with ssh_server(KEY, RejectsForwarding) as port:
+        shared = write_known_hosts(tmp_path, port, KEY).rename(tmp_path / "all hosts")
+        (tmp_path / "config").write_text(f'GlobalKnownHostsFile /dev/null "{shared}"')
+        assert advice(port, tmp_path / "none", **WITH_KEY) == ""
+
+
+@pytest.mark.parametrize("checking", ["yes", "accept-new"])
+@pytest.mark.parametrize("form", ["text", "binary", "marker"])
+@pytest.mark.parametrize("is_revoked", [True, False])
+def test_only_a_revoked_host_key_is_refused(tmp_path, form, checking, is_revoked):
+    key, file = KEY if is_revoked else ECDSAKey.generate(), tmp_path / "revoked keys"
+    line = f"{key.get_name()} {key.get_base64()}\n"
+    if form == "binary":
+        subprocess.run(["ssh-keygen", "-qkf", file, "-"], input=line, text=True, check=True)
+    else:
+        file.write_text(f"@revoked * {line}" if form == "marker" else line)
+    option = "GlobalKnownHostsFile" if form == "marker" else "RevokedHostKeys"
+    (tmp_path / "config").write_text(f'{option} "{file}"')
+    with ssh_server(KEY, RejectsForwarding) as port:
+        known = write_known_hosts(tmp_path, port, KEY)
+        message = advice(port, known, ssh_strict_host_key_checking=checking, **WITH_KEY)
+    assert f"{KEY.fingerprint} is revoked in {file}" in message if is_revoked else not message
+
+
+@pytest.mark.parametrize("content", [None, b"SSHKRL\n\0cut"], ids=["missing", "damaged"])
+def test_unreadable_revocation_list_refuses_the_host(tmp_path, content):
+    file = tmp_path / "revoked"
+    if content:
+        file.write_bytes(content)
+    (tmp_path / "config").write_text(f"RevokedHostKeys {file}")
+    with ssh_server(KEY, RejectsForwarding) as port:
+        message = advice(port, write_known_hosts(tmp_path, port, KEY), **WITH_KEY)
+    assert f"{file} can't be read" in message

@@ -119,3 +119,20 @@ def test_configuration_is_interpreted_as_by_ssh(tmp_path: Path) -> None:
 def test_ssh_config_file_that_pyinfra_cannot_find_is_refused(file: str) -> None:
     with pytest.raises(RefusedError, match=r"ssh_config_file of app1, .*, is not a file on this"):
         read_route("app1", {"ssh_config_file": file})
+
+
+def test_known_hosts_files_may_have_spaces_or_relative_paths(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("relative").touch()
+    Path("my hosts").touch()
+    files = (f"{tmp_path}/my hosts", f"{tmp_path}/not yet", f"{tmp_path}/plain", "relative")
+    quoted = " ".join(f'"{file}"' for file in files)
+    assert route(tmp_path, "app1", f"UserKnownHostsFile {quoted}").known_hosts == files
+
+
+@pytest.mark.parametrize("option", ["identityfile", "certificatefile"])
+def test_tokens_in_paths_are_expanded_as_by_ssh(tmp_path, option):
+    # `ssh -G` expands UserKnownHostsFile itself.
+    path = "/keys/%%-%C-%h-%i-%k-%L-%l-%n-%p-%r-%u"
+    found = route(tmp_path, "app1", f"{option} {path}\nUserKnownHostsFile {path}", ssh_user="me")
+    assert found.paths(option) == list(found.known_hosts)
