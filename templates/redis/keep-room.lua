@@ -1,13 +1,17 @@
 -- Made by the deploy. Deletes cache entries while Redis is nearly full; ARGV has the prefixes of their keys.
+-- A prefix with "!" in front is an exception, whose keys are kept.
 -- Returns the maxmemory-policy that keep-room.sh must set, or '' if the current policy is right.
 local function info_field(section, name)
     return redis.call('INFO', section):match('\n' .. name .. ':([^\r\n]*)')
 end
 
 local function is_cache_key(key)
+    local is_cache = false
     for _, prefix in ipairs(ARGV) do
-        if key:sub(1, #prefix) == prefix then return true end
+        if '!' .. key:sub(1, #prefix - 1) == prefix then return false end
+        is_cache = is_cache or key:sub(1, #prefix) == prefix
     end
+    return is_cache
 end
 
 local maxmemory = tonumber(info_field('memory', 'maxmemory'))

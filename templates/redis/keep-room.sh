@@ -25,11 +25,26 @@ connection_options() {
     esac
 }
 
-# Prints the key prefixes of the apps' caches, taken from the ACL file. A prefix counts as a cache prefix if it contains
-# "cache", or ends in "::" like Spring's default cache prefixes. The first prefix of each ACL user is skipped, because
-# that prefix is the app's session namespace. Otherwise sessions would be deleted if their namespace contained "cache".
+# Prints the key prefixes of the apps' caches, taken from the ACL file. A prefix counts as a cache prefix if it ends in
+# "::" like Spring's default cache prefixes, or contains "cache" but not "lock". The first prefix of each ACL user never
+# counts, because it is the app's session namespace. A rollback uses the same rule (roles/redis/settings.py).
+# Other prefixes that lie inside a cache's, such as "cache:locks:" in "cache:", are printed with "!" in front.
 cache_prefixes() {
-    sed 's/ ~[^ ]*//' "{{ redis_users }}" | tr ' ' '\n' | sed -n 's/^~\(.*\)\*$/\1/p' | sort -u | grep -i '::$\|cache'
+    awk '{
+        position = 0
+        for (i = 1; i <= NF; i++) if ($i ~ /^~.+\*$/) {
+            prefix = substr($i, 2, length($i) - 2)
+            name = tolower(prefix)
+            if (++position > 1 && (name ~ /::$/ || (name ~ /cache/ && name !~ /lock/))) caches[prefix] = 1
+            else others[prefix] = 1
+        }
+    }
+    END {
+        for (cache in caches) {
+            print cache
+            for (other in others) if (index(other, cache) == 1) print "!" other
+        }
+    }' "{{ redis_users }}"
 }
 
 tls=$1

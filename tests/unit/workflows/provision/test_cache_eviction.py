@@ -48,3 +48,19 @@ def test_full_redis_without_cache_entries_may_evict_sessions(tmp_path):
         redis.ask("eval", FILL, "0", "spring:session:sessions:")
         redis.ask("config", "set", "maxmemory", "2mb", "maxmemory-policy", "noeviction")
         assert redis.ask("eval", command, "0", "products::").strip() == "volatile-ttl"
+
+
+def test_eviction_and_rollback_agree_on_what_a_cache_is(tmp_path):
+    own = ["cache:", "cache:locks:", "CacheLock:", "blocks::", "blocks::jobs:", "a:", "a:cache:"]
+    settings = cluster(redis_key_prefixes=own).settings
+    paths = settings.paths
+    files = eviction_files(paths)
+    caches = cache_prefixes(files[paths.redis_room_script], settings, tmp_path / "host.acl")
+    prefixes = [settings.session_keys, *own]
+    with local_redis(settings, tmp_path) as redis:
+        for prefix in prefixes:
+            redis.ask("eval", FILL, "0", prefix)
+        redis.ask("config", "set", "maxmemory", "8mb", "maxmemory-policy", "noeviction")
+        redis.ask("eval", files[paths.redis_room_command], "0", *caches)
+        evicted = [p for p in prefixes if len(redis.ask("keys", f"{p}[0-9]*").split()) < 30]
+    assert evicted == settings.cache_prefixes == ["cache:", "blocks::", "a:cache:"]
