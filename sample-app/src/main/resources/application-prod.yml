@@ -5,8 +5,8 @@ spring:
     host: ${SPRING_DATA_REDIS_HOST:localhost}
     port: ${SPRING_DATA_REDIS_PORT:6379}
     # Lettuce's default is one minute.
-    timeout: 2s
-    connect-timeout: 2s
+    timeout: ${SPRING_DATA_REDIS_TIMEOUT:2s}
+    connect-timeout: ${SPRING_DATA_REDIS_CONNECTTIMEOUT:2s}
   session:
     timeout: 30m
     # Spring Boot 3.x uses the first name, 4.x the second.

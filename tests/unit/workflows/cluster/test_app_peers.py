@@ -1,16 +1,22 @@
 """What the app learns of Redis and the load balancers."""
 
 from dataclasses import replace
+from zipfile import ZipFile
 
 import pytest
 
+from roles.app.artifact import read_artifact
+from roles.app.environment import app_environment
 from roles.app.files import render_environment
+from roles.app.own_values import can_be_copied, overrides
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, SESSION_AUTO_CONFIGURATIONS
 from roles.profile import Profile
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.peers import app_peers
 from tests.unit.doubles.environments import PASSWORD, variables_in
 from tests.unit.doubles.examples import cluster
+from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.role import PROJECT
 
 IN_MEMORY: list[Profile] = ["sticky", "local"]
 
@@ -102,3 +108,16 @@ def test_app_keeps_redis_for_caches_if_sessions_are_in_memory(
 
 def test_app_gets_addresses_of_load_balancers() -> None:
     assert app_peers(cluster()).load_balancers == ["192.0.2.1"]
+
+
+@pytest.mark.parametrize("profile", ["sticky", "clustered"])
+def test_sample_app_gets_no_warning_about_its_properties_after_init(tmp_path, profile):
+    path = write_app(tmp_path / "app.jar", "spring-boot-3.5.0")
+    with ZipFile(path, "a") as archive:
+        for name in ("application.yml", "application-prod.yml"):
+            source = PROJECT / "sample-app/src/main/resources" / name
+            archive.write(source, f"BOOT-INF/classes/{name}")
+    site, jar = cluster(session_profile=profile), read_artifact(path)
+    variables = app_environment(site.settings, site.app[0], app_peers(site), jar)
+    found = overrides(jar, site.settings, variables)
+    assert [each.sentence for each in found if not can_be_copied(each)] == []
