@@ -31,24 +31,36 @@ def rollback_target_revision(all_facts: Mapping[str, AppFacts], named: str) -> R
     return found
 
 
-def require_running_revision(all_facts: Mapping[str, AppFacts], profile: Profile) -> Revision:
+def require_running_revision(
+    all_facts: Mapping[str, AppFacts], profile: Profile, needs_clustered: bool = False
+) -> Revision:
     """Return the first app server's revision, for a command that changes no server's revision.
 
     Raises RefusedError if a server has no healthy revision, or if its session profile is not
-    `profile`.
+    `profile`. `needs_clustered` says that the command would refuse every other profile.
     """
-    running = []
+    running = {}
     for name, facts in all_facts.items():
         found = [each for each in facts.revisions if each.name == facts.revision]
         if not found:
             raise RefusedError(f"{name} has no healthy revision yet: deploy first.")
-        if found[0].profile != profile:
-            raise RefusedError(
-                f"{name} runs with session_profile {found[0].profile}, but {profile} is "
-                f"configured: deploy first, or add --data session_profile={found[0].profile}."
-            )
-        running += found
-    return running[0]
+        running[name] = found[0]
+    profiles = {each.profile for each in running.values()}
+    # `local` would also need allow_session_loss, which changes what the command does.
+    usable = {Profile.CLUSTERED} if needs_clustered else {Profile.CLUSTERED, Profile.STICKY}
+    for name, revision in running.items():
+        if revision.profile == profile:
+            continue
+        advice = "deploy first"
+        if len(profiles) > 1:
+            advice += ", so that all app servers have the same profile"
+        elif revision.profile in usable:
+            advice += f", or add --data session_profile={revision.profile}"
+        raise RefusedError(
+            f"{name} runs with session_profile {revision.profile}, but {profile} is configured: "
+            f"{advice}."
+        )
+    return next(iter(running.values()))
 
 
 def _history(all_facts: Collection[AppFacts]) -> Sequence[str]:

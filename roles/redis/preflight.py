@@ -95,7 +95,8 @@ def renewal_error(group: RedisGroup) -> str | None:
     settings = group.settings
     if not settings.uses_redis:
         return (
-            "The app doesn't use Redis (session_profile is sticky): there is no password to change."
+            f"With session_profile {settings.session_profile}, the app doesn't use Redis: there is "
+            "no password to change."
         )
     if settings.redis_address:
         place = (

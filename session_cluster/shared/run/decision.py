@@ -60,8 +60,10 @@ class Decision:
         if stage not in self._targets:
             cluster = self.hosts.cluster
             all_facts = {server.name: self.hosts.facts(server) for server in cluster.app}
+            is_rotation = self.redis.run.command.renews_passwords
+            needs_clustered = is_rotation and not settings.redis_key_prefixes
             self._targets[stage] = (
-                require_running_revision(all_facts, cluster.settings.session_profile)
+                require_running_revision(all_facts, settings.session_profile, needs_clustered)
                 if self.stays
                 else rollback_target_revision(all_facts, cluster.settings.release)
             )

@@ -1,5 +1,7 @@
 """The revision that a rollback selects, and the error if there is none."""
 
+from dataclasses import replace
+
 import pytest
 
 from roles.app.facts import AppFacts, Revision
@@ -166,3 +168,12 @@ def test_servers_keep_their_revisions_only_with_the_same_profile() -> None:
         require_running_revision(all_facts, "sticky")
     with pytest.raises(RefusedError, match="app3 has no healthy revision yet: deploy first"):
         require_running_revision({**all_facts, "app3": NEW}, "clustered")
+
+
+@pytest.mark.parametrize("configured", ["sticky", "clustered"])
+def test_half_swapped_site_is_advised_no_profile(configured) -> None:
+    swapped = server()
+    in_memory = tuple(replace(each, profile=Profile.STICKY) for each in swapped.revisions)
+    all_facts = {"app1": swapped, "app2": replace(swapped, revisions=in_memory)}
+    with pytest.raises(RefusedError, match=r"deploy first, so that .* the same profile\.$"):
+        require_running_revision(all_facts, configured)

@@ -404,3 +404,15 @@ def test_refused_run_prints_no_plan(site, monkeypatch, caplog):
     with caplog.at_level("INFO", "pyinfra"):
         rollout.apply(run, run.members[0])
     assert "would end those" in preflight_refusal(run) and not caplog.messages
+
+
+@pytest.mark.parametrize("data", [{}, CACHES])
+def test_rotation_advises_sticky_only_if_it_accepts_that(site, data):
+    lines = [line.replace("clustered", "sticky") for line in KEPT_REVISIONS]
+    found = {APP1: parse_facts([*FRESH_HOST.splitlines(), *lines])}
+    given = {"work": "rotation", "found": found, **data}
+    refusal = site.refusal(**given)
+    assert "deploy first" in refusal
+    assert ("session_profile=sticky" in refusal) != bool(
+        site.refusal(**given, session_profile="sticky")
+    )
