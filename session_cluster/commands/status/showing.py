@@ -20,7 +20,7 @@ from session_cluster.commands.backups.backing_up import back_up, plan
 from session_cluster.commands.backups.stored import BackupHosts
 from session_cluster.commands.deploy.network import site_port_error
 from session_cluster.commands.status.rows import Found, StatusRow, status_rows
-from session_cluster.commands.status.states import backup_warning, health_of_row, with_states
+from session_cluster.commands.status.states import health_of_row, problem_lines, with_states
 from session_cluster.commands.status.table import status_table
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.run.run import Run
@@ -102,14 +102,8 @@ def _page(run: Run, rows: Sequence[StatusRow], found: Found, locks: Iterable[str
     console = Console(width=None if is_terminal else NON_TERMINAL_WIDTH, force_terminal=is_terminal)
     with console.capture() as capture:
         console.print(status_table(rows))
-        if backup := backup_warning(run.cluster, found):
-            console.print(f"Backups: {backup}", markup=False)
-        for row in rows:
-            for symptom in health_of_row(run.cluster, row, found).symptoms:
-                console.print(f"{row.host}: {symptom.sentence}", markup=False, style="red")
-        for host, facts in found.items():
-            for warning in facts.warnings if isinstance(facts, HostFacts) else ():
-                console.print(f"{host}: {warning}", markup=False, style="yellow")
+        for line, colour in problem_lines(run.cluster, rows, found).items():
+            console.print(line, markup=False, style=colour)
         if any(row.state == "critical" for row in rows):
             console.print("What to do: session-cluster docs troubleshooting")
         console.print(_versions(rows))

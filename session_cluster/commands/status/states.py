@@ -101,3 +101,20 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
         return replace(row, state=state if problems else "ok", problems=problems)
 
     return list(map(judge, rows))
+
+
+def problem_lines(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> dict[str, str]:
+    """Return the lines below the table, each with its colour: all problems other than drift."""
+    backup = backup_warning(cluster, found)
+    lines = {f"Backups: {backup}": "yellow"} if backup else {}
+    for row in rows:
+        facts = found[row.host]
+        if isinstance(facts, RefusedError):
+            # The command ends with this error.
+            continue
+        # A host whose role is unused has no `problems`, but may have symptoms and warnings.
+        symptoms = [each.sentence for each in health_of_row(cluster, row, found).symptoms]
+        for problem in (*symptoms, *row.problems, *facts.warnings):
+            if problem != backup and problem not in (row.drift or ()):
+                lines[f"{row.host}: {problem}"] = "red" if problem in symptoms else "yellow"
+    return lines

@@ -7,7 +7,7 @@ import pytest
 
 from session_cluster.commands.monitoring import summary
 from session_cluster.commands.status.rows import status_rows
-from session_cluster.commands.status.states import with_states
+from session_cluster.commands.status.states import problem_lines, with_states
 from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.examples import SENDING, cluster
 from tests.unit.doubles.forked import run_forked
@@ -65,6 +65,12 @@ def test_state_is_critical_only_if_visitors_are_affected(facts, data, expected):
     found = {name: parse_facts(lines) for name, lines in (HEALTHY | facts).items()}
     rows = with_states(site, status_rows(site, found), found)
     assert " ".join(summary(list(map(asdict, rows)))).startswith(expected)
+    lines = problem_lines(site, rows, found)
+    assert not (lines and expected.startswith("ok"))
+    for row in rows:
+        for problem in row.problems:
+            places = (f"{row.host}: {problem}" in lines, f"Backups: {problem}" in lines)
+            assert sum(places) + (problem in row.drift) == 1
 
 
 def test_wrong_command_line_is_unknown():
