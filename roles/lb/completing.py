@@ -146,9 +146,13 @@ def _server_values(server: Directive, settings: LbSettings) -> dict[str, object]
     return {
         "needs_certificate": gets_certificate,
         "has_include": bool(server.named("include")),
-        "has_real_ip": _operator_sets(server, "set_real_ip_from", "real_ip_header"),
+        "has_real_ip": sets_real_ip(server),
         "has_challenges": any("acme-challenge" in "".join(e.values) for e in server.children),
     }
+
+
+def sets_real_ip(server: Directive) -> bool:
+    return _operator_sets(server, "set_real_ip_from", "real_ip_header")
 
 
 def _operator_sets(server: Directive, *names: str) -> bool:

@@ -85,6 +85,8 @@ class LbFacts(SystemFacts, CertificateFacts):
     # Whether nginx still routes some visitors to an app that was started by hand, before the kit
     # adopted (took over) the site. `backends` omits such apps.
     has_adopted_backends: bool = flag()
+    # The directives with which nginx chooses among those apps.
+    old_upstream: tuple[str, ...] = all_of()
     # The state of the adoption: first "trial <deploy ID>", and "done" once that deploy has
     # confirmed the adoption. If the deploy dies during the trial, a service on the host restores
     # the hand-made site.

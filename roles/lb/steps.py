@@ -51,6 +51,9 @@ class Routing:
 
     `restored` is used to roll nginx's files back. It maps each path to the file's previous content,
     which is installed instead of the newly rendered content.
+
+    `old_upstreams` has the directives that choose among an adopted app's instances, by load
+    balancer. Only the adoption sets it. Later runs keep the installed directives.
     """
 
     lbs: Sequence[Member]
@@ -61,6 +64,7 @@ class Routing:
     holds_long: bool = False
     static: str = ""
     restored: Mapping[str, str | None] = field(default_factory=dict)
+    old_upstreams: Mapping[Member, Sequence[str]] = field(default_factory=dict)
 
 
 def _in_maintenance(run: LbRun, routing: Routing) -> bool:
@@ -119,9 +123,17 @@ def _nginx(run: LbRun, member: Member) -> HostNginx:
     return replace(host_nginx(facts), files=remaining_files(run.settings, facts))
 
 
+def _upstream(run: LbRun, member: Member, routing: Routing) -> str:
+    # A load balancer that never had the old site follows one that did.
+    lbs = (member, *routing.lbs)
+    copies = (routing.old_upstreams.get(lb, run.facts(lb).old_upstream) for lb in lbs)
+    old_upstream = next((each for each in copies if each), ())
+    return render_upstream(run.settings, routing.backends, routing.app, old_upstream)
+
+
 def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None]:
     site, peers = _site_state(run, member, routing), _peers(member, routing)
-    upstream = render_upstream(run.settings, routing.backends, routing.app)
+    upstream = _upstream(run, member, routing)
     defaults = ports_without_default(run.settings, run.facts(member))
     texts = lb_files(run.settings, peers, _nginx(run, member), upstream, site, defaults)
     return {**texts, **routing.restored}
@@ -246,7 +258,7 @@ def announce(run: LbRun, member: Member, routing: Routing | None) -> ScriptResul
 
     Pass None as `routing` to undo this step.
     """
-    upstream = render_upstream(run.settings, routing.backends, routing.app) if routing else ""
+    upstream = _upstream(run, member, routing) if routing else ""
     timeout = BUSY_TIMEOUT + LOAD_TIMEOUT
     return change(run, run.host(member), "announce_routing", {"upstream": upstream}, timeout)
 

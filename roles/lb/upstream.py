@@ -84,7 +84,13 @@ def _oldest(backends: Sequence[Backend], server: Backend) -> Backend:
     return min(own, key=lambda each: (len(each.id) == ID_LENGTH, each == server), default=server)
 
 
-def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: ProxiedApp) -> str:
+def render_upstream(
+    settings: LbSettings,
+    backends: Sequence[Backend],
+    app: ProxiedApp,
+    old_upstream: Sequence[str] = (),
+) -> str:
+    """Return the file's text. `old_upstream` has the directives that choose an adopted backend."""
     servers = [each for each in backends if each.state in ("active", "out")]
     adopted = [each for each in backends if each.state == ADOPTED]
     with_assets = [e for e in backends if e.state not in ("out", "removed") and not e.held_by]
@@ -102,7 +108,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         routes += routes_to_redis(cookies) if in_memory else [CookieRoute(IN_REDIS, ".")]
     if in_memory and (adopted or not preferred.held_by):
         routes.append(route_by_address(cookies))
-    unavailable = [each.id for each in backends if each.held_by or each.state == "out"]
+    targets = [f"{each.address} {each.state} {each.held_by}" for each in backends]
     render_part = partial(
         render,
         app_name=settings.app_name,
@@ -122,10 +128,11 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         servers=servers,
         default=preferred.id if preferred.held_by else BALANCED,
         routes=routes,
-        routing_id=checksum(*map(" ".join, routes), *unavailable)[:16],
+        routing_id=checksum(*map(" ".join, routes), *targets)[:16],
         in_memory=in_memory,
         with_assets=with_assets if settings.asset_paths and with_assets[1:] else [],
         in_redis=in_redis,
+        old_upstream=old_upstream if adopted else (),
         oldest=adopted or [_oldest(backends, server) for server in servers],
         memory_cookie=cookies.in_memory,
         can_read_cookie=fits_nginx_variable(cookies.in_memory),

@@ -53,7 +53,14 @@ class AdoptingRunner(Runner):
     """A rollout in which the old site serves visitors until all new JVMs have passed the checks."""
 
     def __init__(self, run: Run, goal: Goal) -> None:
+        # Imported lazily, because only the adopting deploy needs this module.
+        from session_cluster.adoption.old_upstream import read_old_upstreams
+
         self._cluster = run.cluster
+        # Read the old upstreams only once, because the cutover removes them.
+        self._old_upstreams, self.session_risks = (
+            read_old_upstreams(run) if state.keeps_visitors(run) else ({}, [])
+        )
         self._has_cut_over = False
         self._probe: Visitor | None = None
         super().__init__(run, goal)
@@ -93,7 +100,8 @@ class AdoptingRunner(Runner):
         routing = replace(super().routing(step), drains=not old.stopping)
         if all(each.member in old.stopping for each in old.apps):
             return routing
-        return replace(routing, backends=[*routing.backends, *old.backends])
+        backends = [*routing.backends, *old.backends]
+        return replace(routing, backends=backends, old_upstreams=self._old_upstreams)
 
     def roll_out(self) -> None:
         """Roll out provisionally, then confirm the adoption on all hosts; raises StepError."""
@@ -127,6 +135,8 @@ class AdoptingRunner(Runner):
             return problems
         if step.action == "route":
             self._has_cut_over = self.progress.record.has_visitors = True
+            if self.session_risks:
+                self.progress.record.lost_sessions.append(None)
         problems = super()._take(step)
         if step.is_final and self._comparisons and not problems:
             self._compare()

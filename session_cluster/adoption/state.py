@@ -58,8 +58,8 @@ def keeps_visitors(run: Run) -> bool:
 def old_backends(run: Run, state: str = ADOPTED) -> list[Backend]:
     """Return the hand-made site's JVMs as nginx backends, including the JVMs that have stopped.
 
-    nginx's ip_hash depends on the number and the order of the backends. Omitting a stopped JVM
-    would therefore send visitors to JVMs that don't have their sessions.
+    Without a copy of the old upstream, nginx applies ip_hash to this list. Omitting a stopped JVM
+    would then send visitors to JVMs that don't have their sessions.
     """
     return [
         Backend(sha256(address.encode()).hexdigest()[:ID_LENGTH], address, Profile.STICKY, state)

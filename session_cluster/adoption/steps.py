@@ -19,6 +19,7 @@ from session_cluster.adoption.state import (
     running_apps,
 )
 from session_cluster.rollout.plan.advice import stop_draining_command
+from session_cluster.shared.cluster.old_apps import old_apps
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
@@ -53,6 +54,20 @@ def announced_old_apps(run: Run) -> Iterator[str]:
         )
     elif names:
         yield f"Stops {names}."
+
+
+def announced_open_ports(run: Run) -> Iterator[str]:
+    """Yield a reminder of the firewall rules that only a rollback to the old site still needs."""
+    ports = [
+        f"port {each.port} on {each.member.name}"
+        for each in old_apps(run.cluster)
+        if run.facts(each.member).firewall.is_loaded
+    ]
+    if ports and run.command.installs_jar and is_done(run) and not running_apps(run):
+        yield (
+            f"The old app has stopped, but the firewall leaves {' and '.join(ports)} open to "
+            "everyone. Once you need no rollback to it, remove adopt_apps and adopt_nginx."
+        )
 
 
 def lost_with_old_apps(run: Run) -> Iterator[str]:

@@ -109,7 +109,7 @@ def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
             )
         elif not settings.session_profile.in_redis:
             yield (
-                f"Visitors with a session stay with {name}, which stops when it has had no "
+                f"Keeps {name} running for its sessions, and stops it when it has had no "
                 f"request for {settings.session_timeout}."
             )
         else:

@@ -147,7 +147,7 @@ class Announcer:
     def _sessions(self, site: Site, plan: Plan, other_losses: Sequence[str]) -> Iterator[str]:
         all_facts = map(self.facts, self.cluster.app)
         has_run = any(site.loaded) or any(each.release or each.old_apps for each in all_facts)
-        if has_run or plan.losses:
+        if has_run or plan.losses or any(self.facts(lb).old_apps for lb in self.cluster.lb):
             losses = [*lost_on_skipped(site), *self._unknown_cookies(plan), *other_losses]
             yield from sessions(self.cluster.settings, self.command, site, plan, losses)
         yield from self._redis_obstacles(site, plan)

@@ -28,9 +28,6 @@ from session_cluster.adoption.old_site.targets import URL, ProxyTarget, possible
 MAX_INCLUDE_DEPTH = 5
 KITS_MARK = "Made by the deploy"
 OWN_SITE_SUFFIX = ".session-cluster.conf"
-# Matches `down` and any weight other than 1 on an upstream's `server` line. Both options change
-# which server ip_hash chooses for a visitor.
-WEIGHTS = re.compile(r"weight=(?!1$)|down$")
 
 
 @dataclass(frozen=True)
@@ -302,13 +299,6 @@ class OldNginx:
                 yield (
                     f"{route} now always leads to the kit's app. A script that changes its "
                     "variable has no effect any more."
-                )
-        for _, block in {route.upstream for route in routes if route.upstream}:
-            options = (option for each in block.named("server") for option in each.values)
-            if block.named("hash") or any(map(WEIGHTS.match, options)):
-                yield (
-                    f"The upstream {block.value} doesn't choose its servers by a plain ip_hash, as "
-                    "the kit does for their visitors. Sessions in their memory may be lost."
                 )
 
 

@@ -24,7 +24,11 @@ from roles.redis.password_rotation import rotation_messages
 from roles.redis.steps import announced_restart, mixed_version_warnings
 from roles.system.steps import mark_format
 from session_cluster.adoption.runner import AdoptingRunner, runner_of
-from session_cluster.adoption.steps import announced_old_apps, lost_with_old_apps
+from session_cluster.adoption.steps import (
+    announced_old_apps,
+    announced_open_ports,
+    lost_with_old_apps,
+)
 from session_cluster.adoption.switch import announced_adoption, announced_files
 from session_cluster.commands.deploy.differences import show_differences
 from session_cluster.commands.deploy.firewall import announced_firewall
@@ -118,12 +122,14 @@ def announce(run: Run) -> None:
 
 
 def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> None:
+    losses = _other_losses(run)
     if isinstance(runner, AdoptingRunner):
+        losses += runner.session_risks
         files = announced_files(run.cluster, run.facts)
         old_site = [*files, *announced_adoption(run.settings, runner.old_site)]
     else:
-        old_site = list(announced_old_apps(run))
-    sections = Announcer(run).sections(runner.site, runner.plan, _other_losses(run))
+        old_site = [*announced_old_apps(run), *announced_open_ports(run)]
+    sections = Announcer(run).sections(runner.site, runner.plan, losses)
     for line in plan_lines([*sections, (Topic.OLD_SITE, old_site), *others]):
         logger.info(f"    {line}", extra={PLAN: True})
 

@@ -32,7 +32,7 @@ print_nginx() {
         } | sha256sum)
         echo "lb_installed ${loaded%% *}"
         sed -n 's/^# Backend: .* adopted .*/has_adopted_backends yes/p; s/^# Backend: /backend /p' "$upstream_file"
-        sed -n 's/^# Cookie of: /cookie_of_profile /p' "$upstream_file"
+        sed -n 's/^# Cookie of: /cookie_of_profile /p; s/^# Old upstream: /old_upstream /p' "$upstream_file"
         [ ! -e "$hold_unit_file" ] || systemctl is-active --quiet "${hold_unit_file##*/}" || echo "lacks_hold yes"
         # Print the upstream servers and the load balancing method. The method comes from the "Balancing" comment. A
         # file from a previous kit version may lack that comment, and the method is then inferred from the directives.

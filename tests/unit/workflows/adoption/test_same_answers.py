@@ -10,6 +10,7 @@ import signal
 import subprocess
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
+from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from shutil import rmtree, which
@@ -176,10 +177,15 @@ class Vm:
                     os.killpg(master.pid, signal.SIGKILL)
 
 
-def adopt(vm, own_file, app_port):
+def clustered_upstream(app_port, settings, _facts):
+    slot = Backend("0" * 10, f"127.0.0.1:{app_port}", Profile.CLUSTERED)
+    return render_upstream(settings, [slot], ProxiedApp())
+
+
+def adopt(vm, own_file, upstream_for, old_ports=(8080,)):
     """Write nginx's files as `init --adopt` and the first deploy do."""
     printed = vm.ask("-T")
-    old = find_site([Host(java(), nginx=files_in(printed))], ())
+    old = find_site([Host(*(java(port=each) for each in old_ports), nginx=files_in(printed))], ())
     routes = old.routes[old.front]
     own_file.write_text(old.front.nginx_site_text(routes, "image-studio"))
     settings = lb_settings(
@@ -202,8 +208,7 @@ def adopt(vm, own_file, app_port):
     for path, content in rewritten_files(settings, facts).items():
         vm.write(path, content.decode())
     nginx = replace(host_nginx(facts), files=remaining_files(settings, facts))
-    slot = Backend("0" * 10, f"127.0.0.1:{app_port}", Profile.CLUSTERED)
-    upstream = render_upstream(settings, [slot], ProxiedApp())
+    upstream = upstream_for(settings, facts)
     for path, text in lb_files(settings, (), nginx, upstream, SiteState(False, ()), ()).items():
         if text and path.startswith(("/etc/nginx/", settings.paths.error_pages)):
             vm.write(path.replace("sites-available", "sites-enabled"), text)
@@ -262,7 +267,7 @@ def test_visitor_and_app_receive_the_same(name, command, certificate):
             vm.write(path, text)
 
         before = visit(vm, configuration, received)
-        adopt(vm, folder / "own.conf", new_app)
+        adopt(vm, folder / "own.conf", partial(clustered_upstream, new_app))
         after = visit(vm, configuration, received)
     assert configuration.shows in "".join(each.partition(": ")[2] for each in before)
     assert after == before

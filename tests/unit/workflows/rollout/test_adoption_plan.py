@@ -1,15 +1,21 @@
 """The plan of an adoption, and the routing of the old app's visitors."""
 
+import logging
 from dataclasses import replace
 
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.adoption import way_back
+from roles.lb.steps import installed_files
+from session_cluster.adoption import old_upstream, way_back
 from session_cluster.adoption.runner import runner_of
 from session_cluster.adoption.state import adoption_errors, is_pending
+from session_cluster.adoption.steps import announced_open_ports
 from session_cluster.adoption.switch import announced_adoption
+from session_cluster.commands.deploy import rollout
 from session_cluster.rollout.goals import goal_of
+from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.visitor_plan import NONE_ENDS
 from session_cluster.shared.reports.record import record_of
 from tests.advice import settings_in
 from tests.unit.doubles.examples import RUNNING
@@ -108,3 +114,46 @@ def test_way_back_counts_lost_sessions_only_if_it_succeeds(adoption, monkeypatch
 def test_run_waits_for_a_host_that_is_bringing_the_old_site_back(adoption):
     run = adoption(["adoption trial of-another-run"])
     assert "is bringing that back" in next(adoption_errors(run, run.cluster.lb[0]))
+
+
+@pytest.mark.parametrize("risks", [[], ["Anyone may lose a session."]])
+def test_risk_of_the_old_upstream_is_announced_and_counted(adoption, monkeypatch, caplog, risks):
+    monkeypatch.setattr(old_upstream, "read_old_upstreams", lambda _: ({}, risks))
+    monkeypatch.setattr(Runner, "_take", lambda *_: [])
+    caplog.set_level(logging.INFO, "pyinfra")
+    run = adoption()
+    runner = runner_of(run, goal_of(run))
+    rollout._print_plan(run, runner)
+    assert all(each in caplog.text for each in risks) and (NONE_ENDS in caplog.text) == (not risks)
+
+    runner._comparisons = []
+    runner._take(next(step for step in runner.plan.steps if step.is_final))
+    assert record_of(run).lost_sessions == [None] * len(risks)
+
+
+def test_later_release_keeps_the_copy_of_the_old_upstream(adoption, monkeypatch):
+    def upstream(run):
+        runner = runner_of(run, goal_of(run))
+        return installed_files(run, run.cluster.lb[0], runner.routing(runner.plan.cutover))[0].text
+
+    line = f"server {OLD[0]} weight=7;"
+    monkeypatch.setattr(
+        old_upstream, "read_old_upstreams", lambda run: ({run.cluster.lb[0]: [line]}, [])
+    )
+    assert f"# Old upstream: {line}" in upstream(adoption())
+    assert f"    {line}" in upstream(adoption([*DRAINING, f"old_upstream {line}"], RUNNING))
+
+
+@pytest.mark.parametrize(("port", "is_said"), [(8000, False), (8001, True)])
+def test_plan_names_the_open_port_of_a_stopped_old_app(adoption, port, is_said):
+    run = adoption(["adoption done"], ["firewall_loaded yes"], adopt_apps=[f"192.0.2.11:{port}"])
+    assert (f"port {port} on app1 open" in "".join(announced_open_ports(run))) == is_said
+
+
+def test_risk_is_announced_if_only_the_load_balancer_runs_old_apps(adoption, hosts, caplog):
+    caplog.set_level(logging.INFO, "pyinfra")
+    apps = ["127.0.0.1:8000", "127.0.0.1:8001"]
+    run = adoption(["adoption trial 1", "old_app 8000 300"], adopt_apps=apps)
+    hosts.all_facts |= dict.fromkeys(("app1", "app2"), FRESH_HOST.splitlines())
+    rollout._print_plan(run, runner_of(run, goal_of(run)))
+    assert old_upstream.ANY_VISITOR in caplog.text

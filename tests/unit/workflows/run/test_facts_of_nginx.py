@@ -107,3 +107,8 @@ def test_other_sites_of_nginx_are_reported(host: FolderHost) -> None:
     checksum = md5(default.read_bytes()).hexdigest()
     host.write("bin/dpkg-query", f"#!/bin/sh\necho ' {default} {checksum}'\n").chmod(0o755)
     assert host.facts().debians_site
+
+
+def test_copy_of_an_old_upstream_is_read_back(host: FolderHost) -> None:
+    host.write("nginx/upstream.conf", '# Old upstream: hash "a  $remote_addr";\n')
+    assert host.facts().old_upstream == ('hash "a  $remote_addr";',)
