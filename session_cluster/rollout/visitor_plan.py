@@ -161,7 +161,10 @@ def _moves_into_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str]:
             f"JVM ends them.{others}"
         )
     if restarting := [slot for slot in plan.slots("accept") if slot.takes_saved]:
-        yield f"{_of_slots(site, restarting)} will move into Redis during the restart."
+        yield (
+            f"{_of_slots(site, restarting)} will move into Redis during the restart. If Redis "
+            "then fails, a rollback ends them."
+        )
 
 
 def _leaving_redis_in_place(site: Site, plan: Plan) -> list[Slot]:

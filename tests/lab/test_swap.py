@@ -6,6 +6,7 @@ and must get the same response from both. A visitor who has logged out must stay
 """
 
 import signal
+from contextlib import ExitStack
 
 import pytest
 
@@ -144,4 +145,16 @@ class TestTwoServers:
         # The count includes the test sessions that the killed runs have left behind.
         assert sessions_in(outcome.output).moved >= len(site.logged_in) + 2 * COUNTERS
         assert_one_jvm_per_server(rig, "clustered")
+        site.assert_visitors_notice_nothing()
+
+    def test_uploads_that_outlast_the_move_out_of_redis_find_their_sessions(self, rig, site):
+        with ExitStack() as uploads:
+            for visitor in site.logged_in[-4:]:
+                uploads.enter_context(visitor.slow_upload())
+            data = (*site.settings, STICKY, "drain_timeout=10")
+            with started_deploy(rig, *data, until="Move the sessions") as deploy:
+                assert any("sessions moved out of Redis" in line for line in deploy.lines())
+                uploads.close()
+                assert deploy.finish() == 0
+        assert_one_jvm_per_server(rig, "sticky")
         site.assert_visitors_notice_nothing()

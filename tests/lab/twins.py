@@ -1,8 +1,10 @@
 """Visitors of the counter app who send each request to a lab, and to a site that is left alone."""
 
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
 from itertools import count
+from threading import Event
 
 import httpx
 
@@ -62,6 +64,27 @@ class Twin:
         assert item in self.ask("GET", "/cart/show")
         self._on_both(Browser.session_number)
         self._on_both(lambda b: b.ask("PUT", "/note", headers={"X-CSRF-TOKEN": self._tokens[b]}))
+
+    @contextmanager
+    def slow_upload(self):
+        """Send a request whose body ends after the block. Its CSRF token needs the session."""
+        browser, has_begun, may_end = self._browsers[0], Event(), Event()
+
+        def body():
+            yield bytes(100_000)
+            has_begun.set()
+            while not may_end.wait(PAUSE_SECONDS):
+                yield b"0"
+
+        headers = {"X-CSRF-TOKEN": self._tokens[browser]}
+        with ThreadPoolExecutor() as pool:
+            upload = pool.submit(browser.ask, "PUT", "/note", content=body(), headers=headers)
+            try:
+                assert has_begun.wait(60)
+                yield
+            finally:
+                may_end.set()
+        assert upload.result()[0] == 200
 
     def log_out_and_keep_cookies(self):
         copies = [httpx.Cookies(each.client.cookies) for each in self._browsers]

@@ -41,8 +41,6 @@ def choose(
 
     `coming` are the backends that only other load balancers have loaded so far.
     """
-    if question.has_failed:
-        return address_for(question, backends, held, moment)
     known = [*backends, *coming] if question.cookies else backends
     if corrected := rerouted(question, routes, known):
         return address_for(corrected, known, held, moment)
@@ -66,13 +64,13 @@ def rerouted(
     target = next(matching, BALANCED)
     for each in backends:
         if each.id == target:
-            return RoutingQuery(each.id)
+            return RoutingQuery(each.id, question.has_failed)
         if target == IN_REDIS and each.profile.in_redis and each.state != "out":
             # Any slot that uses Redis can serve this request, so pick the first. Because that slot
             # may be down, pretend that connecting to it has failed. `address_for` then tests the
             # slot's port, and chooses another slot if the port is closed.
             return RoutingQuery(each.id, has_failed=True)
-    return None if question.slot in (BALANCED, BY_ADDRESS) else RoutingQuery(question.slot)
+    return None if question.slot in (BALANCED, BY_ADDRESS) else question._replace(cookies="")
 
 
 def address_for(

@@ -8,7 +8,8 @@ instance) owns some of the prefixes.
 import re
 from collections.abc import Collection, Iterable, Sequence
 
-from roles.agent.slots.names import merged_prefixes
+from roles.agent.slots.names import families_of, merged_prefixes
+from roles.lb.backends import Backend
 from roles.lb.cookies import PLAIN_UUID
 from session_cluster.rollout.plan.model import Site, Slot
 
@@ -33,6 +34,15 @@ def hosts_by_prefix(site: Site) -> dict[str, str]:
         if not any(each.profile.in_redis and each.host != server.host for each in routed):
             shares += [(server.host, slot.prefixes) for slot in server.slots]
     return {prefix: host for host, prefixes in reversed(shares) for prefix in prefixes}
+
+
+def valid_families(site: Site, host: str, slot: Slot) -> tuple[str, ...]:
+    """Return a slot's families, without those whose sessions may have left Redis in its absence."""
+    if not (slot.profile.in_redis and any(site.loaded)):
+        return slot.families
+    routed = (each for backends in site.loaded for each in backends if each.host == host)
+    known = families_of(name for each in routed for name in (each.id, *each.families))
+    return tuple(family for family in slot.families if family in known)
 
 
 def share_out(slots: Sequence[Slot], all_slots: Iterable[Slot]) -> dict[str, str]:
@@ -62,6 +72,22 @@ def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
     in_memory = (slot for slot in slots if slot.profile.pins_visitors)
     by_prefix = (slot for slot in in_memory if session_id[0].lower() in slot.prefixes)
     return next((slot.server for slot in (*named, *by_prefix)), None)
+
+
+def hides_redis_sessions(before: Sequence[Backend], after: Sequence[Backend]) -> bool:
+    """Return whether a reload sends visitors with a session in Redis to a server without Redis.
+
+    A slot that uses Redis and has no prefixes creates IDs with any prefix. Its affinity cookie
+    takes precedence over the prefix, but only while the slot is active.
+    """
+
+    def routed_by_affinity(backends: Sequence[Backend]) -> set[str]:
+        active = (each for each in backends if each.state == "active")
+        return {each.id for each in active if each.profile.in_redis and not each.prefixes}
+
+    with_redis = {each.host for each in (*before, *after) if each.profile.in_redis}
+    has_owner_without_redis = any(each.prefixes and each.host not in with_redis for each in after)
+    return has_owner_without_redis and bool(routed_by_affinity(before) - routed_by_affinity(after))
 
 
 def depends_on_cookie_deletion(session_ids: Collection[str], servers: int) -> bool:

@@ -25,7 +25,12 @@ from roles.agent.slots.names import FAMILY_LENGTH, State, families_of, merged_pr
 from roles.lb.backends import ID_LENGTH, Backend
 from roles.profile import Profile
 from session_cluster.rollout.plan.advice import deploy_command
-from session_cluster.rollout.plan.id_prefixes import hosts_by_prefix, share_out
+from session_cluster.rollout.plan.id_prefixes import (
+    hides_redis_sessions,
+    hosts_by_prefix,
+    share_out,
+    valid_families,
+)
 from session_cluster.rollout.plan.model import (
     AFTER_LINGER,
     IN_REDIS,
@@ -681,7 +686,7 @@ class Planner:
         draining slot, which uses Redis.
         """
         exporters = [slot for slot in self._exporters() if not slot.is_vacant]
-        importers = list(map(self._other, exporters))
+        importers, unassigned = list(map(self._other, exporters)), dict(self.slots)
         if not exporters or not self._assign(importers):
             return
         exporters = list(map(self._other, importers))
@@ -691,8 +696,8 @@ class Planner:
             if self._can_move_out(slot) and slot.key not in self.goal.staying_in_redis
         ]
         has_cut_over = self.plan.cutover is not None
-        # After the cutover, nginx needs another reload only if `_assign` has changed an importer.
-        if not has_cut_over or importers != list(map(self._other, exporters)):
+        # After the cutover, nginx needs another reload only if `_assign` has changed a slot.
+        if not has_cut_over or self.slots != unassigned:
             # Reload even if `moving` is empty, so that all new logins go to the `sticky` slots.
             # Otherwise, new sessions in Redis could keep the draining slots running.
             self._route(drains=any(map(self._can_move_out, exporters)), is_final=has_cut_over)
@@ -715,7 +720,7 @@ class Planner:
             )
             for s in slots
         )
-        changed = [slot for slot in assigned if slot not in slots]
+        changed = [slot for slot in assigned if slot not in slots or self._exporter_lacks(slot)]
         if keys_of(changed) & self.goal.unassigned:
             return False
         self._add("assign", changed)
@@ -731,6 +736,11 @@ class Planner:
         if has_other_owner and not all(slot.prefixes for slot in slots):
             self._count_redis_loss()
         return True
+
+    def _exporter_lacks(self, importer: Slot) -> bool:
+        """Return whether the slot that uses Redis has yet to learn `importer`'s prefixes."""
+        other = self._other(importer)
+        return other.profile.in_redis and other.prefixes != importer.prefixes
 
     def _with_exports(self, targets: list[Slot]) -> list[Slot]:
         """Return `targets`, marking the slots that load sessions from Redis as they restart.
@@ -915,6 +925,8 @@ class Planner:
             revisions = tuple(slot.revision for slot in self._slots_in_state("active"))
             strands = self.has_contested_prefixes or self._strands_sessions(routed)
             self.plan.steps.append(Step("route", (), routed, drains, is_final, revisions, strands))
+            if any(hides_redis_sessions(loaded, routed) for loaded in self.loaded):
+                self._count_redis_loss()
             self.loaded = {routed}
 
     def _strands_sessions(self, routed: Sequence[Backend]) -> bool:
@@ -985,10 +997,12 @@ class Planner:
         self.slots[slot.key] = slot
 
     def _drop_foreign_prefixes(self) -> None:
-        """Leave each slot only the prefixes that its server owns."""
+        """Leave each slot only the prefixes and families that its server owns."""
         for server in self.site.servers:
             for slot in server.slots:
-                self._note(replace(slot, prefixes=self._owned(server.host, slot.prefixes)))
+                prefixes = self._owned(server.host, slot.prefixes)
+                families = valid_families(self.site, server.host, slot)
+                self._note(replace(slot, prefixes=prefixes, families=families))
         for each in (backend for backends in self.site.loaded for backend in backends):
             if each.prefixes != self._owned(each.host, each.prefixes):
                 self._count_loss(f"on {each.host}", None)

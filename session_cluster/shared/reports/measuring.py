@@ -7,7 +7,6 @@ in each slot (one of the two JVM instances of an app server).
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from itertools import product
 from time import time
 
 from gevent import Timeout
@@ -112,8 +111,11 @@ def measure(run: Run, changed_or_failed: bool, began: float) -> Measured:
 
 def _crashed_slots(run: Run, measured: Measured) -> Iterator[SlotFacts]:
     """Yield the initial facts of each slot whose JVM crashed during the run."""
-    for server, state in product(run.cluster.app, ("active", "draining")):
-        old, after = measured.before[server].slot(state), measured.after[server]
+    slots = ((each, slot) for each in run.cluster.app for slot in measured.before[each].slots)
+    for server, old in slots:
+        if old.state == "empty":
+            continue
+        after = measured.after[server]
         is_gone = after != HostFacts() and old.process not in (
             0,
             *(each.process for each in after.slots),

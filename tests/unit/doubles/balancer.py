@@ -73,7 +73,10 @@ class Balancer:
             else:
                 tried = self._ask(RoutingQuery(slot))
             for address in tried:
-                found |= {address} if self._is_served(address) else self._fail_over(address)
+                if self._is_served(address):
+                    found.add(address)
+                else:
+                    found |= self._fail_over(address, rerouted_cookies or "")
         return set(filter(self._is_served, found))
 
     def _slots_for(self, cookie_header):
@@ -99,9 +102,9 @@ class Balancer:
     def _is_served(self, address):
         return address is HELD or self._host._moment.is_open(address)
 
-    def _fail_over(self, address):
+    def _fail_over(self, address, cookies):
         failed = next((each.id for each in self.backends if each.address == address), "")
-        return self._ask(RoutingQuery(failed, has_failed=True))
+        return self._ask(RoutingQuery(failed, has_failed=True, cookies=cookies))
 
     def _ask(self, question):
         host = self._host

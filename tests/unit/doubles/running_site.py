@@ -223,14 +223,18 @@ class RunningSite:
         }
         self._look()
         self._forwarding = set()
-        addresses_of = cache(Balancer.addresses)
+        addresses_of, of_uploads, reach = cache(Balancer.addresses), {}, cache(self._reach)
         for lb in filter(lambda lb: lb.backends, self.lbs):
             self._reach(addresses_of(lb, lb.slots_for("")), None)
         for session, browser in list(self.visitors.items()):
-            addresses = addresses_of(browser.lb, browser.lb.slots_for(browser.header))
+            slots = browser.lb.slots_for(browser.header)
+            addresses = addresses_of(browser.lb, slots)
             if (worker := self._uploads.get(session)) and worker.backends != browser.lb.backends:
-                addresses = addresses | worker.addresses_after_upload(browser.header)
-            if (jvms := self._reach(addresses, session.slot_id)) is not None:
+                route = (worker, worker.slots_for(browser.header), slots)
+                if route not in of_uploads:
+                    of_uploads[route] = worker.addresses_after_upload(browser.header)
+                addresses = addresses | of_uploads[route]
+            if (jvms := reach(frozenset(addresses), session.slot_id)) is not None:
                 self._check_session(session, jvms, places.get(session))
 
     def _reach(self, addresses, slot_id):

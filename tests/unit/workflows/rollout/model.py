@@ -229,6 +229,8 @@ class Model(RunningSite):
                     # The plan of a rollback says that sessions which can't move will end.
                     self.in_redis.difference_update([s for s in self.in_redis if not s.is_saveable])
                     self._of_redis &= self.in_redis
+                    if self.redis.is_lost:
+                        self.doomed.add("in Redis")
                 works = self._act(step.action, timed(slot), can_drain, step.owners)
                 self._changed()
                 if step.action == "stop" and step.is_optional:
@@ -292,7 +294,7 @@ class Model(RunningSite):
         with suppress(KilledError), self.locked(goal.lock_id), self.slow_uploads():
             self.check()
             has_accident = bool(self.fuse or self.in_watch or self.recovering or then)
-            began, visitors = self.clock.now(), set(self.visitors)
+            began, visitors = self.clock.now(), self.visitors.keys() - self._ended
             ends = [each.until for each in self.lbs[0].backends]
             has_succeeded = self._run(goal, fails_on) and (not then or then(goal))
             self.check()
