@@ -35,7 +35,7 @@ NOT_A_METHOD = re.compile(r"server|zone|keepalive\w*|resolver\w*|check\w*")
 # The options of a `server` line that influence the choice.
 COPIED_OPTION = re.compile(r"weight=\d+|backup")
 ADDRESS_VARIABLES = {"remote_addr", "binary_remote_addr"}
-ANY_VISITOR = "Any visitor of the old app may lose their session, because"
+ANY_VISITOR = "Any visitor's session in the old app may be lost, because"
 
 
 @dataclass(frozen=True)
@@ -73,8 +73,8 @@ def read_old_upstreams(run: Run) -> tuple[dict[Member, Sequence[str]], list[str]
     risks = [risk for each in found.values() for risk in each.risks]
     if len({each.lines for each in found.values()}) > 1:
         risks.append(
-            f"Visitors of the old app who change between {' and '.join(lb.name for lb in lbs)} may "
-            "lose their session, because the old upstreams there differ."
+            f"Sessions of visitors who change between {' and '.join(lb.name for lb in lbs)} may "
+            "be lost, because the old upstreams there differ."
         )
     return {lb: each.lines for lb, each in found.items()}, list(dict.fromkeys(risks))
 
@@ -105,8 +105,7 @@ class UpstreamReader:
             )
         if unlisted := sorted(each for each in running if not self._is_adopted(each)):
             risks.append(
-                f"Visitors of {' and '.join(unlisted)}, which adopt_apps doesn't name, may lose "
-                "their session."
+                f"Sessions on {' and '.join(unlisted)}, which adopt_apps doesn't name, may be lost."
             )
         return OldUpstream(copies[0].lines, tuple(risks))
 
@@ -187,13 +186,13 @@ class UpstreamReader:
         if method.name == "ip_hash" or ADDRESS_VARIABLES.intersection(variables):
             if {_real_ip(each) for each in self._new_locations()} != {_real_ip(proxy_pass)}:
                 yield (
-                    "Visitors of the old app who come through a proxy may lose their session, "
+                    "Sessions of visitors who come through a proxy may be lost, "
                     "because trusted_proxies or nginx_site changes the address that nginx hashes."
                 )
         elif variables and session_cookie not in variables:
             yield (
-                f"Visitors of the old app who send no ${variables[0]}, or whose value changes, may "
-                "lose their session, because nginx chooses their instance by it."
+                f"Sessions of visitors who send no ${variables[0]}, or whose value changes, may "
+                "be lost, because nginx chooses their instance by it."
             )
 
     def _new_locations(self) -> Iterator[Directive]:
