@@ -5,6 +5,7 @@ import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from pathlib import Path
 from time import monotonic
 
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
@@ -53,10 +54,12 @@ class Interrupted:
 
 
 @contextmanager
-def deploying(cluster: Rig, *data: str, script: str = "deploy.py") -> Iterator[Interrupted]:
+def deploying(
+    cluster: Rig, *data: str, script: str = "deploy.py", inventory: Path = LAB_INVENTORY
+) -> Iterator[Interrupted]:
     """Start a deploy, and kill it at the end if it is still running."""
     overrides = [part for item in data for part in ("--data", item)]
-    command = [str(BIN / "pyinfra"), "-y", "-v", str(LAB_INVENTORY), script, *overrides]
+    command = [str(BIN / "pyinfra"), "-y", "-v", str(inventory), script, *overrides]
     environment = lab_environment(cluster.topology)
     with subprocess.Popen(
         command,
