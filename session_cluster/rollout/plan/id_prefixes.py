@@ -36,6 +36,20 @@ def hosts_by_prefix(site: Site) -> dict[str, str]:
     return {prefix: host for host, prefixes in reversed(shares) for prefix in prefixes}
 
 
+def stale_slot_ids(site: Site) -> set[str]:
+    """Return the IDs of slots that still use Redis because their server was away during a swap.
+
+    Such a slot must get no visitors until it has restarted with a new ID. Old affinity cookies name
+    it, and would win over the prefixes of sessions that are now in another server's memory.
+    """
+    routed = [backend for backends in site.loaded for backend in backends]
+    if not any(each.prefixes and each.profile.pins_visitors for each in routed):
+        return set()
+    present = {each.host for each in routed if each.state == "active"}
+    returning = (server for server in site.servers if server.host not in present)
+    return {slot.id for server in returning for slot in server.slots if slot.profile.in_redis}
+
+
 def valid_families(site: Site, host: str, slot: Slot) -> tuple[str, ...]:
     """Return a slot's families, without those whose sessions may have left Redis in its absence."""
     if not (slot.profile.in_redis and any(site.loaded)):

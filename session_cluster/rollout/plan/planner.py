@@ -29,6 +29,7 @@ from session_cluster.rollout.plan.id_prefixes import (
     hides_redis_sessions,
     hosts_by_prefix,
     share_out,
+    stale_slot_ids,
     valid_families,
 )
 from session_cluster.rollout.plan.model import (
@@ -107,9 +108,10 @@ class Planner:
         # restart. nginx is configured with this future state before the restart begins.
         self.successors: dict[str, Slot] = {}
         self.hosts_by_prefix = hosts_by_prefix(site)
-        # Whether the load balancers route a prefix to more than one server.
-        self.has_contested_prefixes = False
+        # Whether a reload may end sessions that no host will report.
+        self.has_uncountable_loss = False
         self._drop_foreign_prefixes()
+        self.stale_ids = stale_slot_ids(site)
         for slot in self._slots_in_state("active"):
             if slot.server in goal.failing:
                 self._note(replace(slot, answers=False))
@@ -264,7 +266,7 @@ class Planner:
             is_vacant=False,
             unwatched_since=0,
         )
-        if profile == slot.profile and len(slot.id) == ID_LENGTH:
+        if profile == slot.profile and len(slot.id) == ID_LENGTH and slot.id not in self.stale_ids:
             return new
         # Give the slot a new ID, so that the cookies of its earlier sessions no longer route to it.
         identity = self._new_id(new, other)
@@ -308,11 +310,15 @@ class Planner:
         return families_of([slot.id, *slot.families, *inherited])
 
     def _new_id(self, slot: Slot, other: Slot) -> str:
-        are_related = slot.profile.pins_visitors and other.profile.pins_visitors
-        family = other.id[:FAMILY_LENGTH] if are_related else ""
         seed = f"{self.goal.lock_id} {self.site.now} {slot} {slot.id}"
-        digest = sha256(seed.encode()).hexdigest()
-        ids = ((family + digest[start:])[:ID_LENGTH] for start in range(ID_LENGTH))
+        identity = sha256(seed.encode()).hexdigest()[:ID_LENGTH]
+        if not (slot.profile.pins_visitors and other.profile.pins_visitors):
+            return identity
+        # Cookies still name the family's earlier IDs, and four random digits could repeat one. The
+        # clock's last digits repeat only after 18 hours.
+        times = (f"{self.site.now + later:08x}" for later in (0, 1))
+        family = (other.id + identity)[:FAMILY_LENGTH]
+        ids = (family + each[FAMILY_LENGTH - ID_LENGTH :] for each in times)
         return next(each for each in ids if each != other.id)
 
     def _cost(self, old: Slot, new: Slot) -> float:
@@ -349,6 +355,11 @@ class Planner:
 
     def _note_method(self, new: Slot) -> None:
         self.plan.methods.setdefault(self._method(new), []).append(new)
+        old = self._other(new)
+        if self._method(new) == "blue-green" and old.profile.saves_sessions and not old.runs:
+            # The old slot gets no route, although systemd may restart it before the cutover.
+            self._count_loss(f"on {old}", None)
+            self.has_uncountable_loss = True
         self.plan.replaced += [
             replace(old, runs=old.runs and old.key not in self.paused)
             for old in self._slots_in_state("active", new.server)
@@ -686,8 +697,11 @@ class Planner:
         draining slot, which uses Redis.
         """
         exporters = [slot for slot in self._exporters() if not slot.is_vacant]
+        if not exporters:
+            return
+        self._stop_crashed_redis_slots()
         importers, unassigned = list(map(self._other, exporters)), dict(self.slots)
-        if not exporters or not self._assign(importers):
+        if not self._assign(importers):
             return
         exporters = list(map(self._other, importers))
         moving = [
@@ -705,6 +719,17 @@ class Planner:
         for slot in moving:
             self._note(replace(slot, is_vacant=True))
 
+    def _stop_crashed_redis_slots(self) -> None:
+        """Stop the slots that miss a move out of Redis, so that they keep no outdated routes."""
+        crashed = [
+            slot
+            for slot in self._slots_in_state("draining")
+            if slot.profile.in_redis and not slot.answers
+            if not self._has_exclusive_redis_sessions(slot)
+        ]
+        if crashed:
+            self._stop(crashed, is_final=self.plan.cutover is not None)
+
     def _assign(self, slots: Sequence[Slot]) -> bool:
         """Divide the sessions in Redis among `slots`, by the first character of the session ID.
 
@@ -713,12 +738,7 @@ class Planner:
         """
         shares = share_out(slots, self.slots.values())
         assigned = (
-            replace(
-                s,
-                prefixes=shares[s.key],
-                families=families_of(s.families + self._other(s).families),
-            )
-            for s in slots
+            replace(s, prefixes=shares[s.key], families=self._imported_families(s)) for s in slots
         )
         changed = [slot for slot in assigned if slot not in slots or self._exporter_lacks(slot)]
         if keys_of(changed) & self.goal.unassigned:
@@ -736,6 +756,16 @@ class Planner:
         if has_other_owner and not all(slot.prefixes for slot in slots):
             self._count_redis_loss()
         return True
+
+    def _imported_families(self, slot: Slot) -> tuple[str, ...]:
+        """Return the families whose sessions move from Redis to `slot`, whatever their prefix."""
+        families = [*slot.families, *self._other(slot).families]
+        # Redis may have sessions of an older slot's relatives. A later route for that family would
+        # override their prefixes, so they need that route from the start.
+        is_older = any(each.id == slot.id for each in self.site.slots)
+        if is_older and slot.profile.pins_visitors and not slot.prefixes:
+            families.append(slot.id)
+        return families_of(families)
 
     def _exporter_lacks(self, importer: Slot) -> bool:
         """Return whether the slot that uses Redis has yet to learn `importer`'s prefixes."""
@@ -906,7 +936,10 @@ class Planner:
 
     def _count_redis_loss(self) -> None:
         self._count_loss(IN_REDIS, self.site.sessions_in_redis)
-        gets_sessions = any(s.state == "active" and s.profile.in_redis for s in self.site.slots)
+        gets_sessions = any(
+            slot.state == "active" and slot.profile.in_redis and slot.id not in self.stale_ids
+            for slot in self.site.slots
+        )
         self.plan.gives_up_redis = gets_sessions or IN_REDIS in self.plan.losses
 
     # The nginx backends.
@@ -923,7 +956,7 @@ class Planner:
         routed = (*backends, *self._removed_backends(is_final))
         if self._slots_in_state("active") and (is_final or self.loaded != {routed}):
             revisions = tuple(slot.revision for slot in self._slots_in_state("active"))
-            strands = self.has_contested_prefixes or self._strands_sessions(routed)
+            strands = self.has_uncountable_loss or self._strands_sessions(routed)
             self.plan.steps.append(Step("route", (), routed, drains, is_final, revisions, strands))
             if any(hides_redis_sessions(loaded, routed) for loaded in self.loaded):
                 self._count_redis_loss()
@@ -943,7 +976,8 @@ class Planner:
 
     def _backends(self, server: Server, held: Sequence[Slot]) -> Iterator[Backend]:
         for slot in self._in_use(server.name):
-            is_out = slot.state == "active" and not slot.answers and self._serving()
+            is_unfit = not slot.answers or slot.id in self.stale_ids
+            is_out = slot.state == "active" and is_unfit and self._serving()
             is_held = slot in held or slot.key in self.paused
             routed = self.successors.get(slot.key, slot)
             yield Backend(
@@ -1006,7 +1040,7 @@ class Planner:
         for each in (backend for backends in self.site.loaded for backend in backends):
             if each.prefixes != self._owned(each.host, each.prefixes):
                 self._count_loss(f"on {each.host}", None)
-                self.has_contested_prefixes = True
+                self.has_uncountable_loss = True
 
     def _owned(self, host: str, prefixes: str) -> str:
         return "".join(each for each in prefixes if self.hosts_by_prefix.get(each) == host)
@@ -1050,12 +1084,16 @@ class Planner:
         return active + [slot for slot in draining if active and _needs_backend(slot, active[0])]
 
     def _serving(self) -> list[Slot]:
-        return [s for s in self._slots_in_state("active") if s.answers and s.key not in self.paused]
+        return [
+            slot
+            for slot in self._slots_in_state("active")
+            if slot.answers and slot.key not in self.paused and slot.id not in self.stale_ids
+        ]
 
     def _runs_as(self, new: Slot) -> bool:
         old = self.slots[new.key]
         is_same = (old.revision, old.profile, old.port) == (new.revision, new.profile, new.port)
-        return old.runs and is_same
+        return old.runs and is_same and old.id not in self.stale_ids
 
     def _loss(self, slot: Slot, next_profile: Profile) -> int | None:
         """Return how many in-memory sessions end if a slot restarts with `next_profile`."""

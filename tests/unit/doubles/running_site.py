@@ -229,7 +229,8 @@ class RunningSite:
         for session, browser in list(self.visitors.items()):
             slots = browser.lb.slots_for(browser.header)
             addresses = addresses_of(browser.lb, slots)
-            if (worker := self._uploads.get(session)) and worker.backends != browser.lb.backends:
+            worker = self._uploads.get(session)
+            if addresses and worker and worker.backends != browser.lb.backends:
                 route = (worker, worker.slots_for(browser.header), slots)
                 if route not in of_uploads:
                     of_uploads[route] = worker.addresses_after_upload(browser.header)

@@ -12,7 +12,6 @@ from roles.engine.scripts import script_text
 from roles.lb.backends import Backend
 from roles.lb.cookies import CookieNames
 from roles.lb.upstream import ProxiedApp, render_upstream
-from session_cluster.rollout.plan.id_prefixes import ALL_PREFIXES
 from tests.unit.doubles.held_lock import hold_lock
 from tests.unit.doubles.hold_service import hold_service
 from tests.unit.doubles.loopback_nginx import reload_nginx
@@ -159,7 +158,7 @@ def test_slow_upload_follows_the_sessions_out_of_redis(site, upload):
     old, new = slots(site, CLUSTERED, STICKY)
     load(site, old)
     with slow_upload(site, *upload) as finish:
-        load(site, replace(new, prefixes=ALL_PREFIXES), replace(old, state="draining"))
+        load(site, replace(new, prefixes=TOMCATS[0]), replace(old, state="draining"))
         assert finish() == NEW_SERVER
 
 

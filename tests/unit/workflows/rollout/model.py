@@ -19,7 +19,7 @@ from session_cluster.rollout.runner import may_decline
 from tests.unit.doubles.balancer import SETTINGS
 from tests.unit.doubles.examples import site_of
 from tests.unit.doubles.running_site import RunningSite
-from tests.unit.doubles.tomcat import App
+from tests.unit.doubles.tomcat import App, copies_in
 
 LINGER = 1800
 PORTS = (8080, 18080)
@@ -137,7 +137,7 @@ class Model(RunningSite):
         if has_succeeded:
             self._progress.action_succeeded(action, slot, before, facts_in(host.said))
         # A start that the host declines leaves the checked JVM running.
-        if action == "start" and unit.jvm is not earlier_jvm:
+        if action == "start" and unit.jvm not in (earlier_jvm, None):
             self.unchecked.add(unit.jvm)
             has_obstacle = "obstacle" in self.objections.get(slot.server, {})
             assert not (has_obstacle and len(host.systemd.jvms()) > 1), "the app runs twice"
@@ -150,6 +150,7 @@ class Model(RunningSite):
         assert not lost or self._has_reason_to_lose(goal), "the plan gives up sessions"
         self.spare += lost
         self.doomed |= losses.keys()
+        self.given_up |= {where for where, count in losses.items() if count is None}
 
     def _give_up_unless_redis_suits(self, slot):
         """The plan warns that going back in place ends sessions if they don't fit into Redis."""
@@ -263,6 +264,10 @@ class Model(RunningSite):
             (self.fuse, self.in_watch, self.recovering, fails_on, not goal.revisions)
         )
         unable = {s.id for s in slots if s.runs and not (s.can_give or s.can_take)}
+        unable |= {s.id for s in slots if s.redis_obstacle}
+        # Prefixes from a killed run may get their routes only in the run after the next.
+        routed = {each.prefixes for each in self.lbs[0].backends}
+        is_disturbed |= any(s.prefixes and s.prefixes not in routed for s in slots)
         began, ends = self.clock.now(), {each.until for each in self.lbs[0].backends}
         if self._carry_out(goal, fails_on):
             # Unless a JVM has crashed or a `linger` has ended meanwhile, nothing is left to do.
@@ -295,6 +300,9 @@ class Model(RunningSite):
             self.check()
             has_accident = bool(self.fuse or self.in_watch or self.recovering or then)
             began, visitors = self.clock.now(), self.visitors.keys() - self._ended
+            if "in Redis" in self.doomed:
+                # A dead run has ended these sessions, although their visitors may still be waiting.
+                visitors -= self.in_redis
             ends = [each.until for each in self.lbs[0].backends]
             has_succeeded = self._run(goal, fails_on) and (not then or then(goal))
             self.check()
@@ -371,6 +379,11 @@ class Model(RunningSite):
     def remove_server(self, name, is_skipped=False):
         """Leave a server out of the next runs. It keeps running, with all its state."""
         self.inventory.remove(name)
+        # A known limit: only this server can delete what its failed swap has left in Redis.
+        host = self.hosts[name]
+        if all(jvm.profile == "sticky" for jvm in host.systemd.jvms()):
+            self.in_redis.difference_update(copies_in(host.files, host.layout.copies_in_redis))
+            self._of_redis &= self.in_redis
         self.skipped |= {name} if is_skipped else set()
 
     def return_server(self, name):
