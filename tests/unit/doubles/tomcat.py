@@ -234,10 +234,13 @@ class Jvm:
             lines += "memoryonly 1\n" * (not self.app.takes_sessions)
         if self.app.broken_hook:
             lines += f"broken {self.app.broken_hook}\n"
-        self._files.write(f"{folder}/app", lines)
         owner = self._files.line(f"{self._copies}").partition(" ")[0]
         if self._takes_sessions and owner not in ("", self._variables["SLOT_OWN_ID"]):
             self._delete_copies()
+            if self._files.exists(self._copies):
+                # The failed deletion has broken the library's hook for moves.
+                lines = lines.replace("takes 1\nexports 1\n", "")
+        self._files.write(f"{folder}/app", lines)
 
     def _delete_copies(self):
         if not self._redis.is_lost:

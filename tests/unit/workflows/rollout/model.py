@@ -300,6 +300,7 @@ class Model(RunningSite):
             self.check()
             has_accident = bool(self.fuse or self.in_watch or self.recovering or then)
             began, visitors = self.clock.now(), self.visitors.keys() - self._ended
+            visitors &= self._alive | self._of_redis
             if "in Redis" in self.doomed:
                 # A dead run has ended these sessions, although their visitors may still be waiting.
                 visitors -= self.in_redis

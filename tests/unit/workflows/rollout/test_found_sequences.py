@@ -1,0 +1,120 @@
+"""Shortened sequences with which random seeds of the state machine have broken an invariant."""
+
+import pytest
+
+from tests.unit.workflows.rollout.test_state_machine import Rollouts
+
+
+class CheckedRollouts:
+    """Checks the invariants after each rule, as Hypothesis does."""
+
+    def __init__(self):
+        self._machine = Rollouts()
+
+    def __getattr__(self, rule):
+        def follow_and_check(**arguments):
+            getattr(self._machine, rule)(**arguments)
+            self._machine.visitors_are_served()
+
+        return follow_and_check
+
+
+@pytest.fixture
+def state():
+    return CheckedRollouts()
+
+
+def test_old_worker_fails_over_to_the_standby_slot(state):
+    state.first_deploy(kinds=[{}, {}, {}], batch=2, lbs=1, profile="sticky", lingers=False)
+    state.disturb_a_watch(crashes=True, is_killed=False, log_out=False)
+
+
+def test_slow_upload_avoids_a_candidate_on_a_former_port(state):
+    state.first_deploy(
+        profile="clustered", lingers=True, lbs=2, batch=1, kinds=[{}, {"obstacle": "files"}, {}]
+    )
+    state.kill_the_next_run(steps=4)
+    state.remove_server(is_skipped=False, profiles=["clustered", "sticky"], server=0)
+
+
+def test_restarted_slot_in_redis_learns_the_prefixes(state):
+    state.first_deploy(
+        kinds=[{"drawback": "memory"}], batch=1, lingers=False, profile="clustered", lbs=2
+    )
+    state.deploy_a_release_that_refuses_the_handover(watches=True)
+    state.swap_back_while_redis_fails(deletions=0, watches=False)
+    state.swap_while_redis_fails(is_lost=False, room=0, watches=True)
+
+
+def test_plan_announces_sessions_that_a_prefix_hides_in_redis(state):
+    state.first_deploy(
+        kinds=[{"obstacle": "files"}], lingers=False, profile="clustered", batch=2, lbs=2
+    )
+    state.break_the_previous_release(profile="sticky")
+    state.add_server()
+    state.kill_the_next_run(steps=11)
+    state.swap_to_a_release_that_cannot_take_the_sessions(flaw="takes_sessions")
+    state.deploy(migrates="", profile="clustered", watches=False)
+
+
+def test_returning_server_loses_its_families(state):
+    state.first_deploy(
+        profile="clustered", kinds=[{}, {"obstacle": "files"}], batch=2, lingers=False, lbs=1
+    )
+    state.deploy_a_release_that_refuses_the_handover(watches=False)
+    state.deploy_in_turn(profiles=["clustered", "sticky", "clustered", "clustered"])
+    state.remove_server(is_skipped=False, profiles=[], server=3)
+    state.swap_back_with_a_kill_or_a_crash(steps=12, unit=3)
+    state.return_server(is_rollback=True, profile="sticky", server=4)
+
+
+def test_plan_announces_the_loss_on_a_jvm_that_is_down(state):
+    state.first_deploy(
+        kinds=[{}, {}, {"drawback": "memory"}], batch=2, profile="clustered", lingers=False, lbs=1
+    )
+    state.swap_back_with_a_kill_or_a_crash(steps=15, unit=None)
+    state.swap_back_while_redis_fails(deletions=3, watches=True)
+    state.crash(unit=5)
+    state.swap_back_with_a_kill_or_a_crash(steps=23, unit=None)
+
+
+def test_server_that_has_missed_a_swap_gets_no_visitors(state):
+    state.first_deploy(
+        kinds=[{}, {}, {"obstacle": "files"}], lingers=True, lbs=2, batch=1, profile="sticky"
+    )
+    state.deploy_in_turn(profiles=["clustered", "clustered"])
+    state.remove_server(is_skipped=False, profiles=["sticky", "sticky"], server=5)
+    state.drain(draining="stop")
+    state.return_server(is_rollback=False, profile="sticky", server=2)
+
+
+def test_crashed_slot_keeps_no_route_after_a_move_out_of_redis(state):
+    state.first_deploy(lbs=2, lingers=False, batch=2, kinds=[{}, {}, {}], profile="clustered")
+    state.swap_back_while_redis_fails(deletions=2, watches=False)
+    state.break_the_previous_release(profile="clustered")
+    state.lose_power_during_a_later_step(changes=21, server=4)
+    state.swap_back_with_a_kill_or_a_crash(steps=20, unit=4)
+
+
+def test_new_slot_repeats_no_id_of_its_family(state):
+    state.first_deploy(
+        profile="sticky",
+        lingers=False,
+        kinds=[{}, {"obstacle": "files"}, {"drawback": "memory"}],
+        batch=1,
+        lbs=2,
+    )
+    state.deploy_in_turn(profiles=["sticky", "sticky"])
+    state.swap_to_a_release_that_cannot_take_the_sessions(flaw="suits_redis")
+    state.sessions_expire(unit=2)
+    state.log_in_again(expire=False)
+    state.disturb_a_watch(crashes=False, is_killed=True, log_out=False)
+
+
+def test_family_route_overrides_no_prefix(state):
+    state.first_deploy(profile="sticky", kinds=[{}], batch=1, lingers=False, lbs=2)
+    state.unsaveable_sessions()
+    state.deploy_in_turn(profiles=["sticky", "clustered", "clustered", "clustered"])
+    state.deploy(migrates="breaking", profile="sticky", watches=True)
+    state.deploy_a_release_that_refuses_the_handover(watches=False)
+    state.swap_back_with_a_kill_or_a_crash(steps=7, unit=None)
