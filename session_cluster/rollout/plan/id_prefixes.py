@@ -47,7 +47,8 @@ def stale_slot_ids(site: Site) -> set[str]:
         return set()
     present = {each.host for each in routed if each.state == "active"}
     returning = (server for server in site.servers if server.host not in present)
-    return {slot.id for server in returning for slot in server.slots if slot.profile.in_redis}
+    in_redis = {slot.id for server in returning for slot in server.slots if slot.profile.in_redis}
+    return in_redis - {each.id for each in routed if each.state == "draining"}
 
 
 def valid_families(site: Site, host: str, slot: Slot) -> tuple[str, ...]:

@@ -738,7 +738,8 @@ class Planner:
         """
         shares = share_out(slots, self.slots.values())
         assigned = (
-            replace(s, prefixes=shares[s.key], families=self._imported_families(s)) for s in slots
+            replace(s, prefixes=shares[s.key], families=self._imported_families(s, shares[s.key]))
+            for s in slots
         )
         changed = [slot for slot in assigned if slot not in slots or self._exporter_lacks(slot)]
         if keys_of(changed) & self.goal.unassigned:
@@ -757,13 +758,13 @@ class Planner:
             self._count_redis_loss()
         return True
 
-    def _imported_families(self, slot: Slot) -> tuple[str, ...]:
+    def _imported_families(self, slot: Slot, share: str) -> tuple[str, ...]:
         """Return the families whose sessions move from Redis to `slot`, whatever their prefix."""
         families = [*slot.families, *self._other(slot).families]
         # Redis may have sessions of an older slot's relatives. A later route for that family would
         # override their prefixes, so they need that route from the start.
         is_older = any(each.id == slot.id for each in self.site.slots)
-        if is_older and slot.profile.pins_visitors and not slot.prefixes:
+        if is_older and slot.profile.pins_visitors and share and not slot.prefixes:
             families.append(slot.id)
         return families_of(families)
 
@@ -1080,7 +1081,9 @@ class Planner:
     def _in_use(self, server: str) -> list[Slot]:
         """Return a server's active slot, and also its draining slot if that needs a backend."""
         active = self._slots_in_state("active", server)
-        draining = self._slots_in_state("draining", server)
+        draining = [
+            s for s in self._slots_in_state("draining", server) if s.id not in self.stale_ids
+        ]
         return active + [slot for slot in draining if active and _needs_backend(slot, active[0])]
 
     def _serving(self) -> list[Slot]:

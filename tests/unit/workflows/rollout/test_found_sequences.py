@@ -118,3 +118,16 @@ def test_family_route_overrides_no_prefix(state):
     state.deploy(migrates="breaking", profile="sticky", watches=True)
     state.deploy_a_release_that_refuses_the_handover(watches=False)
     state.swap_back_with_a_kill_or_a_crash(steps=7, unit=None)
+
+
+def test_slot_that_has_missed_a_swap_stops_instead_of_draining(state):
+    state.first_deploy(
+        lingers=False, batch=2, profile="sticky", kinds=[{}, {"drawback": "memory"}], lbs=1
+    )
+    state.deploy_a_release_that_refuses_the_handover(watches=True)
+    state.deploy(migrates="compatible", profile="clustered", watches=True)
+    state.remove_server(is_skipped=False, profiles=[], server=4)
+    state.deploy_in_turn(profiles=["clustered", "sticky", "clustered", "sticky"])
+    state.swap_to_a_release_that_cannot_take_the_sessions(flaw="takes_sessions")
+    state.return_server(is_rollback=False, profile="sticky", server=0)
+    state.deploy_in_turn(profiles=["sticky", "clustered"])
