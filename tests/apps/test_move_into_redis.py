@@ -180,6 +180,17 @@ def test_old_slot_that_is_active_again_forwards_only_those_who_have_moved(swap):
     assert in_redis.cookie.startswith("SESSION=") and in_redis.is_logged_in(swap.old)
 
 
+@pytest.mark.parametrize(("phases", "status"), [(["try"], 200), (["follow", "try"], 503)])
+def test_failed_lookup_stops_a_request_only_if_real_sessions_may_be_in_redis(swap, phases, status):
+    visitor = Visitor(swap.new, "grace")
+    for phase in phases:
+        swap.give(phase)
+    swap.redis.ask("ACL", "SETUSER", swap.settings.app_name, "-exists", "-hgetall")
+    response = visitor.ask(swap.old)
+    swap.redis.ask("ACL", "SETUSER", swap.settings.app_name, "+exists", "+hgetall")
+    assert response.status_code == status and visitor.is_logged_in(swap.old)
+
+
 def test_sessions_stay_in_memory_if_redis_is_full(swap):
     visitor = Visitor(swap.old, "ada")
     swap.redis.ask("CONFIG", "SET", "maxmemory", "1")

@@ -30,6 +30,9 @@ final class Swap {
     private final RedisImport importer;
     private final AtomicBoolean hasThread = new AtomicBoolean();
     private volatile MoveOrder order;
+    // Whether visitors whose real session is in Redis may reach this JVM. The phase `try` alone moves no real session,
+    // but the kit may also order it in the middle of an unfinished swap.
+    private volatile boolean mayGetVisitorsOfRedis;
     private String attempt = "";
 
     Swap(StandardManager manager, Slot slot) {
@@ -128,7 +131,7 @@ final class Swap {
         // Ask the other slot whether Redis has the session. If the lookup fails and the session may be in Redis, the
         // request must wait or fail. If this JVM served the request, the app would create a new session, whose cookie
         // would replace the visitor's valid cookie.
-        BooleanSupplier needsAnswer = () -> order != null && !current.phase.equals("try") && mayHaveSessionInRedis(open.request, current);
+        BooleanSupplier needsAnswer = () -> mayGetVisitorsOfRedis && mayHaveSessionInRedis(open.request, current);
         String answer = otherSlot.findSession(open.request, current, needsAnswer);
         if (OtherSlot.isFailure(answer) && needsAnswer.getAsBoolean()) {
             return Place.UNKNOWN;
@@ -150,7 +153,9 @@ final class Swap {
 
     private void readOrder() throws IOException {
         MoveOrder found = MoveOrder.read(slot);
-        order = found != null && found.slotId.equals(slot.ownId()) ? found : null;
+        MoveOrder own = found != null && found.slotId.equals(slot.ownId()) ? found : null;
+        mayGetVisitorsOfRedis = own != null && (mayGetVisitorsOfRedis || !own.phase.equals("try"));
+        order = own;
     }
 
     private void followOrder() throws IOException {
