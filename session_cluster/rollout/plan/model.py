@@ -145,6 +145,11 @@ class Site:
     def slots(self) -> list[Slot]:
         return [slot for server in self.servers for slot in server.slots]
 
+    @property
+    def present_hosts(self) -> set[str]:
+        """The hosts of the servers that are in the inventory, and aren't skipped."""
+        return {server.host for server in self.servers if server.slots}
+
 
 @dataclass(frozen=True)
 class Goal:

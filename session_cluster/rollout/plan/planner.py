@@ -959,13 +959,20 @@ class Planner:
             revisions = tuple(slot.revision for slot in self._slots_in_state("active"))
             strands = self.has_uncountable_loss or self._strands_sessions(routed)
             self.plan.steps.append(Step("route", (), routed, drains, is_final, revisions, strands))
-            if any(hides_redis_sessions(loaded, routed) for loaded in self.loaded):
+            hides = any(hides_redis_sessions(loaded, routed) for loaded in self.loaded)
+            if hides or self._leaves_redis_on_absent_servers(routed):
                 self._count_redis_loss()
             self.loaded = {routed}
 
+    def _leaves_redis_on_absent_servers(self, routed: Sequence[Backend]) -> bool:
+        """Return whether `routed` has no way to Redis, which only absent servers have used."""
+        hosts = {each.host for loaded in self.loaded for each in loaded if each.profile.in_redis}
+        has_redis = any(each.profile.in_redis for each in routed)
+        return bool(hosts) and hosts.isdisjoint(self.site.present_hosts) and not has_redis
+
     def _strands_sessions(self, routed: Sequence[Backend]) -> bool:
         """Return whether `routed` lacks a route that leads to a removed or skipped server now."""
-        present = {server.host for server in self.site.servers if server.slots}
+        present = self.site.present_hosts
         remaining = {(each.id, each.prefixes) for each in routed}
         return any(
             (each.id, each.prefixes) not in remaining
@@ -1113,7 +1120,7 @@ class Planner:
 
     def _had_redis(self) -> bool:
         """Return whether any slot used Redis before the plan, including on skipped servers."""
-        present = {server.host for server in self.site.servers if server.slots}
+        present = self.site.present_hosts
         absent = [
             each for loaded in self.site.loaded for each in loaded if each.host not in present
         ]

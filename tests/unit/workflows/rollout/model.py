@@ -304,6 +304,7 @@ class Model(RunningSite):
             if "in Redis" in self.doomed:
                 # A dead run has ended these sessions, although their visitors may still be waiting.
                 visitors -= self.in_redis
+            visitors -= self._cut_off_from_absent_servers()
             ends = [each.until for each in self.lbs[0].backends]
             has_succeeded = self._run(goal, fails_on) and (not then or then(goal))
             self.check()
@@ -313,6 +314,12 @@ class Model(RunningSite):
                 host.files.remove(f"{host.layout.state}/moved")
         self.fuse, self.spare, self.given_up = None, 0, set(self.doomed)
         return has_succeeded
+
+    def _cut_off_from_absent_servers(self):
+        """Return the sessions to which a dead run has removed the last route."""
+        routed = {each.host for lb in self.lbs for each in lb.backends if each.profile}
+        reachable = routed.union(self.inventory)
+        return {each for each, (name, _) in self.in_memory().items() if name not in reachable}
 
     def _begin_record(self, revision):
         _, profile = revision or (self.history[-1] if self.history else ("", ""))
@@ -344,7 +351,9 @@ class Model(RunningSite):
             left = [s for s in self.slots() if s.revision not in ("", self.history[-1][0])]
             for slot in left:
                 assert slot.state == "draining"
-                assert slot.reason_to_stay or self.has_refused or slot.key in self._staying
+                # A JVM that has crashed during the run no longer reports its reason.
+                has_reason = slot.reason_to_stay or slot.server in self.recovering
+                assert has_reason or self.has_refused or slot.key in self._staying
 
     def patch(self, name):
         def reboot_and_resume(goal):

@@ -131,3 +131,12 @@ def test_slot_that_has_missed_a_swap_stops_instead_of_draining(state):
     state.swap_to_a_release_that_cannot_take_the_sessions(flaw="takes_sessions")
     state.return_server(is_rollback=False, profile="sticky", server=0)
     state.deploy_in_turn(profiles=["sticky", "clustered"])
+
+
+def test_plan_announces_that_only_a_skipped_server_uses_redis(state):
+    state.first_deploy(
+        lbs=1, batch=2, profile="clustered", kinds=[{}, {"obstacle": "files"}, {}], lingers=True
+    )
+    state.crash_during_the_next_run(steps=9, unit=1)
+    state.remove_server(is_skipped=True, profiles=["clustered", "sticky"], server=1)
+    state.remove_server(is_skipped=True, profiles=["clustered", "sticky"], server=3)
