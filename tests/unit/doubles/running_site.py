@@ -266,12 +266,12 @@ class RunningSite:
 
     def _exported(self):
         """Return the sessions that a revert would put back into Redis."""
-        found = set()
-        for host in self.hosts.values():
-            for name in host.files.names(host.layout.shared_sessions):
-                if name.startswith("exported-"):
-                    found |= sessions_in(host.files, f"{host.layout.shared_sessions}/{name}")
-        return found
+        return set().union(*map(self._exported_by, self.hosts.values()))
+
+    def _exported_by(self, host):
+        folder = host.layout.shared_sessions
+        names = (each for each in host.files.names(folder) if each.startswith("exported-"))
+        return set().union(*(sessions_in(host.files, f"{folder}/{each}") for each in names))
 
     def _check_session(self, session, jvms, place):
         if session in self.in_redis and not place and session not in self._ended:

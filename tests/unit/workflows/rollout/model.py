@@ -181,10 +181,9 @@ class Model(RunningSite):
             for slot in unfinished:
                 self._act("revert", slot)
             plan = plan_rollout(site := self.site(), goal)
-        is_exact, failing = (
-            not (self.fuse or self.in_watch or self.recovering),
-            "watch" if goal.watches else "check",
-        )
+        # After a refused move, the plan assumes the worst for those sessions.
+        is_exact = not (self.fuse or self.in_watch or self.recovering or goal.staying)
+        failing = "watch" if goal.watches else "check"
         if plan.refusal.startswith("The sessions"):
             self.has_refused = True
             return False
@@ -394,7 +393,11 @@ class Model(RunningSite):
         if all(jvm.profile == "sticky" for jvm in host.systemd.jvms()):
             self.in_redis.difference_update(copies_in(host.files, host.layout.copies_in_redis))
             self._of_redis &= self.in_redis
-        self.skipped |= {name} if is_skipped else set()
+        if is_skipped:
+            self.skipped.add(name)
+            # The plan gives up a skipped server's sessions, even if it later puts them into Redis.
+            for session in self._exported_by(host) - self.in_redis:
+                self.visitors.pop(session, None)
 
     def return_server(self, name):
         self.skipped.discard(name)
