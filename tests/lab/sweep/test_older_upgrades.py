@@ -149,7 +149,8 @@ class TestFormat3:
         rig.run("app1", f"systemctl {action} {HOLD_UNIT}")
         wait_until(lambda: self.hold_processes(rig) == ["python3"], 20)
         assert rig.run("app1", f"systemctl show -p NRestarts --value {HOLD_UNIT}").strip() == "0"
-        asked = f"curl -si --unix-socket {HOLD.hold_socket} http://hold/any"
+        slot_id = rig.slots()["active"]["id"]
+        asked = f"curl -si --unix-socket {HOLD.hold_socket} http://hold/{slot_id}"
         assert "X-Backend: 10." in rig.run("app1", asked)
 
 
