@@ -118,7 +118,7 @@ class Progress:
         # Record these losses before the step, which may fail after it has changed some hosts.
         if step.strands_sessions:
             self.record.lost_sessions.append(None)
-        if plan.gives_up_redis and (step.is_final or step.action in ("accept", "stop")):
+        if plan.may_leave_redis_in(step):
             self.record.has_begun_to_leave_redis = True
 
     def plan_completed(self, plan: Plan) -> None:

@@ -322,6 +322,13 @@ class Plan:
         """
         return not route.is_final or route is self.cutover
 
+    def may_leave_redis_in(self, step: Step) -> bool:
+        """Return whether a step may cut visitors off from the sessions that end in Redis."""
+        draining = keys_of(s for s in self.held if s.state == "draining" and s.profile.in_redis)
+        replaces_draining = step.action == "start" and bool(draining & keys_of(step.slots))
+        is_lasting = step.is_final or step.action in ("accept", "stop")
+        return self.gives_up_redis and (is_lasting or replaces_draining)
+
     def slots(self, action: Action) -> list[Slot]:
         return [slot for step in self.steps if step.action == action for slot in step.slots]
 

@@ -140,3 +140,13 @@ def test_plan_announces_that_only_a_skipped_server_uses_redis(state):
     state.crash_during_the_next_run(steps=9, unit=1)
     state.remove_server(is_skipped=True, profiles=["clustered", "sticky"], server=1)
     state.remove_server(is_skipped=True, profiles=["clustered", "sticky"], server=3)
+
+
+def test_failed_restart_of_draining_slots_in_redis_is_an_unknown_loss(state):
+    state.first_deploy(
+        lingers=True, kinds=[{}, {}, {"drawback": "memory"}], lbs=1, batch=1, profile="clustered"
+    )
+    state.break_the_previous_release(profile="sticky")
+    for _ in range(3):
+        state.unsaveable_sessions()
+    state.deploy_and_fail(in_watch=False, migrates="", profile="sticky", server=1)
