@@ -25,6 +25,7 @@ def test_other_web_server_and_store(tmp_path):
         "server Undertow",
         "sessions JdbcIndexedSessionRepository",
         "cookie SESSION",
+        "cookiescope Path=/",
         "memoryonly 1",
         ACTUATOR,
     ]
