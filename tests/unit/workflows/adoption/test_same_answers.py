@@ -104,6 +104,9 @@ class Recorder(BaseHTTPRequestHandler):
         self.send_response(status)
         for name, value in {**self._more_headers(kind, last), "Content-Length": len(body)}.items():
             self.send_header(name, value)
+        if self.close_connection:
+            # Without this header, an upstream with `keepalive` would reuse the closing connection.
+            self.send_header("Connection", "close")
         self.end_headers()
         self.wfile.write(b"" if self.command == "HEAD" else body)
 
