@@ -233,6 +233,8 @@ class Step:
     # Each session must move to the server that nginx picks for the session's ID. The kit uses this
     # list to predict nginx's choice.
     owners: tuple[Slot, ...] = ()
+    # Whether this step or an earlier one cuts visitors off from their sessions in Redis.
+    cuts_off_redis: bool = False
 
 
 @dataclass
@@ -324,10 +326,8 @@ class Plan:
 
     def may_leave_redis_in(self, step: Step) -> bool:
         """Return whether a step may cut visitors off from the sessions that end in Redis."""
-        draining = keys_of(s for s in self.held if s.state == "draining" and s.profile.in_redis)
-        replaces_draining = step.action == "start" and bool(draining & keys_of(step.slots))
         is_lasting = step.is_final or step.action in ("accept", "stop")
-        return self.gives_up_redis and (is_lasting or replaces_draining)
+        return self.gives_up_redis and (is_lasting or step.cuts_off_redis)
 
     def slots(self, action: Action) -> list[Slot]:
         return [slot for step in self.steps if step.action == action for slot in step.slots]

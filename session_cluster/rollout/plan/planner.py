@@ -844,7 +844,7 @@ class Planner:
         # It can't follow these sessions into the memory of another server.
         has_removed = any(each.state == "removed" for loaded in self.loaded for each in loaded)
         strands = leaves_redis and (has_removed or self.site.may_have_outdated_cookies)
-        self.plan.steps.append(
+        self._append(
             Step(action, slots, strands_sessions=strands, is_optional=is_optional, owners=owners)
         )
         # A slot that is started or checked is only a candidate. Its state changes with "accept".
@@ -852,6 +852,9 @@ class Planner:
             self.slots |= {slot.key: slot for slot in slots}
         if action in ("accept", "stop"):
             self.paused -= keys_of(slots)
+
+    def _append(self, step: Step) -> None:
+        self.plan.steps.append(replace(step, cuts_off_redis=self.plan.gives_up_redis))
 
     def _start(self, slots: Sequence[Slot], is_optional: bool = False) -> None:
         if slots:
@@ -958,10 +961,10 @@ class Planner:
         if self._slots_in_state("active") and (is_final or self.loaded != {routed}):
             revisions = tuple(slot.revision for slot in self._slots_in_state("active"))
             strands = self.has_uncountable_loss or self._strands_sessions(routed)
-            self.plan.steps.append(Step("route", (), routed, drains, is_final, revisions, strands))
             hides = any(hides_redis_sessions(loaded, routed) for loaded in self.loaded)
             if hides or self._leaves_redis_on_absent_servers(routed):
                 self._count_redis_loss()
+            self._append(Step("route", (), routed, drains, is_final, revisions, strands))
             self.loaded = {routed}
 
     def _leaves_redis_on_absent_servers(self, routed: Sequence[Backend]) -> bool:

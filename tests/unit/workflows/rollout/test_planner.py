@@ -107,6 +107,17 @@ def test_sessions_in_redis_are_counted_if_their_last_slot_leaves_the_inventory()
     assert plan(site, "sticky").losses["in Redis"] == 1
 
 
+def test_reload_before_the_cutover_can_end_the_sessions_in_redis():
+    site = site_after("clustered", "sticky", lingers=True)
+    site.add_server()
+    site.deploy("sticky")
+    site.inventory.remove("app1")
+    planned = plan(site, "sticky")
+    reload = next(step for step in planned.steps if step.action == "route")
+    assert not reload.is_final and not any(each.profile.in_redis for each in reload.backends)
+    assert planned.may_leave_redis_in(reload)
+
+
 @pytest.mark.parametrize("steps", range(20))
 def test_slot_that_has_left_redis_gets_no_sessions_from_there_after_a_kill(steps):
     site = Model({"app1": {}, "app2": {"obstacle": "files"}, "app3": {"obstacle": "files"}})
