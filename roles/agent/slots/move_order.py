@@ -16,7 +16,7 @@ from roles.agent.limits import LET_GO_SECONDS, MOVE_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.counts import numbers_in, read_report, reason_in
-from roles.agent.slots.description import read_description
+from roles.agent.slots.description import read_description, reported_cookie
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import HostSlot, read_other
 
@@ -63,7 +63,10 @@ def give(machine: Machine, phase: str, slot: HostSlot, redis_slot: HostSlot) -> 
         redis_slot_port=str(redis_slot.record.port),
         # Reuse the previous order's secret, so that requests in flight between the JVMs stay valid.
         secret=earlier.secret if earlier else os.urandom(16).hex(),
-        cookie=machine.files.line(f"{redis_slot.files}/cookie"),
+        # A candidate has no stored name yet. Without the name, the in-memory JVM would serve a
+        # visitor whose session is in Redis as a stranger, instead of waiting for the candidate.
+        cookie=machine.files.line(f"{redis_slot.files}/cookie")
+        or reported_cookie(machine.files, redis_slot),
     )
     write(machine.files, slot.layout, order)
     return order

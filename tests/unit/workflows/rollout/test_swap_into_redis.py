@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from roles.agent.slots import move_order
 from roles.profile import Profile
 from session_cluster.rollout.plan.model import Goal
 from session_cluster.rollout.plan.planner import plan_rollout
@@ -98,3 +99,18 @@ def test_emptied_jvm_of_a_killed_swap_runs_until_it_has_nothing_to_forward():
     site.visitors.clear()
     site.wait(2 * LINGER)
     assert len(jvms(site)) == 1
+
+
+def test_every_order_names_the_cookie_while_a_draining_slot_in_redis_restarts(monkeypatch):
+    # Without the name, the `sticky` JVM serves a visitor as a stranger instead of waiting.
+    site, orders, write = site_after("clustered", "sticky", lingers=True), [], move_order.write
+
+    def write_and_note(files, layout, order):
+        orders.append(order)
+        write(files, layout, order)
+
+    monkeypatch.setattr(move_order, "write", write_and_note)
+    site.lingers = False
+    site.deploy("clustered")
+    assert {"try", "follow", "move"} <= {order.phase for order in orders}
+    assert {order.cookie for order in orders} == {"SESSION"}
