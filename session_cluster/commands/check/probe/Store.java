@@ -32,7 +32,7 @@ class Store {
         return filter == null || Boolean.TRUE.equals(Libraries.field(libraryStore(), "detectsChanges"));
     }
 
-    /** Returns the library's SessionStore, or null if the library hasn't wrapped the repository. */
+    /** Returns the library's AppRepository, or null if the library hasn't wrapped the repository. */
     private Object libraryStore() {
         return Libraries.field(filter, "sessionRepository") instanceof Proxy proxy
             ? Libraries.field(Proxy.getInvocationHandler(proxy), "store") : null;

@@ -3,6 +3,9 @@ package sessioncluster.library;
 import java.util.List;
 import java.util.Map;
 import org.springframework.core.NestedExceptionUtils;
+import sessioncluster.library.copying.Obstacle;
+import sessioncluster.library.copying.RoundTrip;
+import sessioncluster.library.redis.AttributeSerializer;
 
 /** Lets the probe of `session-cluster check` run the test that a swap runs, so that both give the same advice. */
 public final class AttributeCheck {
@@ -15,8 +18,8 @@ public final class AttributeCheck {
      * strings. `repository` is Spring Session's repository for Redis, or null to assume Java's serialization.
      */
     public static List<String> faultOf(String name, Object value, Object repository) {
-        RoundTrip roundTrip = repository == null ? RoundTrip.byJava(Start.SLOT, Thread.currentThread().getContextClassLoader())
-                : RoundTrip.of(Start.SLOT, repository);
+        RoundTrip roundTrip = repository == null ? RoundTrip.byJava(Start.JVM.copying, Thread.currentThread().getContextClassLoader())
+                : new AttributeSerializer(repository).roundTrip(Start.JVM.copying);
         try {
             roundTrip.require(Map.of(name, value));
             return List.of("", "", "");

@@ -1,0 +1,250 @@
+package sessioncluster.library.memory;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import org.apache.catalina.session.StandardManager;
+import org.apache.catalina.session.StandardSession;
+import sessioncluster.library.copying.AppState;
+import sessioncluster.library.copying.Obstacle;
+import sessioncluster.library.copying.Packing;
+import sessioncluster.library.copying.SessionInput;
+import sessioncluster.library.copying.SessionOutput;
+import sessioncluster.library.copying.SharedObjectFinder;
+import sessioncluster.library.memory.Visitors.Travel;
+import sessioncluster.library.slot.SessionReport;
+import sessioncluster.library.support.Tasks;
+import sessioncluster.library.support.TextFiles;
+
+/**
+ * Saves the sessions in SESSIONS.ser at shutdown, and loads them at the next start. SESSIONS.count records how many
+ * sessions were saved.
+ *
+ * <p>All real visitors' sessions are serialized into one object stream, as in Tomcat's format. With one stream per
+ * session, an object that many sessions share would be loaded once for each session, which could fill the heap.
+ *
+ * <p>A test session is saved only if its visitor has asked to keep it (see TestOrders). Each test session has its own
+ * nested stream, so that a failure to load it affects no other session. The test sessions come last in the file. Kit
+ * version 0.4.0 stops reading after the real sessions, and so can still load the file.
+ */
+public final class SavedSessions {
+
+    public interface TestTaker {
+        void take(StandardSession session, List<SessionOutput.Skipped> skipped, Travel travel) throws IOException;
+    }
+
+    private static final int TEST_FOLLOWS = 1;
+    private static final String FILE = "SESSIONS.ser";
+    private static final String SET_ASIDE = "SESSIONS.next";
+    // roles/agent/steps/slot.py searches the log for this prefix, and shows the line to the user.
+    private static final String NOT_LOADED = "not all saved sessions are back, because ";
+
+    private final TomcatSessions tomcat;
+    private final SessionReport report;
+    private final Path folder;
+    private int loaded;
+
+    public SavedSessions(TomcatSessions tomcat, SessionReport report, Path folder) {
+        this.tomcat = tomcat;
+        this.report = report;
+        this.folder = folder;
+        ((StandardManager) tomcat.manager).setPathname(null);
+    }
+
+    /**
+     * Hides SESSIONS.ser from Tomcat by renaming it before Tomcat starts. If the app has enabled session persistence,
+     * Tomcat would otherwise load the file before the Spring beans exist. Also deletes the old SESSIONS.count.
+     */
+    public static void setAside(Path folder) throws IOException {
+        Files.deleteIfExists(folder.resolve("SESSIONS.count"));
+        if (Files.exists(folder.resolve(FILE))) {
+            Files.move(folder.resolve(FILE), folder.resolve(SET_ASIDE), StandardCopyOption.REPLACE_EXISTING);
+        }
+    }
+
+    /**
+     * Loads the saved sessions, and returns the number of real sessions that are complete. A session is incomplete if
+     * serialization has lost some of its data, such as the value of a transient field.
+     *
+     * <p>The file is deleted so that it is loaded only once. Otherwise a restart after a crash would load the file
+     * again, and revive the sessions of users who have logged out in the meantime.
+     */
+    public int load() {
+        Path file = folder.resolve(SET_ASIDE);
+        if (Files.exists(file)) {
+            Tasks.attempt("load all saved sessions", () -> {
+                try (InputStream content = new BufferedInputStream(Files.newInputStream(file))) {
+                    Files.delete(file);
+                    readTests(readAll(content, tomcat, this::activate), tomcat, this::activateTest);
+                } catch (Obstacle obstacle) {
+                    Tasks.say(NOT_LOADED + obstacle.getMessage());
+                }
+            });
+        }
+        return loaded;
+    }
+
+    public void saveAtShutdown() {
+        tomcat.beforeStop(() -> Tasks.attempt("save the sessions", this::save));
+    }
+
+    /**
+     * Returns a file's real sessions without adding them to the manager, and passes test sessions to `tests`. Throws an
+     * Obstacle if a real session is incomplete, for example because a transient field has lost its value.
+     */
+    public static List<StandardSession> read(Path file, TomcatSessions tomcat, TestTaker tests) throws IOException {
+        List<StandardSession> sessions = new ArrayList<>();
+        List<SessionOutput.Skipped> skipped = new ArrayList<>();
+        try (InputStream content = new BufferedInputStream(Files.newInputStream(file))) {
+            SessionInput rest = readAll(content, tomcat, (session, fields) -> {
+                sessions.add(session);
+                skipped.addAll(fields);
+            });
+            readTests(rest, tomcat, tests);
+        }
+        SessionInput.requireRestored(skipped);
+        return sessions;
+    }
+
+    /** Passes each session that `writeAll` has written to `taker`. Returns the stream, positioned after them. */
+    private static SessionInput readAll(InputStream content, TomcatSessions tomcat,
+            BiConsumer<StandardSession, List<SessionOutput.Skipped>> taker) throws IOException {
+        tomcat.copying.singletons.update();
+        SessionInput stream = new SessionInput(content, tomcat.copying, tomcat.classLoader());
+        try {
+            // The stream starts with the session count. The count's Java type identifies the format:
+            // - Long: this class wrote the file. After each session comes a list of the fields that weren't serialized.
+            // - Integer: Tomcat wrote the file, under a previous kit version. There are no lists of fields.
+            Number count = (Number) stream.readObject();
+            for (long left = count.longValue(); left > 0; left--) {
+                StandardSession session = (StandardSession) tomcat.manager.createEmptySession();
+                session.readObjectData(stream);
+                taker.accept(session, count instanceof Long ? stream.readSkipped() : List.of());
+            }
+        } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError | StackOverflowError failure) {
+            throw stream.obstacleBehind(failure);
+        }
+        return stream;
+    }
+
+    private static void readTests(SessionInput rest, TomcatSessions tomcat, TestTaker taker) {
+        Tasks.attemptSilently(() -> {
+            while (rest.read() == TEST_FOLLOWS) {
+                String travel = rest.readUTF();
+                InputStream nested = new ByteArrayInputStream(rest.readNBytes(rest.readInt()));
+                Tasks.attemptSilently(() -> readAll(nested, tomcat,
+                        (session, skipped) -> Tasks.attemptSilently(() -> taker.take(session, skipped, Travel.valueOf(travel)))));
+            }
+        });
+    }
+
+    private void activateTest(StandardSession session, List<SessionOutput.Skipped> skipped, Travel travel) throws IOException {
+        session.activate();
+        SessionInput.requireRestored(skipped);
+        tomcat.visitors.addTest(session, travel);
+        tomcat.manager.add(session);
+    }
+
+    private void activate(StandardSession session, List<SessionOutput.Skipped> skipped) {
+        tomcat.manager.add(session);
+        session.activate();
+        try {
+            SessionInput.requireRestored(skipped);
+            loaded++;
+        } catch (Obstacle incomplete) {
+            Tasks.logOnce(NOT_LOADED + incomplete.getMessage());
+        }
+    }
+
+    private void save() throws IOException {
+        List<StandardSession> sessions = new ArrayList<>();
+        for (StandardSession each : tomcat.all()) {
+            // Skip a session that Spring Security has marked as expired because of maximumSessions. The mark exists
+            // only in this JVM's session registry, so saving the session would revive the login.
+            if (!tomcat.logins.isExpired(each.getIdInternal())) {
+                sessions.add(each);
+            }
+            // Remove every session from the manager, or Tomcat would expire it at shutdown and notify the app's
+            // listeners.
+            tomcat.manager.remove(each);
+        }
+        sessions.forEach(StandardSession::passivate);
+        AppState appState = sessions.isEmpty() ? AppState.UNKNOWN : AppState.of(tomcat.copying);
+        List<StandardSession> tests = sessions.stream().filter(tomcat.visitors::isKept).collect(Collectors.toList());
+        sessions.removeIf(tomcat.visitors::isTest);
+        tests.removeIf(test -> !dropIncompleteAttributes(List.of(test), appState).isEmpty());
+        Map<StandardSession, Obstacle> damaged = dropIncompleteAttributes(sessions, appState);
+        damaged.values().forEach(obstacle -> Tasks.logOnce("a session is saved with damage, because " + obstacle.getMessage()));
+        if (!sessions.isEmpty() || !tests.isEmpty()) {
+            write(folder.resolve(FILE), tomcat, sessions, tests);
+        }
+        if (report.hidden().isEmpty()) {
+            TextFiles.replace(folder.resolve("SESSIONS.count"), "saved " + sessions.size() + "\ndamaged " + damaged.size() + "\n");
+        }
+    }
+
+    /**
+     * Removes the attributes that would lose data in serialization, because apps usually recreate a missing attribute
+     * but fail on an incomplete one. Returns the damaged sessions (those that won't work as before), with the reasons.
+     */
+    private Map<StandardSession, Obstacle> dropIncompleteAttributes(List<StandardSession> sessions, AppState appState) {
+        Map<StandardSession, Obstacle> damaged = new HashMap<>();
+        SharedObjectFinder shared = new SharedObjectFinder();
+        for (StandardSession session : sessions) {
+            Tasks.attempt("check a session before it is saved", () -> {
+                Packing packing = new Packing(tomcat.copying, appState, session, Packing.attributesOf(session), Packing.Limit.NONE);
+                shared.add(session, packing);
+                packing.obstacles.forEach((names, obstacle) -> {
+                    if (obstacle.kind == Obstacle.Kind.INCOMPLETE) {
+                        names.forEach(name -> session.removeAttribute(name, false));
+                    }
+                    // NO_ROOM means that the heap was too small for this check. The session doesn't count as damaged,
+                    // because writing it to the file needs less heap than the check.
+                    if (obstacle.kind != Obstacle.Kind.NO_ROOM) {
+                        damaged.put(session, obstacle);
+                    }
+                });
+            });
+        }
+        shared.found.forEach(damaged::putIfAbsent);
+        return damaged;
+    }
+
+    public static void write(Path file, TomcatSessions tomcat, List<StandardSession> sessions, List<StandardSession> tests) throws IOException {
+        Path next = Path.of(file + ".new");
+        try (SessionOutput stream = new SessionOutput(new BufferedOutputStream(Files.newOutputStream(next)), tomcat.copying)) {
+            writeAll(stream, sessions);
+            for (StandardSession test : tests) {
+                ByteArrayOutputStream nested = new ByteArrayOutputStream();
+                Travel travel = tomcat.visitors.travelOf(test);
+                if (travel != null && Tasks.attemptSilently(() -> writeAll(new SessionOutput(nested, tomcat.copying), List.of(test)))) {
+                    stream.write(TEST_FOLLOWS);
+                    stream.writeUTF(travel.name());
+                    stream.writeInt(nested.size());
+                    nested.writeTo(stream);
+                }
+            }
+        }
+        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private static void writeAll(SessionOutput stream, List<StandardSession> sessions) throws IOException {
+        stream.writeObject((long) sessions.size());
+        for (StandardSession session : sessions) {
+            session.writeObjectData(stream);
+            stream.writeSkipped();
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package sessioncluster.library.hooks;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import javax.servlet.http.Cookie;
+import org.apache.catalina.session.StandardManager;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TomcatHooksTest {
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void reportFollowsTheSessions() throws Exception {
+        try (App app = new App(folder).startWithLibrary()) {
+            app.sessionWith("cart");
+            app.sessionWith("logout").invalidate();
+            app.awaitReport("loaded 0\nlive 1\nexpired 1\nsaves 1\n");
+        }
+    }
+
+    @Test
+    void sessionsOfAnotherManagerAreHidden() throws Exception {
+        try (App app = new App(folder)) {
+            app.context.setManager(new StandardManager() { });
+            assertTrue(app.startWithLibrary().read("report").matches("hidden \\S+ keeps the sessions\n"));
+        }
+        assertFalse(Files.exists(folder.resolve("SESSIONS.count")));
+    }
+
+    @Test
+    void sessionsOfAnUnknownLibraryAreHidden() throws Exception {
+        App.Page login = (request, response) -> response.addCookie(new Cookie("my_session", "1"));
+        try (App app = new App(folder).serving(login).startWithLibrary()) {
+            URI.create(app.url()).toURL().openStream().close();
+            app.awaitReport("hidden the app sets a session cookie that is not Tomcat's\n");
+        }
+        assertFalse(Files.exists(folder.resolve("SESSIONS.count")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "JSESSIONID=1; Path=/, true", "connect.sid=1, true", "SESSION=1; Max-Age=01800, true",
+        "SESSION=; Path=/, false", "SESSION=gone; Max-Age=0, false", "sidebar=open, false", "assessment=1, false",
+    })
+    void sessionCookiesAreKnownByTheirNames(String header, boolean startsSession) {
+        assertEquals(startsSession, UnknownStoreDetector.startsSession(header));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100, false, 4096", "100, true, 100", "50, false, 50"})
+    void acceptCountIsRaisedUnlessTheAppSetsIt(String given, boolean isProperty, int expected) throws Exception {
+        try (App app = new App(folder)) {
+            app.tomcat.getConnector().setProperty("acceptCount", given);
+            if (isProperty) {
+                app.properties.put("server.tomcat.accept-count", given);
+            }
+            assertEquals(expected, app.startWithLibrary().tomcat.getConnector().getProperty("acceptCount"));
+        }
+    }
+
+    @Test
+    void appStartsIfTheReportCannotBeWritten() throws Exception {
+        try (App app = new App(folder)) {
+            app.variables.put("SLOT_REPORT", folder.resolve("missing/report").toString());
+            assertTrue(app.startWithLibrary().sessionWith("cart").getId().endsWith(".blue1"));
+        }
+    }
+}
