@@ -2,7 +2,7 @@
 
 Read the package in this order:
 
-plan/model.py       defines slots (a server's two JVM instances), the goal, and a plan's steps
+plan/model.py       defines the slots, the goal, and a plan's steps
 plan/planner.py     decides the steps, as a pure function
 runner.py           executes the steps, using slots.py, load_balancers.py and checks.py
 returning/          checks between the steps that a test visitor's session still works

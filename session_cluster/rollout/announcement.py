@@ -177,8 +177,8 @@ class Announcer:
     def _redis_obstacles(self, site: Site, plan: Plan) -> Iterator[str]:
         if not (self.decision.artifact and self.decision.profile.in_redis and plan.slots("accept")):
             return
-        slots = (slot for slot in site.slots if slot.redis_obstacle != slot.reason_to_stay)
-        for reason, group in by_reason(slots, lambda slot: slot.redis_obstacle).items():
+        slots = (s for s in site.slots if s.redis_fitness.obstacle != s.sessions.reason_to_stay)
+        for reason, group in by_reason(slots, lambda slot: slot.redis_fitness.obstacle).items():
             yield f"Sessions like those on {listed(group)} fail in Redis: {reason}."
 
     def _database(self, plan: Plan) -> Iterator[str]:

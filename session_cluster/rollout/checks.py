@@ -13,8 +13,8 @@ from gevent.pool import Group
 
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
+from session_cluster.rollout.plan.advice import unfit_for_redis
 from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_of
-from session_cluster.rollout.plan.planner import unfit_for_redis
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.rehearsal.pages import AppAddress
 from session_cluster.rollout.rehearsal.plan import RehearsalVerdict

@@ -1,8 +1,4 @@
-"""Converts the hosts' facts into the planner's input.
-
-That input describes each server's two slots (JVM instances), and the revision (a release plus its
-settings) that each slot runs.
-"""
+"""Converts the hosts' facts into the planner's input."""
 
 from collections.abc import Iterable, Mapping
 from time import time
@@ -15,7 +11,7 @@ from roles.app.heap import heap_mb
 from roles.engine.member import Member
 from roles.profile import Profile
 from roles.redis.memory import planned_room_kb
-from session_cluster.rollout.plan.model import Server, Site, Slot
+from session_cluster.rollout.plan.model import Abilities, RedisFitness, Server, Sessions, Site, Slot
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
 from session_cluster.shared.cluster.settings import Settings
@@ -150,26 +146,28 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         runs=bool(found.process),
         answers=facts.answers if found.state == "active" else found.listens,
         is_suspended=found.is_suspended,
-        sessions=0 if is_starting else found.sessions,
-        unsaveable=0 if found.profile.in_redis else found.unsaveable,
-        unchecked=found.unchecked,
         families=families_of(found.families.split(",")),
         prefixes=found.prefixes,
         is_vacant=found.is_vacant,
-        can_share=found.can_share,
-        reason_to_stay=found.reason_to_stay,
-        can_give=found.can_give,
-        can_take=found.can_take,
-        can_export=found.can_export,
-        can_import=found.can_import,
-        redis_fault=found.redis_fault,
-        is_fault_doubtful=found.is_fault_doubtful,
-        redis_obstacle=found.redis_obstacle,
-        is_tested_for_redis=found.is_tested_for_redis,
-        kilobytes=found.kilobytes,
         is_shared=found.is_shared,
-        staying=found.staying,
-        unmovable=found.unmovable,
+        abilities=Abilities(
+            found.can_share, found.can_give, found.can_take, found.can_export, found.can_import
+        ),
+        sessions=Sessions(
+            count=0 if is_starting else found.sessions,
+            unsaveable=0 if found.profile.in_redis else found.unsaveable,
+            unchecked=found.unchecked,
+            reason_to_stay=found.reason_to_stay,
+            staying=found.staying,
+            unmovable=found.unmovable,
+        ),
+        redis_fitness=RedisFitness(
+            fault=found.redis_fault,
+            is_doubtful=found.is_fault_doubtful,
+            obstacle=found.redis_obstacle,
+            is_tested=found.is_tested_for_redis,
+            kilobytes=found.kilobytes,
+        ),
         unwatched_since=facts.unwatched_since if found.state == "active" else 0,
     )
 

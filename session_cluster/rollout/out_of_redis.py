@@ -1,7 +1,7 @@
-"""Moves sessions out of Redis when a site switches to the `sticky` profile (sessions in memory).
+"""Moves sessions out of Redis when a site switches to the `sticky` profile.
 
 The control machine lists the session IDs in Redis, and divides them among the app servers. Each
-server then moves its share of the sessions into the memory of a slot (one of its two JVMs).
+server then moves its share of the sessions into the memory of a slot.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -13,9 +13,9 @@ from gevent.pool import Group
 from roles.agent.steps.slot import Actions
 from roles.engine.member import Member
 from roles.redis.access import external_login
+from session_cluster.rollout.plan.advice import unfit_for_memory
 from session_cluster.rollout.plan.id_prefixes import owner_of
 from session_cluster.rollout.plan.model import Problem, SessionList, Slot, Step, problems_of
-from session_cluster.rollout.plan.planner import unfit_for_memory
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster.redis_sessions import hosts_of_store, slot_with_redis_sessions

@@ -1,8 +1,8 @@
 """Executes the steps of a rollout plan, and plans again if a step fails.
 
-Each step either reloads nginx or acts on slots (the two JVM instances of each app server). If no
-plan can reach the goal after a failure, the runner raises StepError. recovery.py then starts a
-recovery, which is a second rollout that restores a working site.
+Each step either reloads nginx or acts on slots. If no plan can reach the goal after a failure, the
+runner raises StepError. recovery.py then starts a recovery, which is a second rollout that restores
+a working site.
 """
 
 from collections.abc import Callable, Collection, Iterable, Sequence
@@ -24,7 +24,12 @@ from session_cluster.rollout.goals import rehearses, with_serializer_known
 from session_cluster.rollout.load_balancers import LoadBalancers, Router
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.out_of_redis import OutOfRedis, list_sessions
-from session_cluster.rollout.plan.advice import stop_draining_command
+from session_cluster.rollout.plan.advice import (
+    RELEASE_FIX_FIRST,
+    breaks_new_visitors,
+    stop_draining_command,
+    unfit_for_redis,
+)
 from session_cluster.rollout.plan.id_prefixes import (
     depends_on_cookie_deletion,
     reason_against_routing,
@@ -41,12 +46,7 @@ from session_cluster.rollout.plan.model import (
     listed,
     problems_of,
 )
-from session_cluster.rollout.plan.planner import (
-    RELEASE_FIX_FIRST,
-    breaks_new_visitors,
-    plan_rollout,
-    unfit_for_redis,
-)
+from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.proof.start_pages import start_pages_of
 from session_cluster.rollout.slots import SlotAction, SlotController
@@ -281,7 +281,7 @@ class Runner:
 
         # Pick a slot that may have real sessions, and check that a test session from that slot
         # works after moving into Redis. If no slot has sessions to lose, skip this check.
-        giver = next((slot for slot in step.slots if slot.sessions != 0), None)
+        giver = next((slot for slot in step.slots if slot.sessions.count != 0), None)
         if giver is None:
             return try_move()
         return self.checks.check_moved_session(giver, self._updated_in_redis(step), try_move)
@@ -323,7 +323,7 @@ class Runner:
 
         Concurrent tests could fail, because test visitors with the same login could log each other
         out. So the servers are tested one at a time. Servers that have the same old and new
-        revision (a release plus its settings) share one test.
+        revision share one test.
         """
         earlier = Plan(self.plan.steps[: self.plan.steps.index(step)])
         receivers = {slot.server: slot for slot in self.final_slots(earlier)}
@@ -422,10 +422,9 @@ class Runner:
     def _outage(self) -> str | None:
         """Test whether an outage explains a failing start page; return a description, or None.
 
-        This repeats the journey (a test visitor's scripted requests) on every server. If all
-        servers fail, the database or Redis is probably down. The release is an unlikely cause,
-        because it passed the journey before the cutover. nginx can't be the cause, because the
-        journey bypasses nginx.
+        This repeats the journey on every server. If all servers fail, the database or Redis is
+        probably down. The release is an unlikely cause, because it passed the journey before the
+        cutover. nginx can't be the cause, because the journey bypasses nginx.
         """
         errors = Group().map(self.checks.visitors.find_journey_error, self.final_slots(self.plan))
         if not errors or not all(errors):
@@ -597,14 +596,14 @@ def _refusals_as_failures(step: Step, problems: list[Problem]) -> list[Problem]:
 def _swap_refusal(slot: Slot, problem: Problem) -> str:
     # The old JVM serializes the sessions for the test and for the move, so a fix of a class in the
     # new release comes too late. A fix of the app's serializer doesn't.
-    reason = problem.reason
-    is_about_class = reason == slot.redis_fault or any(
+    reason, fitness = problem.reason, slot.redis_fitness
+    is_about_class = reason == fitness.fault or any(
         word in reason for word in ("Serializable", "transient", "writeObject")
     )
     if is_about_class:
         reason = f"{reason}. {RELEASE_FIX_FIRST}"
     if problem.breaks_new_visitors:
-        return breaks_new_visitors(reason, bool(slot.redis_fault) and slot.is_fault_doubtful)
+        return breaks_new_visitors(reason, bool(fitness.fault) and fitness.is_doubtful)
     return unfit_for_redis(slot, reason)
 
 

@@ -1,7 +1,4 @@
-"""Runs actions on slots (the two JVM instances of each app server), and parses their output.
-
-The agent, the kit's Python code on the hosts, executes the actions.
-"""
+"""Runs actions on slots, through the agent, and parses their output."""
 
 import os
 from collections.abc import Callable, Iterator, Sequence
@@ -42,8 +39,8 @@ from session_cluster.shared.run.run import Run
 
 # A method of `Actions`, which runs on the app server.
 SlotAction = Callable[[Actions], None]
-# The reason why a server's revision (a release plus its settings) changed, as recorded in the
-# server's history. "restore" means that a failed deploy was undone.
+# The reason why a server's revision changed, as recorded in the server's history.
+# "restore" means that a failed deploy was undone.
 RevisionChangeKind = Literal["deploy", "rollback", "restore"]
 # The actions that move sessions or prepare a move. If one of these actions fails, the sessions have
 # not moved, but the server still works. `Problem.is_refusal` marks this kind of failure.
@@ -149,7 +146,7 @@ class SlotController:
             can_drain=can_drain,
             takes_saved=slot.takes_saved,
             loads_exported=slot.loads_exported,
-            redis_fault=slot.redis_fault,
+            redis_fault=slot.redis_fitness.fault,
             prefixes=slot.prefixes,
             id_lines=id_lines,
             keep_releases=settings.keep_releases,

@@ -25,10 +25,10 @@ def waits(plan: Plan) -> Iterator[str]:
     elif plan.held:
         yield f"Requests for {listed(plan.held)} wait for one restart, or two if it fails."
     for slot in plan.cut_off:
-        because = f", because {slot.reason_to_stay}" if slot.unmovable else ""
+        because = f", because {slot.sessions.reason_to_stay}" if slot.sessions.unmovable else ""
         yield (
-            f"Stops {slot}, and {slot.staying} visitors wait for that. Their sessions are still "
-            f"there{because}."
+            f"Stops {slot}, and {slot.sessions.staying} visitors wait for that. Their sessions "
+            f"are still there{because}."
         )
 
 
@@ -59,12 +59,12 @@ def sessions(
         *risks,
         *_draining(settings, plan),
     ]
-    if command is DRAIN and any(slot.unsaveable is None for slot in plan.unmoved):
+    if command is DRAIN and any(slot.sessions.unsaveable is None for slot in plan.unmoved):
         lines.append(f"To end them now, run {stop_draining_command(settings.session_profile)}.")
     if plan.losses:
         counts = (f"{count or 'an unknown number'} {where}" for where, count in plan.losses.items())
         return [*lines, f"Sessions that end: {', '.join(counts)}."]
-    if any(slot.unchecked for slot in plan.held):
+    if any(slot.sessions.unchecked for slot in plan.held):
         return lines
     if risks:
         return [*lines, NO_OTHERS_END]
@@ -85,13 +85,13 @@ def redis_test(plan: Plan) -> Iterator[str]:
     if plan.accepted_loss:
         yield f"Every request in `clustered` will lose a value: {plan.accepted_loss}."
         yield "New visitors will fail unless the app refills that value."
-    untested = [s for s in plan.swapping if not (s.is_tested_for_redis or s.sessions == 0)]
+    untested = [s for s in plan.swapping if s.sessions.count != 0 and not s.redis_fitness.is_tested]
     if untested:
         yield (
             f"The sessions on {listed(untested)} could not be tested for Redis, so new visitors "
             f"may fail. {USE_CHECK}"
         )
-    elif plan.swapping and not any(slot.is_tested_for_redis for slot in plan.swapping):
+    elif plan.swapping and not any(slot.redis_fitness.is_tested for slot in plan.swapping):
         yield f"The active JVMs have no session to test for Redis. {USE_CHECK}"
 
 
@@ -117,14 +117,14 @@ def _counted(count: int | None, place: str = "") -> str:
 
 
 def _of_slots(site: Site, slots: Collection[Slot]) -> str:
-    """Describe the sessions on `slots` (JVM instances) in a phrase such as "12 on app1 (blue)".
+    """Describe the sessions on `slots` in a phrase such as "12 on app1 (blue)".
 
     The phrase names the slots only if other slots have sessions too.
     """
     running = [slot for slot in site.slots if slot.runs]
     given = [slot for slot in running if slot.key in keys_of(slots)]
-    counts = [slot.sessions for slot in given]
-    others = [slot for slot in running if slot not in given and slot.sessions != 0]
+    counts = [slot.sessions.count for slot in given]
+    others = [slot for slot in running if slot not in given and slot.sessions.count != 0]
     place = f" on {listed(given)}" if given and others else ""
     return _counted(None if None in counts or not given else sum(filter(None, counts)), place)
 
@@ -208,7 +208,7 @@ def _when_leaving_redis(site: Site, plan: Plan) -> Iterator[str]:
 def _reasons_to_stay_in_redis(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:
     if site.reason_to_stay_in_redis:
         yield f"The sessions can't move out of Redis, because {site.reason_to_stay_in_redis}."
-    outdated = [slot for slot in site.slots if slot.can_take and not slot.can_export]
+    outdated = [s for s in site.slots if s.abilities.can_take and not s.abilities.can_export]
     if not (outdated and settings.handover):
         return
     cause = (
@@ -222,20 +222,20 @@ def _reasons_to_stay_in_redis(settings: Settings, site: Site, plan: Plan) -> Ite
 
 def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
     held = {slot.key: slot for slot in plan.held}.values()
-    for reason, group in by_reason(held, lambda slot: slot.reason_to_stay).items():
+    for reason, group in by_reason(held, lambda slot: slot.sessions.reason_to_stay).items():
         yield f"Sessions on {listed(group)} may not survive the restart, because {reason}."
     for slot in held:
-        if slot.unchecked:
+        if slot.sessions.unchecked:
             yield (
-                f"{slot.unchecked} of the sessions on {slot} could not be inspected. They may lose "
-                "attributes in the restart."
+                f"{slot.sessions.unchecked} of the sessions on {slot} could not be inspected. "
+                "They may lose attributes in the restart."
             )
     if slots := _may_fail_to_load(site, plan):
         yield f"If the release can't load the sessions on {listed(slots)}, they end."
 
 
 def _may_fail_to_load(site: Site, plan: Plan) -> list[Slot]:
-    """Return the slots (JVM instances) whose in-memory sessions could be lost in a restart.
+    """Return the slots whose in-memory sessions could be lost in a restart.
 
     A JVM saves its sessions to disk at shutdown, and loads them at startup. If the release or the
     settings change in between, the app may fail to deserialize the sessions.
@@ -247,7 +247,7 @@ def _may_fail_to_load(site: Site, plan: Plan) -> list[Slot]:
     slots = {
         slot.key: slot
         for slot in plan.held
-        if slot.profile.saves_sessions and slot.sessions and slot.server not in with_fallback
+        if slot.profile.saves_sessions and slot.sessions.count and slot.server not in with_fallback
         if slot.key not in swapping
         if revisions.get(slot.key, slot.revision) != slot.revision
     }
@@ -258,13 +258,15 @@ def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
     restarted = keys_of(plan.slots("start"))
     slots = {slot.key: slot for slot in (*plan.lingering, *plan.unmoved)}
     draining = [slot for name, slot in slots.items() if name not in restarted]
-    groups = by_reason(draining, lambda slot: slot.reason_to_stay or slot.redis_obstacle)
+    groups = by_reason(draining, lambda s: s.sessions.reason_to_stay or s.redis_fitness.obstacle)
     for reason, group in groups.items():
         yield f"{listed(group)} {'drain' if group[1:] else 'drains'}, because {reason}."
     unsaved = [
         slot
         for slot in draining
-        if slot.unsaveable != 0 or slot.reason_to_stay or slot.key in keys_of(plan.unmoved)
+        if slot.sessions.unsaveable != 0
+        or slot.sessions.reason_to_stay
+        or slot.key in keys_of(plan.unmoved)
     ]
     if saved := [slot for slot in draining if slot not in unsaved]:
         linger = longest_linger(settings, plan)

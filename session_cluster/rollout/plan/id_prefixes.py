@@ -1,8 +1,8 @@
 """Pure functions that assign an app server to each session that moves out of Redis.
 
 A session that moves into memory keeps its ID and its cookie, and neither names a server. So nginx
-routes by the first character of the ID, the prefix (roles/lb/routes.py). Each server's slot (JVM
-instance) owns some of the prefixes.
+routes by the first character of the ID, the prefix (roles/lb/routes.py). Each server's slot owns
+some of the prefixes.
 """
 
 import re
@@ -25,13 +25,12 @@ def hosts_by_prefix(site: Site) -> dict[str, str]:
     The routes that nginx has loaded decide, because a server that has been away still claims the
     prefixes that it had when it left. If routes contradict each other, the first wins, as in nginx.
     """
-    routed = [backend for backends in site.loaded for backend in backends]
-    claims = sorted(routed, key=lambda backend: not backend.profile.pins_visitors)
+    claims = sorted(site.backends, key=lambda backend: not backend.profile.pins_visitors)
     shares = [(backend.host, backend.prefixes) for backend in claims]
     for server in site.servers:
         # A server may keep a prefix that has no route, unless another server uses Redis. The IDs of
         # that server's sessions could begin with the prefix.
-        if not any(each.profile.in_redis and each.host != server.host for each in routed):
+        if not any(each.profile.in_redis and each.host != server.host for each in site.backends):
             shares += [(server.host, slot.prefixes) for slot in server.slots]
     return {prefix: host for host, prefixes in reversed(shares) for prefix in prefixes}
 
@@ -42,20 +41,19 @@ def stale_slot_ids(site: Site) -> set[str]:
     Such a slot must get no visitors until it has restarted with a new ID. Old affinity cookies name
     it, and would win over the prefixes of sessions that are now in another server's memory.
     """
-    routed = [backend for backends in site.loaded for backend in backends]
-    if not any(each.prefixes and each.profile.pins_visitors for each in routed):
+    if not any(each.prefixes and each.profile.pins_visitors for each in site.backends):
         return set()
-    present = {each.host for each in routed if each.state == "active"}
+    present = {each.host for each in site.backends if each.state == "active"}
     returning = (server for server in site.servers if server.host not in present)
     in_redis = {slot.id for server in returning for slot in server.slots if slot.profile.in_redis}
-    return in_redis - {each.id for each in routed if each.state == "draining"}
+    return in_redis - {each.id for each in site.backends if each.state == "draining"}
 
 
 def valid_families(site: Site, host: str, slot: Slot) -> tuple[str, ...]:
     """Return a slot's families, without those whose sessions may have left Redis in its absence."""
     if not (slot.profile.in_redis and any(site.loaded)):
         return slot.families
-    routed = (each for backends in site.loaded for each in backends if each.host == host)
+    routed = (each for each in site.backends if each.host == host)
     known = families_of(name for each in routed for name in (each.id, *each.families))
     return tuple(family for family in slot.families if family in known)
 

@@ -1,9 +1,4 @@
-"""The planner's data model: the site's current state, the goal, the steps, and their failures.
-
-A slot is one of an app server's two JVM instances, blue or green. A revision is a release plus its
-settings. The setting `linger` is how long a draining slot may go on serving its existing visitors
-with the previous release.
-"""
+"""The planner's data model: the site's current state, the goal, the steps, and their failures."""
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
@@ -37,10 +32,44 @@ Item = TypeVar("Item")
 
 
 @dataclass(frozen=True)
-class Slot:
-    """One of a server's two JVM instances.
+class Abilities:
+    """The ways in which a slot's JVM can move sessions."""
 
-    `SlotFacts` in roles/app/facts.py documents most of the fields.
+    can_share: bool = False
+    can_give: bool = False
+    can_take: bool = False
+    can_export: bool = False
+    can_import: bool = False
+
+
+@dataclass(frozen=True)
+class Sessions:
+    """The sessions in a slot's memory, and what keeps them from being saved or moved."""
+
+    count: int | None = 0
+    unsaveable: int | None = 0
+    unchecked: int = 0
+    reason_to_stay: str = ""
+    staying: int = 0
+    unmovable: int = 0
+
+
+@dataclass(frozen=True)
+class RedisFitness:
+    """What the inspection before a swap to `clustered` has found out about a slot's sessions."""
+
+    fault: str = ""
+    is_doubtful: bool = False
+    obstacle: str = ""
+    is_tested: bool = False
+    kilobytes: int = 0
+
+
+@dataclass(frozen=True)
+class Slot:
+    """A slot as the planner sees it.
+
+    `SlotFacts` in roles/app/facts.py documents most of the fields, including the grouped ones.
     """
 
     server: str
@@ -56,32 +85,19 @@ class Slot:
     runs: bool = False
     answers: bool = False
     is_suspended: bool = False
-    sessions: int | None = 0
-    unsaveable: int | None = 0
-    unchecked: int = 0
     families: tuple[str, ...] = ()
     prefixes: str = ""
     is_vacant: bool = False
-    can_share: bool = False
-    reason_to_stay: str = ""
-    can_give: bool = False
-    can_take: bool = False
-    can_export: bool = False
-    can_import: bool = False
-    redis_fault: str = ""
-    is_fault_doubtful: bool = False
-    redis_obstacle: str = ""
-    is_tested_for_redis: bool = False
-    kilobytes: int = 0
-    # Whether a restart in place changes this slot to the profile `clustered` (sessions in Redis).
-    # The old JVM saves its sessions to disk, and the new JVM moves them into Redis.
-    takes_saved: bool = False
-    # Whether a restart in place changes this slot to the profile `sticky` (sessions in memory). The
-    # new JVM loads its share of the sessions from Redis.
-    loads_exported: bool = False
     is_shared: bool = False
-    staying: int = 0
-    unmovable: int = 0
+    abilities: Abilities = Abilities()
+    sessions: Sessions = Sessions()
+    redis_fitness: RedisFitness = RedisFitness()
+    # Whether a restart in place changes this slot to `clustered`. The old JVM saves its sessions to
+    # disk, and the new JVM moves them into Redis.
+    takes_saved: bool = False
+    # Whether a restart in place changes this slot to `sticky`. The new JVM loads its share of the
+    # sessions from Redis.
+    loads_exported: bool = False
     unwatched_since: int = 0
 
     @property
@@ -92,6 +108,14 @@ class Slot:
     def __str__(self) -> str:
         return self.key
 
+    def running(self) -> "Slot":
+        """Return the slot as it is after a start. An empty slot has nothing to start."""
+        runs = self.state != "empty"
+        return replace(self, is_suspended=False, runs=runs, answers=runs)
+
+    def with_session_count(self, count: int) -> "Slot":
+        return replace(self, sessions=replace(self.sessions, count=count))
+
     def loss(self, next_profile: Profile = Profile.NONE) -> int | None:
         """Return how many in-memory sessions end if the slot restarts with `next_profile`.
 
@@ -100,9 +124,10 @@ class Slot:
         if not self.runs or self.profile.in_redis:
             return 0
         if self.is_shared:
-            return self.unmovable
+            return self.sessions.unmovable
         is_saved = self.profile.saves_sessions and next_profile.saves_sessions
-        return self.unsaveable if is_saved and self.unsaveable is not None else self.sessions
+        unsaveable = self.sessions.unsaveable
+        return unsaveable if is_saved and unsaveable is not None else self.sessions.count
 
 
 def keys_of(slots: Iterable[Slot]) -> set[str]:
@@ -144,6 +169,10 @@ class Site:
     @property
     def slots(self) -> list[Slot]:
         return [slot for server in self.servers for slot in server.slots]
+
+    @property
+    def backends(self) -> list[Backend]:
+        return [backend for backends in self.loaded for backend in backends]
 
     @property
     def present_hosts(self) -> set[str]:
@@ -189,10 +218,10 @@ class Goal:
     # How the new revision migrates the database. No other revision may run during a "breaking"
     # migration.
     migrates: Literal["", "compatible", "breaking"] = ""
-    # The servers that report readiness, but fail the journey (a test visitor's scripted requests).
+    # The servers that report readiness, but fail the journey.
     failing: frozenset[str] = frozenset()
     # For a swap to `clustered`: false if the release is known to use Java's serialization for
-    # Redis. Otherwise only its running JVM can tell whether a slot's `redis_fault` matters.
+    # Redis. Otherwise only its running JVM can tell whether a `RedisFitness.fault` matters.
     may_have_own_serializer: bool = False
     # Whether a rollback changes only settings, so that the restored app creates the same kinds of
     # object as the live sessions contain.
@@ -201,6 +230,11 @@ class Goal:
     # app stops for the update, and `resumes` names the server to check afterwards.
     suspends: str = ""
     resumes: str = ""
+
+    @property
+    def moves_sessions_in_swap(self) -> bool:
+        """Whether a swap moves the sessions. With `linger`, a deploy lets them drain instead."""
+        return self.hands_over and not (self.lingers and self.draining == "keep")
 
     def after_refusal(self, action: Action, slots: set[str]) -> "Goal":
         """Return a new goal after `slots` have refused `action`, so that no plan retries it."""
@@ -247,7 +281,7 @@ class Plan:
     losses: dict[str, int | None] = field(default_factory=dict)
     # Whether the sessions in Redis end, including any that begin after the plan was made.
     gives_up_redis: bool = False
-    # The slots that restart while nginx holds (delays) their requests.
+    # The slots that restart while nginx holds their requests.
     held: list[Slot] = field(default_factory=list)
     # The slots that become active, grouped by how they do so.
     methods: dict[Method, list[Slot]] = field(default_factory=dict)

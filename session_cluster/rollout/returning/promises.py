@@ -56,11 +56,11 @@ def reason_to_tolerate_loss(
         return ""
     if not is_carried:
         return NOT_CARRIED
-    if has_restarted and any(each.reason_to_stay or each.unchecked for each in slots):
+    if has_restarted and any(s.sessions.reason_to_stay or s.sessions.unchecked for s in slots):
         return ANNOUNCED
     # If no real visitor has a session, an incompatible change to the session's classes harms
     # nobody, so the loss of the test session must not fail the deploy.
-    return NO_REAL_SESSIONS if all(each.sessions == 0 for each in running) else ""
+    return NO_REAL_SESSIONS if all(each.sessions.count == 0 for each in running) else ""
 
 
 def acts_on(steps: Iterable[Step], actions: Sequence[Action], slots: Sequence[Slot]) -> bool:

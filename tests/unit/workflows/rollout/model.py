@@ -42,10 +42,13 @@ def _active(slots):
     return {s.server: (s.revision, s.profile) for s in slots if s.state == "active"}
 
 
+def _can_swap(slot):
+    return slot.abilities.can_give or slot.abilities.can_take
+
+
 def _has_gained_abilities(slots, unable):
     """Return whether a restart has enabled a draining slot to move its sessions."""
-    draining = (slot for slot in slots if slot.state == "draining")
-    return any(slot.id in unable and (slot.can_give or slot.can_take) for slot in draining)
+    return any(s.state == "draining" and s.id in unable and _can_swap(s) for s in slots)
 
 
 class Model(RunningSite):
@@ -131,6 +134,7 @@ class Model(RunningSite):
             process=before.process,
             keep_releases=KEEP_RELEASES,
             can_drain=can_drain,
+            redis_fault=slot.redis_fitness.fault,
             id_lines=id_lines(SessionList({each.id for each in self.in_redis}), slot, owners),
         )
         self._progress.action_ran(action, slot, facts_in(host.said))
@@ -262,8 +266,7 @@ class Model(RunningSite):
         is_disturbed = any(
             (self.fuse, self.in_watch, self.recovering, fails_on, not goal.revisions)
         )
-        unable = {s.id for s in slots if s.runs and not (s.can_give or s.can_take)}
-        unable |= {s.id for s in slots if s.redis_obstacle}
+        unable = {s.id for s in slots if (s.runs and not _can_swap(s)) or s.redis_fitness.obstacle}
         # Prefixes from a killed run may get their routes only in the run after the next.
         routed = {each.prefixes for each in self.lbs[0].backends}
         is_disturbed |= any(s.prefixes and s.prefixes not in routed for s in slots)
@@ -351,7 +354,7 @@ class Model(RunningSite):
             for slot in left:
                 assert slot.state == "draining"
                 # A JVM that has crashed during the run no longer reports its reason.
-                has_reason = slot.reason_to_stay or slot.server in self.recovering
+                has_reason = slot.sessions.reason_to_stay or slot.server in self.recovering
                 assert has_reason or self.has_refused or slot.key in self._staying
 
     def patch(self, name):

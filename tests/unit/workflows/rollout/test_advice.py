@@ -11,7 +11,7 @@ from roles.app.revisions import require_running_revision
 from roles.profile import Profile
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.observing import Observer
-from session_cluster.rollout.plan.model import Goal, Problem, Slot, StepError
+from session_cluster.rollout.plan.model import Goal, Problem, RedisFitness, Slot, StepError
 from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.catalog import DRAIN
@@ -21,7 +21,7 @@ from tests.unit.doubles.examples import RUNNING, cluster
 from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.workflows.rollout.model import PORTS
-from tests.unit.workflows.rollout.test_planner import plan, site_after
+from tests.unit.workflows.rollout.test_planner import plan, site_after, with_slots
 from tests.unit.workflows.rollout.test_swap_into_redis import jvms
 
 
@@ -112,7 +112,7 @@ def test_fault_of_the_apps_serializer_gets_no_advice_to_leave_the_sessions():
 def test_higher_memory_limit_counts_before_redis_has_it(hosts):
     found = site_after("sticky").site()
     (server,) = found.servers
-    server = replace(server, slots=tuple(replace(s, kilobytes=300_000) for s in server.slots))
+    server = with_slots(server, redis_fitness=RedisFitness(kilobytes=300_000))
     lines = ["redis_memory_mb 200", "redis_room_kb 200000"]
     hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), *lines]
 

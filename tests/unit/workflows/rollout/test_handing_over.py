@@ -71,7 +71,7 @@ def test_previous_release_stands_in_if_the_run_dies_and_the_new_one_crashes(is_f
 def test_slot_drains_if_the_release_cannot_take_its_sessions(fault):
     site = site_after("sticky")
     site.deploy("sticky", **fault)
-    assert [(s.state, s.sessions) for s in site.slots()] == [("draining", 1), ("active", 0)]
+    assert [(s.state, s.sessions.count) for s in site.slots()] == [("draining", 1), ("active", 0)]
     host = site.hosts["app1"]
     assert not host.files.names(host.layout.shared_sessions)
 
@@ -91,7 +91,8 @@ def test_rollback_leaves_sessions_that_the_earlier_release_cannot_load():
     site.arrive()
     visitors = set(site.visitors)
     assert site.run(site.history[0], draining="move")
-    assert [(s.revision, s.sessions) for s in site.slots() if s.state == "draining"] == [(newer, 1)]
+    draining = (slot for slot in site.slots() if slot.state == "draining")
+    assert [(slot.revision, slot.sessions.count) for slot in draining] == [(newer, 1)]
     assert visitors and visitors <= site.in_memory().keys()
 
 
@@ -118,7 +119,7 @@ def test_slot_with_open_requests_keeps_running_until_they_have_ended():
     release = site.deploy("sticky", watches=True)
     site.wait(2 * LINGER)
     assert old in jvms(site)
-    assert [slot.staying for slot in plan(site, "sticky").cut_off] == [1]
+    assert [slot.sessions.staying for slot in plan(site, "sticky").cut_off] == [1]
     old.busy_sessions = 0
     site.wait(5)
     assert_everybody_is_on(site, release, visitors)

@@ -88,7 +88,7 @@ def test_swap_in_place_announces_a_loss_if_the_draining_slot_would_get_its_visit
     site.arrive()
     (active,) = (slot for slot in site.slots() if slot.state == "active")
     plan = site.plan(Goal("run", PORTS, {"app1": ("new", Profile.CLUSTERED)}))
-    assert plan.losses == {f"on {active}": active.sessions}
+    assert plan.losses == {f"on {active}": active.sessions.count}
     site.deploy("clustered")
 
 

@@ -21,6 +21,10 @@ def site_after(*stores, servers=1, lingers=False, **host):
     return site
 
 
+def with_slots(server, **changes):
+    return replace(server, slots=tuple(replace(slot, **changes) for slot in server.slots))
+
+
 def plan(site, store, ports=(8080, 18080), **options):
     revisions = dict.fromkeys(site.inventory, ("new", Profile(store)))
     return site.plan(Goal("run", ports, revisions, lingers=site.lingers, **options))
@@ -63,16 +67,6 @@ def test_restarts_in_place_come_in_batches(batch, keep, sizes):
     planned = plan(site_after("clustered", servers=4), "clustered", (8080,), batch=batch, keep=keep)
     assert [len(step.slots) for step in planned.steps if step.action == "start"] == sizes
     assert not planned.held and not planned.refusal
-
-
-def test_server_that_does_not_answer_makes_the_batches_smaller():
-    found = site_after("clustered", servers=4).site()
-    *healthy, silent = found.servers
-    silent = replace(silent, slots=tuple(replace(slot, answers=False) for slot in silent.slots))
-    revisions = {server.name: ("new", Profile.CLUSTERED) for server in healthy}
-    goal = Goal("run", (8080,), revisions, batch=3, keep=1)
-    planned = plan_rollout(replace(found, servers=(*healthy, silent)), goal)
-    assert [len(step.slots) for step in planned.steps if step.action == "start"] == [2, 1]
 
 
 @pytest.mark.parametrize("action", ["assign", "move_out", "move"])
@@ -149,8 +143,7 @@ def test_previous_release_ends_by_itself_if_the_run_dies_during_the_watch():
 def test_watch_of_an_interrupted_run_is_repeated(unwatched_since, watched):
     model = site_after("clustered")
     site, (server,) = model.site(), model.site().servers
-    slots = tuple(replace(slot, unwatched_since=unwatched_since) for slot in server.slots)
-    site = replace(site, servers=(replace(server, slots=slots),))
+    site = replace(site, servers=(with_slots(server, unwatched_since=unwatched_since),))
     goal = Goal("run", PORTS, {"app1": (model.history[-1][0], Profile.CLUSTERED)}, watches=True)
     planned = plan_rollout(site, goal)
     assert (len(planned.slots("start")), len(planned.slots("watch"))) == (0, watched)
@@ -200,7 +193,7 @@ def test_slot_whose_sessions_could_not_be_inspected_is_not_restarted():
     site.arrive()
     site.deploy("sticky")
     planned = site.plan(Goal("run", PORTS, draining="move", hands_over=False))
-    assert [slot.unchecked for slot in planned.unmoved] == [1]
+    assert [slot.sessions.unchecked for slot in planned.unmoved] == [1]
     assert not planned.slots("start") and not planned.losses
 
 
@@ -226,11 +219,6 @@ def test_breaking_migration_holds_everybody_once_and_needs_no_spare_server():
     assert all(backend.held_by for backend in planned.steps[0].backends)
     assert actions(planned)[:2] == [("suspend", 4), ("start", 1)]
     assert (len(planned.held), planned.losses, planned.refusal) == (4, {}, "")
-
-
-def test_server_that_fails_the_journey_gets_no_new_visitors():
-    planned = site_after("clustered", servers=2).plan(Goal("run", (8080,), failing={"app2"}))
-    assert [backend.state for backend in planned.steps[-1].backends] == ["active", "out"]
 
 
 def test_requests_wait_at_the_end_of_linger_also_if_a_dead_run_has_held_that_slot():

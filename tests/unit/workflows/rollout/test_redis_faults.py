@@ -12,14 +12,14 @@ from roles.agent.slots.inspection import RedisFit, redis_fit_in
 from roles.app.serializers import may_have_own_serializer
 from roles.profile import Profile
 from session_cluster.rollout.goals import recovery_goal, with_serializer_known
-from session_cluster.rollout.plan.model import Goal
+from session_cluster.rollout.plan.model import Goal, RedisFitness
 from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.visitor_plan import redis_test
 from tests.phrases import NEW_VISITORS_WOULD_FAIL
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.tomcat import App
 from tests.unit.workflows.rollout.model import PORTS
-from tests.unit.workflows.rollout.test_planner import plan, site_after
+from tests.unit.workflows.rollout.test_planner import plan, site_after, with_slots
 from tests.unit.workflows.rollout.test_swap_into_redis import actions, jvms
 
 IN_PLACE = {"obstacle": "files"}
@@ -63,13 +63,9 @@ def test_unserializable_class_refuses_every_swap(kind, host):
 @pytest.mark.parametrize("hands_over", [True, False])
 @pytest.mark.parametrize("is_second_doubtful", [True, False])
 def test_only_a_lost_value_can_be_accepted(is_second_doubtful, hands_over):
-    def with_fault(server, fault, is_doubtful):
-        slots = (replace(s, redis_fault=fault, is_fault_doubtful=is_doubtful) for s in server.slots)
-        return replace(server, slots=tuple(slots))
-
     found = sticky_site(servers=2).site()
-    first, second = found.servers
-    servers = with_fault(first, "Cart.total", True), with_fault(second, "X", is_second_doubtful)
+    faults = RedisFitness("Cart.total", True), RedisFitness("X", is_second_doubtful)
+    servers = [with_slots(s, redis_fitness=f) for s, f in zip(found.servers, faults, strict=True)]
     revisions = dict.fromkeys(["app1", "app2"], ("new", Profile.CLUSTERED))
     goal = Goal("run", PORTS, revisions, hands_over=hands_over)
     planned = plan_rollout(replace(found, servers=servers), goal)
@@ -106,13 +102,13 @@ def test_new_jvm_decides_if_the_jar_may_have_its_own_serializer(uses_java):
 def test_fault_on_the_last_server_is_judged_before_the_first_is_accepted():
     found = sticky_site(servers=2).site()
     first, last = found.servers
-    last = replace(last, slots=tuple(replace(s, redis_fault="shop.Cart") for s in last.slots))
+    last = with_slots(last, redis_fitness=RedisFitness("shop.Cart"))
     site = replace(found, servers=(first, last))
     goal = Goal("run", PORTS, dict.fromkeys(["app1", "app2"], ("new", Profile.CLUSTERED)))
     assert "shop.Cart" in plan_rollout(site, goal).refusal
     planned = plan_rollout(site, replace(goal, may_have_own_serializer=True))
     assert actions(planned).startswith("start check try_redis")
-    assert planned.slots("try_redis")[0].redis_fault == "shop.Cart"
+    assert planned.slots("try_redis")[0].redis_fitness.fault == "shop.Cart"
 
 
 @METHODS

@@ -18,7 +18,16 @@ from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.rollout.checks import Checks
-from session_cluster.rollout.plan.model import Goal, Problem, Server, Site, Slot, StepError
+from session_cluster.rollout.plan.model import (
+    Abilities,
+    Goal,
+    Problem,
+    Server,
+    Sessions,
+    Site,
+    Slot,
+    StepError,
+)
 from session_cluster.rollout.returning import followed_session, visitor_routes
 from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.comparison.front import desired_front
@@ -162,8 +171,8 @@ def site_of(members, profile, visitors):
     servers, backends, in_memory = [], [], not profile.in_redis
     for member in members:
         slot = Slot(member.name, "blue", "active", "old", profile, member.name[-1] * 10, 8080)
-        slot = replace(slot, runs=True, answers=True, sessions=visitors * in_memory)
-        slot = replace(slot, can_share=in_memory, can_give=in_memory)
+        slot = replace(slot, runs=True, answers=True, sessions=Sessions(visitors * in_memory))
+        slot = replace(slot, abilities=Abilities(can_share=in_memory, can_give=in_memory))
         servers.append(Server(member.name, member.url_address, (slot, Slot(member.name, "green"))))
         backends.append(Backend(slot.id, f"{member.url_address}:8080", profile))
     return Site(tuple(servers), (tuple(backends),), 0, visitors * profile.in_redis)

@@ -6,23 +6,19 @@ from unittest.mock import Mock
 import pytest
 
 from session_cluster.rollout.goals import goal_of
-from session_cluster.rollout.plan.model import Plan
+from session_cluster.rollout.plan.model import Abilities, Plan, Sessions
 from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.visitor_plan import sessions
 from session_cluster.shared.catalog import DRAIN
 from tests.advice import command_in, settings_in
 from tests.unit.doubles.examples import cluster
-from tests.unit.workflows.rollout.test_planner import site_after
+from tests.unit.workflows.rollout.test_planner import site_after, with_slots
 
 
 def site_with(**changes):
     """Return two servers with draining slots, and with `changes` to all slots."""
     site = site_after("sticky", "sticky", servers=2, lingers=True).site()
-    servers = [
-        replace(server, slots=tuple(replace(slot, **changes) for slot in server.slots))
-        for server in site.servers
-    ]
-    return replace(site, servers=servers)
+    return replace(site, servers=[with_slots(server, **changes) for server in site.servers])
 
 
 def drain(site, **data):
@@ -33,7 +29,7 @@ def drain(site, **data):
 
 @pytest.mark.parametrize("count", [3, None])
 def test_drain_ends_inaccessible_sessions_only_if_it_may(count):
-    site = site_with(sessions=count, unsaveable=None, can_share=False)
+    site = site_with(sessions=Sessions(count, unsaveable=None), abilities=Abilities())
     plan, text = drain(site)
     assert not (plan.losses or plan.slots("stop") or plan.slots("start"))
     forced, _ = drain(site, **settings_in(" ".join(command_in(text, "drain"))))
@@ -41,13 +37,13 @@ def test_drain_ends_inaccessible_sessions_only_if_it_may(count):
 
 
 def test_drain_stops_an_inaccessible_jvm_without_sessions():
-    plan, _ = drain(site_with(sessions=0, unsaveable=None, can_share=False))
+    plan, _ = drain(site_with(sessions=Sessions(0, unsaveable=None), abilities=Abilities()))
     assert len(plan.slots("stop")) == 2 and not plan.losses
 
 
 @pytest.mark.parametrize("fate", ["held", "unmoved"])
 def test_reason_of_several_servers_is_printed_once(fate):
-    site = site_with(reason_to_stay="of its tokens")
+    site = site_with(sessions=Sessions(1, reason_to_stay="of its tokens"))
     slots = [slot for slot in site.slots if slot.state == "draining"]
     lines = sessions(cluster().settings, DRAIN, site, Plan(**{fate: slots}), [])
     (line,) = (line for line in lines if "of its tokens" in line)

@@ -6,10 +6,10 @@ import pytest
 
 from roles.agent.slots import move_order
 from roles.profile import Profile
-from session_cluster.rollout.plan.model import Goal
+from session_cluster.rollout.plan.model import Goal, RedisFitness
 from session_cluster.rollout.plan.planner import plan_rollout
 from tests.unit.workflows.rollout.model import LINGER, PORTS
-from tests.unit.workflows.rollout.test_planner import plan, site_after
+from tests.unit.workflows.rollout.test_planner import plan, site_after, with_slots
 
 
 def actions(planned):
@@ -48,10 +48,8 @@ def test_user_can_let_the_sessions_drain(options):
 @pytest.mark.parametrize(("room_mb", "is_refused"), [(12, True), (13, False)])
 def test_sessions_of_all_servers_must_fit_into_redis(room_mb, is_refused):
     found = site_after("sticky", servers=2).site()
-    servers = tuple(
-        replace(server, slots=tuple(replace(slot, kilobytes=5 * 1024) for slot in server.slots))
-        for server in found.servers
-    )
+    fitness = RedisFitness(kilobytes=5 * 1024)
+    servers = tuple(with_slots(server, redis_fitness=fitness) for server in found.servers)
     site = replace(found, servers=servers, redis_room_kb=room_mb * 1024)
     revisions = dict.fromkeys(("app1", "app2"), ("new", Profile.CLUSTERED))
     planned = plan_rollout(site, Goal("run", PORTS, revisions))

@@ -1,0 +1,145 @@
+"""Decides whether a draining slot hands its sessions over, restarts, stops or goes on draining."""
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from session_cluster.rollout.plan import swap_into_redis, swap_out_of_redis
+from session_cluster.rollout.plan.choosing import updated
+from session_cluster.rollout.plan.draft import Draft
+from session_cluster.rollout.plan.model import Goal, Slot
+from session_cluster.rollout.plan.projection import Projection
+
+
+def free_slots(draft: Draft) -> None:
+    """Stop the draining slots that block the rollout, if their visitors don't need them."""
+    state, goal = draft.state, draft.state.goal
+
+    def blocking() -> list[Slot]:
+        return [slot for slot in state.draining() if _blocks_rollout(state, slot)]
+
+    # Complete any handover on a server that is about to be patched, by stopping the draining slot.
+    # The server may reboot, and a reboot during a handover would lose sessions.
+    draft.stop([s for s in state.draining() if s.is_shared and s.server == goal.suspends])
+    # If the active JVM has crashed and the draining JVM serves its visitors, make the draining slot
+    # active again, and stop the crashed slot.
+    for slot in (slot for slot in blocking() if _serves_as_fallback(state, slot)):
+        draft.add("accept", [replace(slot, state="active", until=0)])
+        draft.stop([state.other(slot)])
+    for slot in (slot for slot in blocking() if _is_vacant(state, slot)):
+        abilities = replace(slot.abilities, can_share=False)
+        state.note(replace(slot.with_session_count(0), abilities=abilities))
+    hand_over(draft, (slot for slot in blocking() if _must_hand_over(goal, slot)))
+    swap_into_redis.move(draft, (slot for slot in blocking() if _has_other_profile(goal, slot)))
+    if any(slot.profile.in_redis and _has_other_profile(goal, slot) for slot in blocking()):
+        swap_out_of_redis.move(draft)
+    draft.stop([slot for slot in blocking() if _can_be_freed(state, slot)])
+
+
+def _blocks_rollout(state: Projection, slot: Slot) -> bool:
+    """Return whether a draining slot's server must start a new JVM, or may run only one JVM."""
+    if slot.server not in state.goal.revisions:
+        return False
+    active = state.other(slot)
+    is_reused = state.runs_as(updated(state, slot)) and slot.answers
+    starts = not (is_reused or state.runs_as(updated(state, active)))
+    return len(state.goal.ports) == 1 or (starts and active.state == "active")
+
+
+def _serves_as_fallback(state: Projection, slot: Slot) -> bool:
+    """Return whether a draining slot serves the visitors of an active slot that is down."""
+    return slot.is_shared and slot.answers and not state.other(slot).answers
+
+
+def _is_vacant(state: Projection, slot: Slot) -> bool:
+    """Return whether a draining slot has no real visitors, and will get no new visitors."""
+    if not slot.profile.in_redis:
+        return slot.is_vacant and not slot.is_shared
+    has_left_redis = not any(each.profile.in_redis for each in state.active())
+    is_empty = bool(slot.until) and state.site.sessions_in_redis == 0
+    return has_left_redis and (slot.is_vacant or is_empty)
+
+
+def _must_hand_over(goal: Goal, slot: Slot) -> bool:
+    """Return whether a draining slot that blocks the rollout must hand its sessions over.
+
+    A handover is the normal way to free the slot. The exception is a deploy with `linger`, on a
+    server with a port for each slot. That deploy can restart the slot with the new revision, which
+    saves and reloads the sessions. The exception requires an unchanged session profile.
+    """
+    is_two_port_deploy = goal.draining == "keep" and len(goal.ports) > 1
+    return not (goal.lingers and is_two_port_deploy) or _has_other_profile(goal, slot)
+
+
+def _can_be_freed(state: Projection, slot: Slot) -> bool:
+    if slot.is_shared or _is_vacant(state, slot):
+        return True
+    goal, active = state.goal, state.other(slot)
+    has_swapped = _has_other_profile(goal, slot) and not _has_other_profile(goal, active)
+    return len(goal.ports) == 1 and not has_swapped
+
+
+def _has_other_profile(goal: Goal, slot: Slot) -> bool:
+    return slot.profile != goal.revisions[slot.server][1]
+
+
+def hand_over(draft: Draft, slots: Iterable[Slot]) -> None:
+    able = [slot for slot in slots if _can_hand_over(draft.state, slot)]
+    draft.add("share", able)
+    for slot in able:
+        draft.state.note_sharing(slot)
+
+
+def _can_hand_over(state: Projection, slot: Slot) -> bool:
+    """Return whether the active slot is expected to accept a draining slot's sessions."""
+    if not state.goal.hands_over or slot.sessions.reason_to_stay or slot.key in state.goal.staying:
+        return False
+    are_able = slot.abilities.can_share and state.other(slot).abilities.can_share
+    return are_able and state.can_send_to_active(slot)
+
+
+def fates(state: Projection, is_forced: bool) -> tuple[list[Slot], list[Slot], list[Slot]]:
+    """Return the draining slots to restart with the active revision, to stop, and to leave unmoved.
+
+    See `Plan.unmoved`. All other draining slots need no change before the cutover.
+    """
+    restarting, stopping, unmoved = [], [], []
+    for slot in state.draining():
+        if _serves_as_fallback(state, slot) or _can_swap(state, slot):
+            continue
+        # A server has no active slot if its first deploy was interrupted just before "accept".
+        revision = (state.active(slot.server) or [slot])[0].revision
+        must_move = state.goal.draining in ("move", "force") or slot.key in state.paused
+        moves = must_move and slot.revision != revision
+        # `drain` has no revision to enforce, so it ends sessions only when told to "stop".
+        may_end = is_forced or bool(state.goal.revisions) or slot.loss() == 0
+        is_inaccessible = slot.profile.saves_sessions and slot.sessions.unsaveable is None
+        is_lost = moves and may_end and is_inaccessible
+        if is_lost or state.goal.draining == "stop" or slot not in state.in_use(slot.server):
+            stopping.append(slot)
+        elif moves and (is_forced or state.survives_restart(slot)):
+            # If the kit supports the app's Spring Session setup, the restarted JVM can export
+            # sessions from Redis. A running JVM reports that support as `can_take`. Accept the
+            # report of any slot, because this slot's JVM may have crashed.
+            is_supported = any(each.abilities.can_take for each in state.slots.values())
+            abilities = replace(slot.abilities, can_export=slot.profile.in_redis and is_supported)
+            restarted = replace(slot, revision=revision, until=0, abilities=abilities)
+            restarting.append(restarted.running())
+        elif moves:
+            unmoved.append(slot)
+    return restarting, stopping, unmoved
+
+
+def _can_swap(state: Projection, slot: Slot) -> bool:
+    return swap_into_redis.can_move(state, slot) or swap_out_of_redis.can_move(state, slot)
+
+
+def finish_swap(draft: Draft) -> None:
+    """Move the sessions into or out of Redis, and stop the emptied slots."""
+    swap_out_of_redis.move(draft)
+    draining = draft.state.draining()
+    vacant = [slot for slot in draining if slot.profile.in_redis and slot.is_vacant]
+    stopping = swap_into_redis.move(draft, draining) + vacant
+    if draft.state.goal.draining == "stop":
+        stopping = [slot for slot in draft.state.draining() if _can_swap(draft.state, slot)]
+    if stopping:
+        draft.stop(stopping, is_final=True)

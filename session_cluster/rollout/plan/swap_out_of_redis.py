@@ -1,0 +1,142 @@
+"""Decides how a swap to `sticky` divides the sessions in Redis among the servers and moves them."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from roles.agent.slots.names import families_of
+from session_cluster.rollout.plan.draft import Draft
+from session_cluster.rollout.plan.id_prefixes import share_out
+from session_cluster.rollout.plan.model import Slot, keys_of
+from session_cluster.rollout.plan.projection import Projection
+
+
+def _exporters(state: Projection) -> list[Slot]:
+    """Return the slots that use Redis if all are ready to export their sessions, or else [].
+
+    A slot is ready if it is draining, and its server's other JVM can import sessions.
+    """
+
+    def is_ready(slot: Slot) -> bool:
+        other = state.other(slot)
+        is_able = slot.abilities.can_export and other.abilities.can_import and other.answers
+        return is_able and slot.state == "draining" and slot.key not in state.paused
+
+    slots = state.in_redis()
+    all_active_are_sticky = all(slot.profile.saves_sessions for slot in state.active())
+    return slots if all_active_are_sticky and all(map(is_ready, slots)) else []
+
+
+def can_move(state: Projection, slot: Slot) -> bool:
+    is_possible = state.goal.moves_sessions_in_swap and not state.site.reason_to_stay_in_redis
+    return is_possible and slot in _exporters(state)
+
+
+def move(draft: Draft) -> None:
+    """Route visitors with a session in Redis to the `sticky` slots, then move the sessions.
+
+    If a request's session is still in Redis, the `sticky` slot forwards the request to the draining
+    slot, which uses Redis.
+    """
+    state, has_cut_over = draft.state, draft.plan.cutover is not None
+    exporters = [slot for slot in _exporters(state) if not slot.is_vacant]
+    if not exporters:
+        return
+    # Stop the slots that miss the move, so that they keep no outdated routes.
+    down = (slot for slot in state.draining() if slot.profile.in_redis and not slot.answers)
+    if crashed := [slot for slot in down if not state.has_exclusive_redis_sessions(slot)]:
+        draft.stop(crashed, is_final=has_cut_over)
+    importers, unassigned = list(map(state.other, exporters)), dict(state.slots)
+    if not _assign(draft, importers):
+        return
+    able = [slot for slot in map(state.other, importers) if can_move(state, slot)]
+    moving = [slot for slot in able if slot.key not in state.goal.staying_in_redis]
+    # After the cutover, nginx needs another reload only if `_assign` has changed a slot.
+    if not has_cut_over or state.slots != unassigned:
+        # Reload even if `moving` is empty, so that all new logins go to the `sticky` slots.
+        # Otherwise, new sessions in Redis could keep the draining slots running.
+        draft.route(drains=bool(able), is_final=has_cut_over)
+    draft.add("move_out", moving)
+    for slot in moving:
+        state.note(replace(slot, is_vacant=True))
+
+
+def _assign(draft: Draft, slots: Sequence[Slot]) -> bool:
+    """Divide the sessions in Redis among `slots`, by the first character of the session ID.
+
+    Returns False, and adds no step, if the assignment has already failed on an affected slot during
+    this run.
+    """
+    state = draft.state
+    shares = share_out(slots, state.slots.values())
+    assigned = (_with_share(state, slot, shares[slot.key]) for slot in slots)
+    changed = [slot for slot in assigned if slot not in slots or _exporter_lacks(state, slot)]
+    if keys_of(changed) & state.goal.unassigned:
+        return False
+    draft.add("assign", changed)
+    for slot in changed:
+        if (other := state.other(slot)).profile.in_redis:
+            state.note(replace(other, prefixes=slot.prefixes))
+    # Count a loss if the prefixes are assigned too late. For example:
+    # 1. app1 is already `sticky`, and owns the prefix "4".
+    # 2. app2 has used Redis without prefixes, and has created the session "4...".
+    # 3. nginx sends that visitor to app1, which no longer imports sessions from Redis.
+    servers = {slot.server for slot in slots}
+    has_other_owner = any(s.prefixes and s.server not in servers for s in state.in_memory())
+    if has_other_owner and not all(slot.prefixes for slot in slots):
+        draft.count_redis_loss()
+    return True
+
+
+def _with_share(state: Projection, slot: Slot, share: str) -> Slot:
+    """Return a slot with the prefixes and families whose sessions move to it from Redis."""
+    families = [*slot.families, *state.other(slot).families]
+    # Redis may have sessions of an older slot's relatives. A later route for that family would
+    # override their prefixes, so they need that route from the start.
+    is_older = any(each.id == slot.id for each in state.site.slots)
+    if is_older and slot.profile.pins_visitors and share and not slot.prefixes:
+        families.append(slot.id)
+    return replace(slot, prefixes=share, families=families_of(families))
+
+
+def _exporter_lacks(state: Projection, importer: Slot) -> bool:
+    """Return whether the slot that uses Redis has yet to learn `importer`'s prefixes."""
+    other = state.other(importer)
+    return other.profile.in_redis and other.prefixes != importer.prefixes
+
+
+def with_exports(draft: Draft, targets: list[Slot]) -> list[Slot]:
+    """Return `targets`, marking the slots that load sessions from Redis as they restart.
+
+    This applies only if every slot that uses Redis restarts in place as `sticky`. The sessions are
+    then divided among these slots.
+    """
+    state, slots = draft.state, draft.state.in_redis()
+    restarting = keys_of(slot for slot in targets if slot.profile.saves_sessions)
+    if not slots or state.paused or state.site.reason_to_stay_in_redis:
+        return targets
+    if not state.goal.hands_over or not all(
+        slot.abilities.can_export and slot.key in restarting and state.other(slot).state == "empty"
+        for slot in slots
+    ):
+        return targets
+    _assign(draft, slots)
+    return [_as_successor(state.slots[s.key], s) if s.key in keys_of(slots) else s for s in targets]
+
+
+def _as_successor(old: Slot, new: Slot) -> Slot:
+    # The restart changes the slot's ID, so keep the old ID as an alias in `families`. During the
+    # restart, nginx queries the kit's hold service for each delayed request's backend. nginx
+    # workers from before the last reload still name the slot by its old ID. The hold service then
+    # finds the slot through the alias.
+    families = families_of([old.id, *old.families])
+    return replace(new, loads_exported=True, prefixes=old.prefixes, families=families)
+
+
+def count_abandoned_sessions(draft: Draft) -> None:
+    """Count the sessions in Redis as lost if the last slot leaves Redis without moving them."""
+    site, present = draft.state.site, draft.state.site.present_hosts
+    had_redis = any(slot.profile.in_redis for slot in site.slots)
+    had_redis |= any(each.profile.in_redis and each.host not in present for each in site.backends)
+    uses_redis = any(slot.profile.in_redis for slot in draft.state.slots.values())
+    if had_redis and not uses_redis and not draft.plan.moves_out_of_redis:
+        draft.count_redis_loss()
