@@ -1,11 +1,7 @@
-"""Checks the health of slots (the app servers' JVM instances) from the control machine.
-
-Test visitors run the journey, a scripted series of requests. The rehearsal tests a release on
-copies of live sessions. The watch monitors errors after the cutover.
-"""
+"""Checks the health of slots from the control machine."""
 
 from collections.abc import Callable, Collection, Iterator, Sequence
-from contextlib import closing, contextmanager
+from contextlib import contextmanager
 from math import ceil
 from time import monotonic
 
@@ -26,12 +22,20 @@ from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.old_apps import OldAppEndpoint
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.visits.health_checks import SESSIONS, Visits
+from session_cluster.shared.visits.followed_session import (
+    MOVED,
+    SESSIONS,
+    SHARED,
+    FollowedSession,
+    unreadable,
+)
+from session_cluster.shared.visits.health_checks import HealthChecks
 from session_cluster.shared.visits.in_redis import clear_caches
 from session_cluster.shared.visits.journeys import journeys_of
 from session_cluster.shared.visits.orders import move_session_first
-from session_cluster.shared.visits.returning import MOVED, SHARED, failed_return, get_session
+from session_cluster.shared.visits.retrying import Verdict
 from session_cluster.shared.visits.visitor import Visitor
+from session_cluster.shared.visits.visits import SMOKE, Visits
 from session_cluster.shared.visits.walk import StepFailedError
 
 NOT_SHAREABLE = (
@@ -67,7 +71,7 @@ class Checks:
         def with_log(slot: Slot) -> Problem:
             # Omit the log after a rehearsal, because it may quote data from visitors' sessions.
             lines = self.log(slot, _seconds_since(began)) if self._verdict is None else ()
-            return Problem(slot.server, failures[slot], lines)
+            return Problem(slot.server, str(failures[slot].failed), lines)
 
         return problems_of(with_log, failures)
 
@@ -75,13 +79,13 @@ class Checks:
         return AppAddress(self.cluster.member(slot.server), slot.port)
 
     def _after_rehearsal(
-        self, new: Slot, old: Slot | None, failures: dict[Slot, str]
-    ) -> dict[Slot, str]:
+        self, new: Slot, old: Slot | None, failures: dict[Slot, Verdict]
+    ) -> dict[Slot, Verdict]:
         """Run the rehearsal if needed, and return the updated `failures` of the health checks."""
         # Skip the rehearsal if a health check has failed. The exception is the check "sessions",
         # which fails if the new release can't read a test session. The rehearsal then shows how
         # many real sessions are affected.
-        if not all(failure.startswith(SESSIONS) for failure in failures.values()):
+        if not all(failure.check == SESSIONS for failure in failures.values()):
             return failures
         if self._verdict is None:
             began = monotonic()
@@ -91,7 +95,8 @@ class Checks:
             self.progress.record.note_check(new.server, "rehearsal", began, not self._verdict.error)
             self.progress.say(new.server, self._verdict.lines)
         if self._verdict.error:
-            return {new: f"rehearsal: {self._verdict.error} {self._verdict.advice}".rstrip()}
+            reason = f"{self._verdict.error} {self._verdict.advice}".rstrip()
+            return {new: Verdict("rehearsal", reason)}
         if not self._verdict.tolerates:
             return failures
         # Some real sessions are unreadable, but the setting `rehearsal_tolerance` accepts their
@@ -102,11 +107,11 @@ class Checks:
     def check_shared_session(self, slots: Sequence[Slot]) -> list[Problem]:
         """Create a session on the first slot, use it on each other slot, and on the first again."""
         began, first = monotonic(), slots[0]
-        with self.visitors.session_on(first) as visitor:
-            if visitor is None:
+        with self.visitors.session_on(first) as session:
+            if session is None:
                 return []
             for slot in [*slots[1:], first]:
-                if error := self.visitors.failed_return(visitor, slot, SHARED):
+                if error := self.visitors.failed_return(session, slot, SHARED):
                     reason = (
                         f"{SHARED}: a session from {first.server} fails on {slot.server} at "
                         f"{error}. {NOT_SHAREABLE}"
@@ -123,14 +128,12 @@ class Checks:
         then uses the session on each slot in `receivers`.
         """
         began = monotonic()
-        with self.visitors.session_on(giver) as visitor:
-            will_move = visitor is not None and self.visitors.move_first(
-                visitor, giver, receivers[0]
-            )
-            if (problems := try_move()) or visitor is None or not will_move:
+        with self.visitors.session_on(giver) as session:
+            will_move = session and self.visitors.move_first(session.visitor, giver, receivers[0])
+            if (problems := try_move()) or session is None or not will_move:
                 return problems
             for slot in receivers:
-                if error := self.visitors.failed_return(visitor, slot, MOVED):
+                if error := self.visitors.failed_return(session, slot, MOVED):
                     reason = f"a test session that has moved fails on {slot.server} at {error}"
                     return [self._with_cause(slot, unfit_for_redis(giver, reason), began)]
         return []
@@ -143,10 +146,10 @@ class Checks:
         This creates a test session, and calls `offer` to copy it to `receiver`. Return a Problem if
         `offer` fails, an error message if the copy doesn't work, and None otherwise.
         """
-        with self.visitors.session_on(giver) as visitor:
-            if (problem := offer()) or visitor is None:
+        with self.visitors.session_on(giver) as session:
+            if (problem := offer()) or session is None:
                 return problem
-            error = self.visitors.failed_return(visitor, receiver, MOVED)
+            error = self.visitors.failed_return(session, receiver, MOVED)
         return error and f"a test visitor's session fails on the new release at {error}"
 
     def _with_cause(self, slot: Slot, reason: str, began: float) -> Problem:
@@ -186,13 +189,10 @@ class Visitors:
     def __init__(self, run: Run) -> None:
         self.run, self.cluster, self.facts = run, run.cluster, run.facts
         self.progress, self.journeys = Progress(run), journeys_of(run)
-        self._prepared: dict[Slot, Visits] = {}
-        # The slots on which the current test session has been used. The context manager
-        # `session_on` creates that session, and needs this list to log out at the end.
-        self._visited: list[Visits] = []
+        self._prepared: dict[Slot, HealthChecks] = {}
         self._has_check_timed_out = False
-        # The revisions (releases with their settings) that already failed the configured journey
-        # before this deploy migrated the database.
+        # The revisions that already failed the configured journey before this deploy migrated the
+        # database.
         self._failed_before_migration = set[str]()
 
     def _visits(self, slot: Slot) -> Visits:
@@ -206,41 +206,43 @@ class Visitors:
         """
         if slot in self._prepared:
             return
-        visits = self._prepared[slot] = self._visits(slot)
+        member = self.cluster.member(slot.server)
+        checks = self._prepared[slot] = HealthChecks(self._visits(slot))
         # Fetch the journey that the host has stored for this revision. Fetching it later, during
         # the restart, would delay visitors' requests for longer.
-        self.journeys.read(visits.member, slot.revision)
-        if self.facts(visits.member).profile.in_redis and slot.profile.in_redis:
-            visits.create_test_session()
+        self.journeys.read(member, slot.revision)
+        if self.facts(member).profile.in_redis and slot.profile.in_redis:
+            checks.create_test_session()
 
     def forget(self) -> None:
         while self._prepared:
-            self._prepared.popitem()[1].forget()
+            self._prepared.popitem()[1].visits.forget()
 
-    def _visit(self, slot: Slot, is_urgent: bool) -> str | None:
+    def _visit(self, slot: Slot, is_urgent: bool) -> Verdict:
         is_new = slot in self._prepared
-        visits = self._prepared.pop(slot, None) or self._visits(slot)
+        checks = self._prepared.pop(slot, None) or HealthChecks(self._visits(slot))
         in_redis = slot.profile.in_redis and self.run.decision.profile.in_redis
-        failure = visits.find_health_check_error(in_redis, warms_up=is_new and not is_urgent)
-        self._has_check_timed_out |= visits.has_timed_out
-        self.progress.say(slot.server, visits.said)
-        return failure
+        verdict = checks.verdict(in_redis, warms_up=is_new and not is_urgent)
+        if verdict.check == SMOKE and verdict.error:
+            self._has_check_timed_out |= verdict.error.is_retryable
+        self.progress.say(slot.server, checks.visits.said)
+        return verdict
 
-    def visit(self, slots: Sequence[Slot], held: Collection[str]) -> dict[Slot, str]:
-        """Check the slots concurrently; return the failure message of each slot that fails."""
+    def visit(self, slots: Sequence[Slot], held: Collection[str]) -> dict[Slot, Verdict]:
+        """Check the slots concurrently; return the verdict of each slot that fails."""
         is_urgent = any(slot.key in held for slot in slots)
         results = Group().map(lambda slot: self._visit(slot, is_urgent), slots)
-        failures = {slot: failure for slot, failure in zip(slots, results, strict=True) if failure}
+        failures = {slot: each for slot, each in zip(slots, results, strict=True) if each.failed}
         if len(slots) == 1 or self._has_check_timed_out:
             return failures
         # All test visitors log in as the same user. If the app allows only one session per user,
         # the concurrent checks may have logged each other out, so retry one slot at a time.
         for slot in list(failures):
             facts = self.facts(self.cluster.member(slot.server))
-            if facts.port == slot.port and failures[slot].startswith(SESSIONS):
+            if facts.port == slot.port and failures[slot].check == SESSIONS:
                 break
             self.prepare(slot)
-            if self._visit(slot, is_urgent):
+            if self._visit(slot, is_urgent).failed:
                 break
             del failures[slot]
         return failures
@@ -300,22 +302,19 @@ class Visitors:
         return self.find_journey_error(slot)
 
     @contextmanager
-    def session_on(self, slot: Slot) -> Iterator[Visitor | None]:
-        """Provide a visitor with a session on `slot`; None if the journey creates no session."""
-        visits = self._visits(slot)
-        self._visited, visitor = [visits], None
-        try:
-            visitor = get_session(visits, self.cluster.settings.session_gate_timeout)
-        except StepFailedError as error:
-            self.progress.say(slot.server, [f"no test session to try on another JVM: {error}"])
-        try:
-            yield visitor
-        finally:
-            # The test may have copied the session from `slot` to the other slot of the same server.
-            # Each of the two JVMs then has its own record of the login, so log out on both.
-            for each in self._visited:
-                if each.member == visits.member:
-                    each.forget()
+    def session_on(self, slot: Slot) -> Iterator[FollowedSession | None]:
+        """Provide a session that has begun on `slot`; None if the journey creates no session."""
+        session = None
+        with self._visits(slot) as visits:
+            try:
+                session = FollowedSession.begin(visits, visits.settings.session_gate_timeout)
+            except StepFailedError as error:
+                self.progress.say(slot.server, [f"no test session to try on another JVM: {error}"])
+            try:
+                yield session
+            finally:
+                if session:
+                    session.end()
 
     def move_first(self, visitor: Visitor, slot: Slot, receiver: Slot) -> bool:
         """Ask `slot` to move the test session into Redis before the real sessions.
@@ -328,16 +327,14 @@ class Visitors:
         if self._visits(receiver).journeys[0] != visitor.journey:
             self.progress.say(slot.server, ["no moved session is tried: the journey has changed"])
             return False
-        self._visits(slot).receive(visitor, self.cluster.settings.session_gate_timeout)
-        with closing(visitor.client):
+        with self._visits(slot).receiving(visitor, self.cluster.settings.session_gate_timeout):
             return move_session_first(visitor)
 
-    def failed_return(self, visitor: Visitor, slot: Slot, check: str) -> str | None:
+    def failed_return(self, session: FollowedSession, slot: Slot, check: str) -> str | None:
         """Use the session from `session_on` on `slot`; return the failed journey step, if any."""
-        self._visited.append(visits := self._visits(slot))
-        error = failed_return(visitor, visits, check)
-        self.progress.say(slot.server, visits.said)
-        return error
+        verdict = session.check(self._visits(slot), check)
+        self.progress.say(slot.server, verdict.said)
+        return verdict.reason
 
     def session_of_old_app(self, app: OldAppEndpoint) -> Visitor | None:
         """Return a visitor with a session on a manually started app; None if that fails."""
@@ -348,10 +345,8 @@ class Visitors:
         return visitor
 
     def unreadable(self, slot: Slot, visitor: Visitor) -> str | None:
-        visits = self._visits(slot)
-        error = visits.unreadable(visitor)
-        visits.forget()
-        return error
+        with self._visits(slot) as visits:
+            return unreadable(visitor, visits)
 
 
 def _seconds_since(began: float) -> int:

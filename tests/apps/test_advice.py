@@ -5,7 +5,8 @@ import pytest
 
 from roles.engine.scripts import ScriptResult
 from roles.profile import Profile
-from session_cluster.shared.visits import health_checks
+from session_cluster.shared.visits import visits
+from session_cluster.shared.visits.health_checks import HealthChecks
 from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from tests.advice import settings_in
 from tests.apps.local_swap import NEW_ID, local_swap
@@ -19,7 +20,7 @@ pytestmark = [pytest.mark.thorough, pytest.mark.sweep]
 def smoke_error(monkeypatch, tmp_path_factory):
     """Provide a function that starts an app in `clustered`, and runs the smoke check on it."""
     hosts = AnsweringHosts(monkeypatch)
-    monkeypatch.setattr(health_checks, "transport_of", lambda _: hosts.transport)
+    monkeypatch.setattr(visits, "transport_of", lambda _: hosts.transport)
 
     def check(jar, *options, **data):
         def forget(_, keys):
@@ -35,13 +36,13 @@ def smoke_error(monkeypatch, tmp_path_factory):
         run = hosts.run(app_jar=str(jar), journey=JOURNEY, smoke_timeout=8, **data)
         scripted = run.ask
         monkeypatch.setattr(run, "ask", ask)
-        monkeypatch.setattr(health_checks, "forget", forget)
+        monkeypatch.setattr(visits, "forget", forget)
         with (
             local_swap(tmp_path_factory.mktemp("site"), jar, *options, **data) as (swap, _),
             swap.running(Profile.CLUSTERED, NEW_ID) as url,
         ):
-            visits = health_checks.Visits(run, run.cluster.app[0], httpx.URL(url).port)
-            return visits.find_health_check_error(keeps_in_redis=True, warms_up=False)
+            checks = HealthChecks(visits.Visits(run, run.cluster.app[0], httpx.URL(url).port))
+            return checks.verdict(keeps_in_redis=True, warms_up=False).failed
 
     return check
 

@@ -3,7 +3,7 @@
 import re
 from typing import NamedTuple
 
-from session_cluster.shared.visits.returning import RETURNING
+from session_cluster.shared.visits.followed_session import RETURNING
 from tests.lab.reports import report_in
 
 # A site that is `clustered` before and after the run reports only the ended sessions.

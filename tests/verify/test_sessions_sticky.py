@@ -2,7 +2,6 @@
 
 from roles.engine.member import Member
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.visits.returning import shows_own_content
 from session_cluster.shared.visits.sessions import session_cookie_names
 from session_cluster.verify.target import Target
 from tests.verify.cookies import check_session_cookie
@@ -71,7 +70,7 @@ def _has_session(visitor: SmokeVisitor, deployed: Deployed) -> bool:
     browser = visitor.visitor
     names = session_cookie_names(visitor.target.cluster.settings) | deployed.cookie_names
     has_cookie = not names.isdisjoint(browser.cookies)
-    return has_cookie or browser.walk.has_token or shows_own_content(browser)
+    return has_cookie or browser.walk.has_token or browser.walk.shows_own_content
 
 
 def _check_not_in_redis(visitor: SmokeVisitor, redis: RedisSessions, evidence: Evidence) -> None:

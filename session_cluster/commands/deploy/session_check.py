@@ -1,8 +1,7 @@
 """The steps that create test sessions before a change, and check afterwards that they survived.
 
-Each session belongs to a "returning visitor", a test client that repeats its requests through
-nginx. This module makes only the final check. The checks during the rollout of a release are in
-session_cluster/rollout/returning/.
+The sessions belong to the returning visitors. This module makes only their final check. The checks
+during the rollout of a release are in session_cluster/rollout/returning/.
 """
 
 from typing import TYPE_CHECKING

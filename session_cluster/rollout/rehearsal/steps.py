@@ -22,9 +22,10 @@ from session_cluster.rollout.rehearsal.plan import (
 )
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.visits.health_checks import Visits
+from session_cluster.shared.visits.followed_session import unreadable
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.sessions import session_cookies, session_keys
+from session_cluster.shared.visits.visits import Visits
 
 UUID = re.compile("[0-9a-f-]{36}")
 ROLLBACK_BREAKS_SESSIONS = "A rollback would break sessions"
@@ -49,7 +50,7 @@ def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> RehearsalVerd
         forget(run, pages.issued)
         if run.command.rolls_back:
             return without_veto(result)
-        if old and (error := Visits(run, old.member, old.port).unreadable(visitor)):
+        if old and (error := unreadable(visitor, Visits(run, old.member, old.port))):
             line = (
                 f"{ROLLBACK_BREAKS_SESSIONS}: the running release can't read a session that the "
                 f"new release has created ({error})."

@@ -1,4 +1,4 @@
-"""Tracks which slots (JVM instances) a test visitor can reach during a rollout, and how."""
+"""Tracks which slots a test visitor can reach during a rollout, and how."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -9,8 +9,8 @@ from session_cluster.rollout.plan.model import Site, Slot, Step
 from session_cluster.rollout.watch.witness import Watched, look_at
 from session_cluster.shared.comparison.front import desired_front, running_front
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.visits.health_checks import Visits
 from session_cluster.shared.visits.through_nginx import VisitsThroughNginx
+from session_cluster.shared.visits.visits import Visits
 
 # The request timeout during a rollback, until the cutover. It is short, because the faulty release
 # may hang, and test requests to that release must not delay the rollback.

@@ -1,11 +1,11 @@
-"""Checks that a run (one execution of a command) keeps the sessions that it promised to keep.
+"""Checks that a run keeps the sessions that it promised to keep.
 
 A returning visitor is a test visitor who gets a session before the rollout, and reuses that session
 through nginx between the rollout's steps. An unexpected loss of the session fails the run. There is
 one returning visitor for each place that stores sessions. A place is either Redis or the memory of
-one slot (JVM instance).
+one slot.
 
-followed_session.py sends the requests, and promises.py decides which sessions must survive.
+returning_visitor.py sends the requests, and promises.py decides which sessions must survive.
 """
 
 from collections.abc import Iterable, Iterator
@@ -26,23 +26,23 @@ from session_cluster.rollout.plan.model import (
     StepError,
     problems_of,
 )
-from session_cluster.rollout.returning.followed_session import (
-    CHECKED_ACTIONS,
-    FollowedSession,
-    UncheckableError,
-    place_of,
-)
 from session_cluster.rollout.returning.promises import (
     ANNOUNCED,
     NO_REAL_SESSIONS,
     keeps_sessions_of,
     reason_to_tolerate_loss,
 )
+from session_cluster.rollout.returning.returning_visitor import (
+    CHECKED_ACTIONS,
+    ReturningVisitor,
+    UncheckableError,
+    place_of,
+)
 from session_cluster.rollout.returning.visitor_routes import Routes
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.visits.health_checks import shared_user_of
-from session_cluster.shared.visits.returning import RETURNING
+from session_cluster.shared.visits.followed_session import RETURNING
+from session_cluster.shared.visits.visits import shared_user_of
 from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
 # Reasons that complete the message "Sessions were not checked: …".
@@ -73,7 +73,7 @@ class ReturningVisitors:
         self._run, self._routes, self._record = run, Routes(run), record_of(run)
         self._results = self._record.returning
         self._site, self._plan = Site((), (), 0), Plan()
-        self._sessions: list[FollowedSession] = []
+        self._sessions: list[ReturningVisitor] = []
         self._has_arrived = False
         # The steps executed since `arrive` created the sessions.
         self._done: list[Step] = []
@@ -182,7 +182,7 @@ class ReturningVisitors:
         """
         sessions, self._sessions = self._sessions, []
         self._results.gaps |= {each.place: ENDED_EARLY for each in sessions}
-        Group().map(FollowedSession.log_out, sessions)
+        Group().map(ReturningVisitor.log_out, sessions)
 
     def free_test_user(self) -> bool:
         """Log the returning visitors out; return whether any of them had a session.
@@ -221,14 +221,14 @@ class ReturningVisitors:
             # session.
             Group().map(self._calibrate, sessions)
 
-    def _get_session(self, slot: Slot) -> FollowedSession | None:
+    def _get_session(self, slot: Slot) -> ReturningVisitor | None:
         try:
-            return FollowedSession(self._routes, slot)
+            return ReturningVisitor(self._routes, slot)
         except UncheckableError as error:
             self._results.gaps[place_of(slot)] = str(error)
             return None
 
-    def _calibrate(self, session: FollowedSession) -> None:
+    def _calibrate(self, session: ReturningVisitor) -> None:
         try:
             session.calibrate()
         except UncheckableError as error:
@@ -236,14 +236,14 @@ class ReturningVisitors:
 
     def _renew_sessions(self) -> None:
         slots, self._to_renew = list(filter(self._routes.is_routed, self._to_renew)), []
-        # A test session created before the cutover (nginx's switch to the new release) still tests
-        # that switch. So remove the "Sessions were not checked" warning that `_renew_later` added.
+        # A test session created before the cutover still tests the cutover. So remove the
+        # "Sessions were not checked" warning that `_renew_later` added.
         if not self._routes.has_cut_over:
             for slot in slots:
                 del self._results.gaps[place_of(slot)]
         self._get_sessions(slots)
 
-    def _renew_later(self, session: FollowedSession, reason: str) -> None:
+    def _renew_later(self, session: ReturningVisitor, reason: str) -> None:
         """Abandon a test session, and schedule a replacement for `_renew_sessions` to create.
 
         There is no replacement if the session's slot has already restarted.
@@ -252,11 +252,11 @@ class ReturningVisitors:
             self._to_renew.append(session.slot)
         self._give_up(session, reason)
 
-    def _give_up(self, session: FollowedSession, reason: str) -> None:
+    def _give_up(self, session: ReturningVisitor, reason: str) -> None:
         self._results.gaps[session.place] = reason
         self._end(session)
 
-    def _end(self, session: FollowedSession) -> None:
+    def _end(self, session: ReturningVisitor) -> None:
         # Build a new list, because callers are iterating over the old list.
         self._sessions = [each for each in self._sessions if each is not session]
         session.end()
@@ -273,7 +273,7 @@ class ReturningVisitors:
             return ANNOUNCED
         return NO_REAL_SESSIONS if self._site.sessions_in_redis == 0 else ""
 
-    def _check(self, sessions: Iterable[FollowedSession], can_undo: bool = False) -> None:
+    def _check(self, sessions: Iterable[ReturningVisitor], can_undo: bool = False) -> None:
         routes, command = self._routes, self._run.command
         losses = self._losses_of(e for e in sessions if not routes.may_delay_requests_for(e.slot))
         if not losses:
@@ -288,12 +288,12 @@ class ReturningVisitors:
             raise StepError(Step("return"), [replace(each, lines=advice) for each in losses])
 
     def _losses_of(
-        self, sessions: Iterable[FollowedSession], is_last: bool = False
+        self, sessions: Iterable[ReturningVisitor], is_last: bool = False
     ) -> list[Problem]:
         with self._visiting():
             return problems_of(partial(self._loss_of, is_last=is_last), list(sessions))
 
-    def _loss_of(self, session: FollowedSession, is_last: bool) -> Problem | None:
+    def _loss_of(self, session: ReturningVisitor, is_last: bool) -> Problem | None:
         """Use a session; return a problem if it is lost although the plan promised to keep it."""
         began, logins = monotonic(), session.other_logins
         error = self._session_specific_error(session, is_last)
@@ -311,13 +311,13 @@ class ReturningVisitors:
         return Problem(session.slot.server, reason)
 
     def _session_specific_error(
-        self, session: FollowedSession, is_last: bool
+        self, session: ReturningVisitor, is_last: bool
     ) -> StepFailedError | None:
         """Use a test session; return the error if it may mean that the session is lost.
 
         If a new visitor fails too, the whole site is failing, and the session may be intact. Such
         an error is ignored, and the next check tries the session again. Detecting outages is the
-        job of the watch (the monitoring of errors after the cutover).
+        job of the watch.
 
         The run's last check (`is_last`) can't postpone the decision. If the whole site returns 5xx
         responses at that point, the check retries, and returns the error if it persists.
@@ -352,7 +352,7 @@ class ReturningVisitors:
         return error
 
     def _abandon_if_explained(
-        self, session: FollowedSession, error: StepFailedError, logins: int
+        self, session: ReturningVisitor, error: StepFailedError, logins: int
     ) -> bool:
         """If the session's failure is acceptable, abandon the session and return True."""
         if session.excuse:

@@ -16,7 +16,7 @@ from roles.engine.facts import number, read_facts
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.visits.health_checks import Visits
+from session_cluster.shared.visits.visits import Visits
 
 LOOK_SECONDS = 10
 UNAVAILABLE = 503

@@ -3,16 +3,9 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from time import monotonic
+from typing import ParamSpec
 
 from gevent import Timeout, sleep
-from tenacity import (
-    RetryCallState,
-    Retrying,
-    retry_if_exception,
-    stop_after_attempt,
-    stop_after_delay,
-    wait_fixed,
-)
 
 from session_cluster.shared.visits.walk import StepFailedError
 
@@ -25,17 +18,24 @@ MIN_ATTEMPTS = 3
 # longer than RETRY_SECONDS.
 STARTING_RETRY_SECONDS = 3
 
+Arguments = ParamSpec("Arguments")
+
 
 @dataclass
-class RetryResult:
-    """The result of a health check after all attempts."""
+class Verdict:
+    """The result of a check after all attempts."""
 
-    # The error message, or None if the check has passed.
-    failed: str | None = None
+    check: str
+    # Why the check has failed, or None if it has passed.
+    reason: str | None = None
+    error: StepFailedError | None = None
     # Informational messages to print, for example that the check needed several attempts.
     said: list[str] = field(default_factory=list)
-    has_timed_out: bool = False
-    error: StepFailedError | None = None
+
+    @property
+    def failed(self) -> str | None:
+        """The error message with the check's name, or None if the check has passed."""
+        return self.reason and f"{self.check}: {self.reason}"
 
 
 def keep_trying(
@@ -45,48 +45,37 @@ def keep_trying(
     attempt: Callable[[], None],
     is_starting: bool = False,
     before_retry: Callable[[], None] = lambda: None,
-) -> RetryResult:
+    prefix: str = "",
+) -> Verdict:
     """Retry a check until it passes or times out, as long as its error may be temporary.
 
     A 5xx or a missing response counts as temporary, because a new JVM still has to connect to Redis
     and JIT-compile its code. Other errors are retried only if `is_starting` is true. `setting` is
-    the name of the timeout's setting, for the error message.
+    the name of the timeout's setting, for the error message. `prefix` precedes each error.
     """
-    errors: list[str] = []
-
-    def keep_error(state: RetryCallState) -> None:
-        assert state.outcome is not None
-        errors.append(str(state.outcome.exception()))
-
-    def pause(duration: float) -> None:
-        sleep(duration)
+    began, attempts, said = monotonic(), 1, list[str]()
+    while error := error_of(within, seconds, attempt):
+        elapsed = monotonic() - began
+        is_over = attempts >= MIN_ATTEMPTS and elapsed >= seconds
+        if is_over or not (error.is_retryable or is_starting):
+            times = f"; tried {attempts} times in {elapsed:.0f} s ({setting} is {seconds} s)"
+            return Verdict(check, f"{prefix}{error}{times if attempts > 1 else ''}", error)
+        attempts += 1
+        said = [f"passed on attempt {attempts}; last error: {check}: {prefix}{error}"]
+        sleep(STARTING_RETRY_SECONDS if is_starting else RETRY_SECONDS)
         before_retry()
+    return Verdict(check, said=said)
 
-    trying = Retrying(
-        stop=stop_after_delay(seconds) & stop_after_attempt(MIN_ATTEMPTS),
-        wait=wait_fixed(STARTING_RETRY_SECONDS if is_starting else RETRY_SECONDS),
-        retry=retry_if_exception(
-            lambda error: isinstance(error, StepFailedError) and (error.is_retryable or is_starting)
-        ),
-        before_sleep=keep_error,
-        sleep=pause,
-        reraise=True,
-    )
-    began = monotonic()
+
+def error_of(
+    steps: Callable[Arguments, object], *args: Arguments.args, **kwargs: Arguments.kwargs
+) -> StepFailedError | None:
+    """Call a function that sends steps of a journey; return its error instead of raising it."""
     try:
-        trying(within, seconds, attempt)
+        steps(*args, **kwargs)
     except StepFailedError as error:
-        tried = f"tried {len(errors) + 1} times in {monotonic() - began:.0f} s"
-        times = f"; {tried} ({setting} is {seconds} s)" if errors else ""
-        return RetryResult(
-            f"{check}: {error}{times}", has_timed_out=error.is_retryable, error=error
-        )
-    if not errors:
-        return RetryResult()
-    attempt_number = len(errors) + 1
-    return RetryResult(
-        said=[f"passed on attempt {attempt_number}; last error: {check}: {errors[-1]}"]
-    )
+        return error
+    return None
 
 
 def within(seconds: int, attempt: Callable[[], None]) -> None:

@@ -10,20 +10,18 @@ from roles.lb.upstream import variable_name
 from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import nginx_client
-from session_cluster.shared.visits.health_checks import Visits
 from session_cluster.shared.visits.visitor import Visitor
+from session_cluster.shared.visits.visits import Visits
 
 
 class VisitsThroughNginx(Visits):
     """Simulates visitors who reach the app through the load balancer `lb`.
 
-    Each visitor follows a journey, which is a scripted series of requests. The app servers store a
-    journey with each revision (a release plus its settings). The arguments `server` and `revision`
-    specify which stored journey to look up. They don't affect where nginx sends the requests.
+    `server` and `revision` specify which stored journey to look up. They don't affect where nginx
+    sends the requests.
 
     All simulated visitors share an IP address, so ip_hash would send them all to the same server.
-    To target one slot (a server's blue or green JVM), pass `slot_id`. New visitors then start with
-    that slot's affinity cookie.
+    To target one slot, pass `slot_id`. New visitors then start with that slot's affinity cookie.
     """
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Runs a journey, the scripted requests of a test visitor.
+"""Runs a journey.
 
 The generators in this module do no I/O. They yield each request, and check the response that the
 caller sends back.
@@ -104,13 +104,17 @@ class HttpsRequiredError(StepFailedError):
     """The app has redirected a visitor who uses HTTP to HTTPS."""
 
 
+class UserRefusedError(StepFailedError):
+    """The app has refused the test user's login."""
+
+
 def _refusal(
     number: int, step: JourneyStep, answers: Sequence[httpx.Response]
 ) -> StepFailedError | None:
     if not (sign := sign_of_refusal(answers)):
         return None
     found = f"{sign}: {REFUSED_USER} {step.login[0]}"
-    return StepFailedError(number, step, "a login", found, False, answers[-1].status_code)
+    return UserRefusedError(number, step, "a login", found, False, answers[-1].status_code)
 
 
 def _is_login(step: JourneyStep) -> bool:
@@ -162,7 +166,6 @@ class Walk:
     _missing_form_note: str = ""
 
     def arrive(self) -> Steps:
-        """Run all steps of the journey."""
         for number in range(1, len(self.journey) + 1):
             yield from self.take(number)
         self._refusal, self._missing_form_note = None, ""
@@ -186,7 +189,7 @@ class Walk:
         then compares that response with the responses that the steps received.
         """
         last = self.journey[-1]
-        if not self._shown or UNIQUE in f"{last.shows}{last.gives}":
+        if not self._shown or self.shows_own_content:
             return
         # Build the URL relative to a page of the app, so that the URL is inside the context path.
         url = self._shown[max(self._shown)].url.join(MISSING_PAGE)
@@ -206,6 +209,11 @@ class Walk:
                 f"{last.shows}, with status {missing.status_code}. Let its last step look for a "
                 "text that only the working page has (docs/journey.md)."
             )
+
+    @property
+    def shows_own_content(self) -> bool:
+        """Whether the last step checks for content that is unique to this visitor."""
+        return UNIQUE in f"{self.journey[-1].shows}{self.journey[-1].gives}"
 
     @property
     def last_path(self) -> str:

@@ -28,12 +28,12 @@ from session_cluster.rollout.plan.model import (
     Slot,
     StepError,
 )
-from session_cluster.rollout.returning import followed_session, visitor_routes
+from session_cluster.rollout.returning import returning_visitor, visitor_routes
 from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.comparison.front import desired_front
 from session_cluster.shared.reports.measuring import returning_sentences
 from session_cluster.shared.reports.record import record_of
-from session_cluster.shared.visits import health_checks, retrying, through_nginx
+from session_cluster.shared.visits import retrying, through_nginx, visits
 from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from session_cluster.shared.visits.journeys import Journeys
 from tests.phrases import SESSIONS_NOT_CHECKED
@@ -107,11 +107,11 @@ class Rollout:
 
     def __init__(self, patch):
         self.app, self.hosts, self.events, self.done = App(), AnsweringHosts(patch), {}, []
-        patch.setattr(health_checks, "server_client", lambda _, m, *__: self.app.client(m.name))
+        patch.setattr(visits, "server_client", lambda _, m, *__: self.app.client(m.name))
         patch.setattr(through_nginx, "nginx_client", lambda *_: self.app.client())
-        for module in (health_checks, through_nginx):
+        for module in (visits, through_nginx):
             patch.setattr(module, "transport_of", lambda host: None)
-        for module in (health_checks, followed_session):
+        for module in (visits, returning_visitor):
             patch.setattr(
                 module, "forget", lambda run, keys: SessionDeletionResult(frozenset(keys))
             )

@@ -8,11 +8,12 @@ import pytest
 
 from session_cluster.shared.cluster.journey import StartPageStep
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.visits import health_checks as visits
-from session_cluster.shared.visits.health_checks import Visits, is_warm
+from session_cluster.shared.visits import health_checks, visits
+from session_cluster.shared.visits.followed_session import FollowedSession, unreadable
+from session_cluster.shared.visits.health_checks import HealthChecks, is_warm
 from session_cluster.shared.visits.in_redis import SessionDeletionResult, forget
 from session_cluster.shared.visits.retrying import keep_trying
-from session_cluster.shared.visits.returning import get_session
+from session_cluster.shared.visits.visits import Visits
 from session_cluster.shared.visits.walk import StepFailedError
 from tests.phrases import ERROR_PAGE_FOUND, JOURNEY_IS_WEAK
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
@@ -57,7 +58,7 @@ class Site:
         (folder / "behaviour").write_text(behaviour)
         (self.folder / "running").write_text(f"{release} {self.release.server_port}")
 
-    def visits(self, *facts: str, **settings: object) -> Visits:
+    def checks(self, *facts: str, **settings: object) -> HealthChecks:
         port = self.release.server_port
         running = ["active active", f"port {port}"]
         self.hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *running, *facts]
@@ -70,7 +71,7 @@ class Site:
             "journey": UPLOAD,
         }
         run = self.hosts.run("deploy", **(defaults | settings))
-        return Visits(run, run.cluster.app[0], run.settings.app_port)
+        return HealthChecks(Visits(run, run.cluster.app[0], run.settings.app_port))
 
 
 @pytest.fixture
@@ -82,14 +83,14 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
 
 
 def test_healthy_release_passes_and_keeps_no_test_sessions(site: Site) -> None:
-    visitors = site.visits()
-    visitors.create_test_session()
+    checks = site.checks()
+    checks.create_test_session()
     site.play("r2")
-    assert visitors.find_health_check_error(keeps_in_redis=True) is None
-    assert visitors.said == []
+    assert checks.verdict(keeps_in_redis=True).failed is None
+    assert checks.visits.said == []
     created = {f"spring:session:sessions:{session}" for session in site.release.sessions}
     assert site.forgotten == created and len(created) == 2
-    server = visitors.run.cluster.app[0].address
+    server = checks.visits.run.cluster.app[0].address
     assert set(site.transport.destinations) == {(server, site.release.server_port)}
 
 
@@ -100,17 +101,18 @@ def test_probe_leaves_no_open_connection_that_would_delay_the_drain(
     # With HTTP/1.1 the server keeps connections open.
     monkeypatch.setattr(ReleaseHandler, "protocol_version", "HTTP/1.1")
     site.play("r1", behaviour)
-    site.visits().create_test_session()
+    site.checks().create_test_session()
     assert site.transport.channels and all(each.closed for each in site.transport.channels)
 
 
 @pytest.mark.parametrize("behaviour", FAILURES)
 def test_failing_release_reports_the_failed_check_and_its_error(site: Site, behaviour: str) -> None:
-    visitors = site.visits()
-    visitors.create_test_session()
+    checks = site.checks()
+    checks.create_test_session()
     site.play("r2", behaviour)
-    gate = visitors.find_health_check_error(keeps_in_redis=True)
-    assert gate and NUMBER.sub("#", gate) == FAILURES[behaviour]
+    verdict = checks.verdict(keeps_in_redis=True)
+    assert NUMBER.sub("#", verdict.failed) == FAILURES[behaviour]
+    assert verdict.check == ("sessions" if behaviour == "forgets" else "smoke")
     assert site.forgotten == {f"spring:session:sessions:{each}" for each in site.release.sessions}
 
 
@@ -124,20 +126,20 @@ def test_only_a_first_deploy_is_advised_to_go_live_without_its_refused_user(
 
     monkeypatch.setattr(ReleaseHandler, "do_POST", refuse)
     journey = [{"post": "/login", "login": ["ada", "secret"]}, {"get": "/image"}]
-    visitors = site.visits(*facts, journey=journey)
-    error = visitors.find_health_check_error(keeps_in_redis=False)
-    assert visits.CHECK_THE_USER in error
-    assert (visits.NO_USER_YET in error) == is_first_deploy
+    checks = site.checks(*facts, journey=journey)
+    error = checks.verdict(keeps_in_redis=False).failed
+    assert health_checks.CHECK_THE_USER in error
+    assert (health_checks.NO_USER_YET in error) == is_first_deploy
 
 
 def test_checks_are_repeated_if_a_release_is_slow_at_first(site: Site, monkeypatch) -> None:
     monkeypatch.setattr("session_cluster.shared.visits.retrying.RETRY_SECONDS", 0.01)
-    visitors = site.visits(smoke_timeout=20, session_gate_timeout=20)
-    visitors.create_test_session()
+    checks = site.checks(smoke_timeout=20, session_gate_timeout=20)
+    checks.create_test_session()
     site.play("r2", "slow at first")
-    assert visitors.find_health_check_error(keeps_in_redis=True) is None
+    assert checks.verdict(keeps_in_redis=True).failed is None
     error = "expected status 200, found status 500"
-    assert visitors.said == [
+    assert checks.visits.said == [
         f"passed on attempt 3; last error: {UNREAD}: {error}",
         f"passed on attempt 5; last error: smoke: step 3 (GET /image/raw): {error}",
     ]
@@ -145,7 +147,7 @@ def test_checks_are_repeated_if_a_release_is_slow_at_first(site: Site, monkeypat
 
 def test_first_requests_that_use_up_the_timeout_are_repeated(monkeypatch):
     clock, step = [0], StartPageStep.model_validate({"get": "/"})
-    monkeypatch.setattr("time.monotonic", lambda: clock[0])
+    monkeypatch.setattr("session_cluster.shared.visits.retrying.monotonic", lambda: clock[0])
 
     def attempt():
         if clock[0] < 20:
@@ -158,36 +160,36 @@ def test_first_requests_that_use_up_the_timeout_are_repeated(monkeypatch):
 
 def test_smoke_check_fails_if_redis_lacks_the_session(site: Site) -> None:
     site.kept_in_redis = False
-    assert site.visits().find_health_check_error(keeps_in_redis=False) is None
-    gate = site.visits().find_health_check_error(keeps_in_redis=True)
+    assert site.checks().verdict(keeps_in_redis=False).failed is None
+    gate = site.checks().verdict(keeps_in_redis=True).failed
     assert gate and gate.startswith("smoke: the test visitor has no session in the kit's Redis")
     journey = [{"get": "/image"}]
-    assert site.visits(journey=journey).find_health_check_error(keeps_in_redis=True) is None
+    assert site.checks(journey=journey).verdict(keeps_in_redis=True).failed is None
 
 
 def test_failed_query_of_redis_is_not_reported_as_a_missing_session(
     site: Site, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    visitors = site.visits()
+    checks = site.checks()
     monkeypatch.setattr(visits, "forget", forget)
     site.hosts.answers["redis_forget"] = ["the connection to redis1 was lost: timed out"]
     site.hosts.failing = {"redis_forget"}
-    assert visitors.find_health_check_error(keeps_in_redis=True) == (
+    assert checks.verdict(keeps_in_redis=True).failed == (
         "smoke: can't query Redis from redis1 (the connection to redis1 was lost: timed out)"
     )
     site.hosts.failing = set()
     site.hosts.answers["redis_forget"] = [*site.hosts.given["redis_forget"]["keys"].split(), "x"]
-    assert forget(visitors.run, ["a:1"]).keys == frozenset()
+    assert forget(checks.visits.run, ["a:1"]).keys == frozenset()
 
 
 def test_old_session_is_not_checked_if_the_old_release_created_none(site: Site) -> None:
     site.play("r1", "answers 500")
-    visitors = site.visits()
-    visitors.create_test_session()
-    (message,) = visitors.said
+    checks = site.checks()
+    checks.create_test_session()
+    (message,) = checks.visits.said
     assert message.startswith("no test session from the running release: step 2 (POST /image)")
     site.play("r2", "forgets")
-    assert visitors.find_health_check_error(keeps_in_redis=True) is None
+    assert checks.verdict(keeps_in_redis=True).failed is None
 
 
 @pytest.mark.parametrize(
@@ -202,27 +204,37 @@ def test_old_session_is_not_checked_if_the_old_release_created_none(site: Site) 
 def test_start_page_must_keep_its_session(
     site: Site, behaviour: str, keeps_in_redis: bool, message: str | None
 ) -> None:
-    visitors = site.visits(journey=[])
-    visitors.create_test_session()
+    checks = site.checks(journey=[])
+    checks.create_test_session()
     site.play("r2", behaviour)
     site.kept_in_redis = keeps_in_redis
-    gate = visitors.find_health_check_error(keeps_in_redis=True)
+    gate = checks.verdict(keeps_in_redis=True).failed
     assert (gate is None) if message is None else (gate and message in gate)
     assert site.forgotten == {f"spring:session:sessions:{each}" for each in site.release.sessions}
 
 
+@pytest.mark.parametrize(("behaviour", "is_readable"), [("does well", True), ("forgets", False)])
+def test_session_of_another_release_is_tried_once(site: Site, behaviour: str, is_readable: bool):
+    with site.checks().visits as origin:
+        visitor, _ = origin.new_session()
+        sent = len(visitor.requests)
+        site.play("r2", behaviour)
+        assert (unreadable(visitor, site.checks().visits) is None) == is_readable
+        assert len(visitor.requests) == sent + 1
+
+
 def test_start_page_without_a_session_is_enough(site: Site) -> None:
     site.play("r1", "has no sessions")
-    visitors = site.visits(journey=[])
-    visitors.create_test_session()
+    checks = site.checks(journey=[])
+    checks.create_test_session()
     site.play("r2", "has no sessions")
-    assert visitors.find_health_check_error(keeps_in_redis=True) is None
-    assert visitors.said == [] and site.forgotten == set()
+    assert checks.verdict(keeps_in_redis=True).failed is None
+    assert checks.visits.said == [] and site.forgotten == set()
 
 
 def test_ssh_server_without_tcp_forwarding_is_reported(site: Site) -> None:
     site.transport.prohibited = True
-    gate = site.visits().find_health_check_error(keeps_in_redis=True)
+    gate = site.checks().verdict(keeps_in_redis=True).failed
     assert gate and "AllowTcpForwarding" in gate
 
 
@@ -249,28 +261,26 @@ def test_wrong_answer_is_retried_only_if_a_page_stands_in_for_actuator(
 ):
     monkeypatch.setattr("session_cluster.shared.visits.retrying.STARTING_RETRY_SECONDS", 0.1)
     site.play("r1", "refuses")
-    failure = site.visits(readiness_path=path, smoke_timeout=1).find_health_check_error(
-        keeps_in_redis=False
-    )
+    failure = site.checks(readiness_path=path, smoke_timeout=1).verdict(keeps_in_redis=False).failed
     assert "found status 403" in failure and ("; tried" in failure) == is_retried
 
 
 def test_every_check_fails_on_an_error_page_with_status_200(site, monkeypatch):
     monkeypatch.setattr(ReleaseHandler, "do_GET", answer_with(b"<nav>reader</nav><h1>Error</h1>"))
-    visitors = site.visits(journey=[{"get": "/loans", "shows": "reader"}])
+    checks = site.checks(journey=[{"get": "/loans", "shows": "reader"}])
     failures = (
-        visitors.find_health_check_error(False),
-        visitors.find_journey_error(),
-        visitors.find_journey_error_once(),
+        checks.verdict(False).failed,
+        checks.visits.find_journey_error(),
+        checks.visits.find_journey_error_once(),
     )
     assert all(ERROR_PAGE_FOUND in failure for failure in failures)
 
 
 def test_journey_that_proves_little_is_reported(site, monkeypatch):
     monkeypatch.setattr(ReleaseHandler, "do_GET", answer_with(b"<nav>reader</nav>"))
-    visitors = site.visits(journey=[{"get": "/loans", "shows": "reader"}])
-    assert visitors.find_health_check_error(keeps_in_redis=False) is None
-    assert visitors.said[0].startswith(JOURNEY_IS_WEAK)
+    checks = site.checks(journey=[{"get": "/loans", "shows": "reader"}])
+    assert checks.verdict(keeps_in_redis=False).failed is None
+    assert checks.visits.said[0].startswith(JOURNEY_IS_WEAK)
 
 
 def answer_with(html):
@@ -287,15 +297,15 @@ def answer_with(html):
 def test_only_a_rollback_empties_the_caches_until_its_target_passes(site, monkeypatch, work):
     monkeypatch.setattr(visits, "clear_caches", lambda run: site.play("r1") or ["Emptied"])
     site.play("r1", "answers 500")
-    visitors = site.visits()
-    visitors.run.command = command_for(work)
-    passes = visitors.find_health_check_error(keeps_in_redis=False) is None
-    assert passes == ("Emptied" in visitors.said) == (work == "rollback")
+    checks = site.checks()
+    checks.visits.run.command = command_for(work)
+    passes = checks.verdict(keeps_in_redis=False).failed is None
+    assert passes == ("Emptied" in checks.visits.said) == (work == "rollback")
 
 
 @pytest.mark.parametrize(("path", "has_session"), [("/image", False), ("/", True)])
 def test_page_that_sets_no_cookie_gives_no_session_to_try_on_another_jvm(
     site: Site, path: str, has_session: bool
 ) -> None:
-    visitors = site.visits(journey=[{"get": path}, {"get": "/image", "shows": "Upload"}])
-    assert (get_session(visitors, 1) is not None) == has_session
+    checks = site.checks(journey=[{"get": path}, {"get": "/image", "shows": "Upload"}])
+    assert (FollowedSession.begin(checks.visits, 1) is not None) == has_session

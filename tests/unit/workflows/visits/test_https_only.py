@@ -6,10 +6,12 @@ import httpx
 import pytest
 
 from session_cluster.rollout.rehearsal.pages import AppAddress, PageRequester
-from session_cluster.shared.visits import clients, health_checks
-from session_cluster.shared.visits.health_checks import Visits
+from session_cluster.shared.visits import clients
+from session_cluster.shared.visits import visits as visits_module
+from session_cluster.shared.visits.health_checks import HealthChecks
 from session_cluster.shared.visits.https_only import https_advice
 from session_cluster.shared.visits.in_redis import SessionDeletionResult
+from session_cluster.shared.visits.visits import Visits
 from tests.advice import settings_in
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import cluster
@@ -56,8 +58,8 @@ def app():
 def visits(app, monkeypatch):
     hosts = AnsweringHosts(monkeypatch)
     monkeypatch.setattr(clients, "SiteTransport", lambda *_: httpx.MockTransport(app.respond))
-    monkeypatch.setattr(health_checks, "transport_of", lambda host: None)
-    monkeypatch.setattr(health_checks, "forget", lambda run, keys: SessionDeletionResult())
+    monkeypatch.setattr(visits_module, "transport_of", lambda host: None)
+    monkeypatch.setattr(visits_module, "forget", lambda run, keys: SessionDeletionResult())
 
     def visits(**settings):
         run = hosts.run(**{"journey": JOURNEY, **settings})
@@ -67,7 +69,7 @@ def visits(app, monkeypatch):
 
 
 def error_of(visits):
-    return visits.find_health_check_error(keeps_in_redis=False, warms_up=False)
+    return HealthChecks(visits).verdict(keeps_in_redis=False, warms_up=False).failed
 
 
 @pytest.mark.parametrize(("http_port", "https_port"), [(80, ""), (8080, ":8443"), (8080, "")])

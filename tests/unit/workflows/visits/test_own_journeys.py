@@ -16,7 +16,7 @@ from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.cluster.stored_journey import stored_text
 from session_cluster.shared.reports.record import record_of
-from session_cluster.shared.visits import health_checks
+from session_cluster.shared.visits import visits
 from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.mocked_runner import runner_for
@@ -37,6 +37,11 @@ class Pages(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(b"mine" if has_session else b"empty")
 
+    def do_OPTIONS(self):
+        self.server.orders.append(self.headers[TEST_HEADER])
+        self.send_response(204)
+        self.end_headers()
+
     def log_message(self, *_):
         pass
 
@@ -47,7 +52,7 @@ class Release(ThreadingHTTPServer):
     def __init__(self, page):
         super().__init__(("127.0.0.1", 0), Pages)
         self.pages = {"/": [200], "/offers": [200], page: [200]}
-        self.session, self.marks = "first", set()
+        self.session, self.marks, self.orders = "first", set(), []
         Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 
 
@@ -62,9 +67,9 @@ class Site:
         self.new = Slot(
             "app1", "green", "active", "", Profile.STICKY, port=self.new_app.server_port
         )
-        patch.setattr(health_checks, "transport_of", lambda host: self.hosts.transport)
-        patch.setattr(health_checks, "forget", lambda run, keys: SessionDeletionResult(frozenset()))
-        patch.setattr(health_checks, "clear_caches", lambda run: [])
+        patch.setattr(visits, "transport_of", lambda host: self.hosts.transport)
+        patch.setattr(visits, "forget", lambda run, keys: SessionDeletionResult(frozenset()))
+        patch.setattr(visits, "clear_caches", lambda run: [])
         for name in ("log", "log_styled"):
             patch.setattr(Host, name, lambda host, line, **_: self.said.append(line))
 
@@ -158,7 +163,7 @@ def test_journey_that_fails_only_after_a_migration_is_a_sign_of_harm(site, own):
 @pytest.mark.parametrize("own", [None, CART])
 def test_rollback_passes_by_its_own_journey_or_names_the_way_through(site, own):
     failures = site.visitors(own, work="rollback").visit([site.old], ())
-    assert failures == {} if own else "`--data journey=…`" in failures[site.old]
+    assert failures == {} if own else "`--data journey=…`" in failures[site.old].failed
 
 
 @pytest.mark.parametrize(
@@ -178,6 +183,7 @@ def test_moved_visitor_continues_on_the_new_release(site, pages, reason):
     found = site.hand_over(CART)
     assert found.startswith(REASON + reason) if reason else found is None
     assert site.old_app.marks == site.new_app.marks == {"moving"}
+    assert site.old_app.orders == site.new_app.orders == ["end"]
     (check,) = record_of(site.run).checks
     assert (check.check, check.passed) == ("moved session", not reason)
 

@@ -1,9 +1,6 @@
-"""Follows one test session through a rollout, and diagnoses why the session stops working.
+"""Follows one test session through a rollout, and diagnoses why the session stops working."""
 
-A test visitor creates the session by running the journey (a scripted series of requests) on a slot,
-one of an app server's two JVM instances.
-"""
-
+from collections.abc import Callable
 from contextlib import closing
 from functools import partial
 from time import monotonic
@@ -13,16 +10,15 @@ import httpx
 from session_cluster.rollout.plan.model import IN_REDIS, Slot, Step
 from session_cluster.rollout.returning.promises import acts_on
 from session_cluster.rollout.returning.visitor_routes import Routes
-from session_cluster.shared.cluster.journey import REFUSED_USER
-from session_cluster.shared.visits import returning
-from session_cluster.shared.visits.health_checks import shared_user_of
+from session_cluster.shared.visits.followed_session import RETURNING, FollowedSession
 from session_cluster.shared.visits.https_only import https_advice
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.orders import keep_session, log_out
-from session_cluster.shared.visits.retrying import keep_trying, within
+from session_cluster.shared.visits.retrying import error_of, keep_trying, within
 from session_cluster.shared.visits.sessions import session_keys
 from session_cluster.shared.visits.visitor import Visitor
-from session_cluster.shared.visits.walk import HttpsRequiredError, StepFailedError
+from session_cluster.shared.visits.visits import shared_user_of
+from session_cluster.shared.visits.walk import HttpsRequiredError, StepFailedError, UserRefusedError
 
 # The steps that reroute or move sessions. The test sessions are checked before and after each.
 CHECKED_ACTIONS = ("route", "move", "move_out", "stop")
@@ -47,8 +43,8 @@ def place_of(slot: Slot) -> str:
     return IN_REDIS if slot.profile.in_redis else f"on {slot}"
 
 
-class FollowedSession:
-    """A test session that has begun on `slot`."""
+class ReturningVisitor:
+    """A test visitor whose session has begun on `slot`, and who returns through nginx."""
 
     def __init__(self, routes: Routes, slot: Slot) -> None:
         """Run the journey to create the session; raises UncheckableError."""
@@ -57,19 +53,19 @@ class FollowedSession:
         self.steps: list[Step] = []
         # Why the loss of the session would be acceptable; "" if the session must survive.
         self.excuse = ""
-        # True if the kit's Java library in the app has confirmed that it will preserve this test
-        # session. Like a real session, the test session then survives a restart or a change of JVM.
+        # True if the library has confirmed that it will preserve this test session. Like a real
+        # session, the test session then survives a restart or a change of JVM.
         self.is_carried = False
-        self._needs_same_cookie = False
         self._process = routes.known_process(slot)
-        self._visitor = self._arrive()
+        self._session = self._arrive()
+        self._visitor = self._session.visitor
         self._note_success()
 
-    def _arrive(self) -> Visitor:
+    def _arrive(self) -> FollowedSession:
         visits, reason = self._routes.for_new_visitors(self.slot), NO_SESSION
         try:
-            if visitor := returning.get_session(visits, self._routes.timeout):
-                return visitor
+            if session := FollowedSession.begin(visits, self._routes.timeout):
+                return session
         except StepFailedError as error:
             reason = f"the test visitor got no session before the change, at {error}"
             if isinstance(error, HttpsRequiredError):
@@ -79,90 +75,87 @@ class FollowedSession:
 
     def calibrate(self) -> None:
         """Check that the session works and that its loss is detectable; raises UncheckableError."""
-        visitor, timeout = self._visitor, self._routes.timeout
-        direct = self._routes.direct(self.slot)
+        visitor, direct = self._visitor, self._routes.direct(self.slot)
         cookies = direct.session_cookies(visitor.cookies)
         if error := self.failed_use():
             raise UncheckableError(f"the test session failed before the change, at {error}")
         # Some apps change the session's ID with every request.
         is_stable = cookies == direct.session_cookies(visitor.cookies)
-        # Simulate a lost session by sending the journey's last step without cookies. `after_loss`
-        # holds the session cookies that the app sets in response, or None if the step fails.
-        #
-        # Some journeys send a token in a header, which may identify the session without cookies.
-        # For these journeys, the simulation is skipped and `after_loss` is None too.
-        after_loss = returning.cookies_after_loss(visitor, direct, timeout)
+        after_loss = self._cookies_after_loss()
         if after_loss is None:
             # In a real session loss, unlike in the simulation, the visitor still has cookies. A
             # remember-me cookie could then log the visitor in to a new session and hide the loss.
             # To detect that case, require the session cookie to keep its value. A step that expects
             # content unique to this session detects the loss by itself.
-            self._needs_same_cookie = is_stable and not returning.shows_own_content(visitor)
+            self._session.needs_same_cookie = is_stable and not visitor.walk.shows_own_content
         elif after_loss and is_stable:
-            self._needs_same_cookie = True
+            self._session.needs_same_cookie = True
         else:
             raise UncheckableError(NO_SESSION)
         if not self.slot.profile.in_redis:
-            visitor_copy = direct.receive_copy(visitor, timeout)
-            with closing(visitor_copy.client):
-                self.is_carried = keep_session(visitor_copy)
+            self.is_carried = bool(self._send_order(keep_session, self.slot))
+
+    def _cookies_after_loss(self) -> dict[str, str] | None:
+        """Simulate a lost session, and return the session cookies that the app sets in response.
+
+        The simulation sends the journey's last step without cookies. Returns None if the step
+        fails, or if a loss can't be simulated.
+        """
+        if self._visitor.walk.has_token:
+            # The app may find the session by the token in a request header, even without cookies.
+            return None
+        visits, seconds = self._routes.direct(self.slot), self._routes.timeout
+        stranger = visits.receive_copy(self._visitor, seconds)
+        stranger.client.cookies.clear()
+        stranger.walk.login_url = None
+        with visits, visits.receiving(stranger, seconds):
+            error = error_of(within, seconds, stranger.look)
+            return None if error else visits.session_cookies(stranger.cookies)
+
+    def _send_order(self, order: Callable[[Visitor], bool | None], slot: Slot) -> bool | None:
+        """Send an order to a slot directly, as nginx may be delaying requests for a restart."""
+        twin = self._routes.direct(slot).receive_copy(self._visitor, self._routes.timeout)
+        with closing(twin.client):
+            return order(twin)
 
     def log_out(self) -> None:
-        """Log out on each JVM directly, because nginx may be delaying requests for a restart."""
         for slot in self._routes.slots_with_sessions_of(self.slot):
-            visitor_copy = self._routes.direct(slot).receive_copy(
-                self._visitor, self._routes.timeout
-            )
-            with closing(visitor_copy.client):
-                log_out(visitor_copy)
+            self._send_order(log_out, slot)
 
     def end(self) -> None:
         """Log out, and delete the session from Redis.
 
-        In an app without the kit's Java library, the logout alone may not end the session.
+        In an app without the library, the logout alone may not end the session.
         """
         self.log_out()
-        cookies = (self._cookies, self._visitor.cookies)
-        forget(
-            self._run, {key for each in cookies for key in session_keys(self._run.settings, each)}
-        )
+        keys_of = partial(session_keys, self._run.settings)
+        forget(self._run, {*keys_of(self._session.cookies), *keys_of(self._visitor.cookies)})
 
     # Using the session.
 
     def failed_use(self) -> StepFailedError | None:
-        try:
-            self._use()
-        except StepFailedError as error:
-            return error
-        return None
+        return error_of(self._use)
 
     def failed_retries(self, setting: str) -> StepFailedError | None:
         """Retry after server errors until the timeout named by `setting`; return any last error."""
         seconds = getattr(self._run.settings, setting)
-        return keep_trying(returning.RETURNING, seconds, setting, self._use).error
+        return keep_trying(RETURNING, seconds, setting, self._use).error
 
     def _use(self) -> None:
         """Repeat the journey's last step through each load balancer; raises StepFailedError."""
-        visitor, routes = self._visitor, self._routes
         # Send one request per app server, so that nginx's round robin tests the session on each
         # server. A server can still be missed if other visitors send requests at the same time.
-        repeats = min(max(routes.servers_in_round_robin, 1), MOST_REPEATS)
-        for visits in routes.for_returning_visitors(self.slot):
+        repeats = min(max(self._routes.servers_in_round_robin, 1), MOST_REPEATS)
+        for visits in self._routes.for_returning_visitors(self.slot):
             # Open a new connection, because an existing connection may belong to an nginx worker
             # that still has the configuration from before the reload.
-            visits.receive(visitor, routes.timeout)
-            use = partial(
-                returning.use_session, visitor, visits, self._cookies, self._needs_same_cookie
-            )
-            with closing(visitor.client):
-                for _ in range(repeats):
-                    within(routes.timeout, use)
+            self._session.return_to(visits, self._routes.timeout, repeats)
         self._note_success()
 
     def _note_success(self) -> None:
-        self._cookies, self._seen_at = self._visitor.cookies, monotonic()
+        self._session.cookies, self._seen_at = self._visitor.cookies, monotonic()
         self._seen_steps, self._seen_logins = len(self.steps), shared_user_of(self._run).logins
-        self._run.test_sessions.update(session_keys(self._run.settings, self._cookies))
+        self._run.test_sessions.update(session_keys(self._run.settings, self._session.cookies))
 
     # Diagnosing what has happened to the session.
 
@@ -205,8 +198,16 @@ class FollowedSession:
 
     def is_explained_by_logins(self, logins: int) -> bool:
         """Test whether the app ends a session after `logins` further logins of the same user."""
-        visits = self._routes.direct(self._routes.active_slot_near(self.slot))
-        return logins > 0 and returning.is_ended_by_logins(visits, min(logins, MOST_REPEATS))
+        if logins == 0:
+            return False
+        seconds, visitors = self._run.settings.session_gate_timeout, 1 + min(logins, MOST_REPEATS)
+        with self._routes.direct(self._routes.active_slot_near(self.slot)) as visits:
+            try:
+                first, *_ = (visits.attempt(Visitor.arrive, seconds) for _ in range(visitors))
+            except StepFailedError:
+                return False
+            error = error_of(within, seconds, first.look)
+        return error is not None and not error.is_retryable
 
     def has_outdated_journey(self) -> bool:
         """Return whether the session has moved to a release that may lack the journey's pages."""
@@ -219,16 +220,13 @@ class FollowedSession:
 
         If so, the test session's failure doesn't show that the session was lost.
         """
-        visits = self._routes.for_new_visitors(self._routes.active_slot_near(self.slot))
-        try:
-            visits.attempt(Visitor.arrive, self._routes.timeout)
-        except StepFailedError as error:
-            # A rejection in the middle of the journey may mean that the site now loses every
-            # session. Returning True would hide that fault. So count only the rejections that can't
-            # result from a lost session: rate limiting (429), and a rejection of the first step.
-            needs_no_session = error.number == 1 or error.status == httpx.codes.TOO_MANY_REQUESTS
-            is_turned_away = needs_no_session and error.status in NGINX_REJECTION_STATUSES
-            return error.is_retryable or (is_turned_away and REFUSED_USER not in error.found)
-        finally:
-            visits.forget()
-        return False
+        with self._routes.for_new_visitors(self._routes.active_slot_near(self.slot)) as visits:
+            error = error_of(visits.attempt, Visitor.arrive, self._routes.timeout)
+        if error is None:
+            return False
+        # A rejection in the middle of the journey may mean that the site now loses every session.
+        # Returning True would hide that fault. So count only the rejections that can't result from
+        # a lost session: rate limiting (429), and a rejection of the first step.
+        needs_no_session = error.number == 1 or error.status == httpx.codes.TOO_MANY_REQUESTS
+        is_turned_away = needs_no_session and error.status in NGINX_REJECTION_STATUSES
+        return error.is_retryable or (is_turned_away and not isinstance(error, UserRefusedError))
