@@ -3,28 +3,27 @@
 pyinfra -y INVENTORY deploy.py [--data session_profile=sticky]
 """
 
-from functools import partial
-
 from roles.app import steps as app
-from roles.baseline import steps as baseline
-from roles.certificates import steps as certificates
 from roles.engine.steps import locking
-from roles.monitoring import steps as monitoring
 from roles.redis import steps as redis
 from roles.redis.sentinel_steps import follow_redis
 from roles.system import steps as system
-from roles.virtual_ip import steps as virtual_ip
-from session_cluster.adoption import steps as adoption
-from session_cluster.commands.deploy import firewall, hosts, network, nginx, rollout, session_check
+from session_cluster.commands.deploy import hosts, network, nginx, rollout, session_check
+from session_cluster.features.adoption import steps as adoption
+from session_cluster.features.baseline import steps as baseline
+from session_cluster.features.certificates import steps as certificates
+from session_cluster.features.firewall import steps as firewall
+from session_cluster.features.monitoring import steps as monitoring
+from session_cluster.features.virtual_ip import steps as virtual_ip
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import DEPLOY
 from session_cluster.shared.cluster.peers import unit_patterns
 from session_cluster.shared.comparison.steps import record_site
 from session_cluster.shared.hooks import steps as hooks
-from session_cluster.shared.visits.virtual_ip import unanswered
 
 # pyinfra runs this file once for each host, the `member`. The settings are in group_data/, and
-# roles/profile.py explains what session_profile means for nginx, Redis and the app.
+# roles/profile.py explains what session_profile means for nginx, Redis and the app. The steps from
+# session_cluster/features/ are optional, and the rest works without them.
 run, member = begin(DEPLOY)
 cluster, artifact = run.cluster, run.decision.new_artifact
 roles = cluster.roles(member)
@@ -76,11 +75,11 @@ if "app" in roles:
 if "redis" in roles:
     redis.leave(run.redis, member)
 if "lb" in roles:
-    virtual_ip.apply(run, member, cluster.every_lb, partial(unanswered, run))
+    virtual_ip.apply(run, member)
     certificates.request_from_ca(run, member)
 firewall.block_other_hosts(run, member)
 baseline.apply(run, member)
-monitoring.apply(run, member, hosts.metrics_script(run, member))
+monitoring.apply(run, member)
 
 # Check that the test sessions have survived. `session-cluster verify` (tests/verify/) can check the
 # whole site afterwards.

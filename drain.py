@@ -5,8 +5,9 @@ pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop the old JV
 """
 
 from roles.engine.steps import locking
-from session_cluster.adoption import steps as adoption
-from session_cluster.commands.deploy import firewall, hosts, nginx, rollout, session_check
+from session_cluster.commands.deploy import hosts, nginx, rollout, session_check
+from session_cluster.features.adoption import steps as adoption
+from session_cluster.features.firewall import steps as firewall
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import DRAIN
 

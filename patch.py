@@ -4,8 +4,9 @@ pyinfra -y INVENTORY patch.py [--data patch_updates=security] [--data patch_wind
 """
 
 from roles.engine.steps import locking
-from session_cluster.commands.deploy import firewall, hosts, nginx, rollout
+from session_cluster.commands.deploy import hosts, nginx, rollout
 from session_cluster.commands.patch import steps as patching
+from session_cluster.features.firewall import steps as firewall
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import PATCH
 

@@ -8,8 +8,9 @@ from roles.app import copying
 from roles.app import steps as app
 from roles.app.revisions import ORIGINAL
 from roles.engine.steps import locking
-from session_cluster.adoption import way_back
-from session_cluster.commands.deploy import firewall, hosts, nginx, rollout, session_check
+from session_cluster.commands.deploy import hosts, nginx, rollout, session_check
+from session_cluster.features.adoption import way_back
+from session_cluster.features.firewall import steps as firewall
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import ROLLBACK
 from session_cluster.shared.hooks import steps as hooks

@@ -5,7 +5,8 @@ pyinfra -y INVENTORY rotate.py
 
 from roles.engine.steps import locking
 from roles.redis import password_rotation
-from session_cluster.commands.deploy import firewall, hosts, nginx, rollout, session_check
+from session_cluster.commands.deploy import hosts, nginx, rollout, session_check
+from session_cluster.features.firewall import steps as firewall
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import ROTATE
 from session_cluster.shared.hooks import steps as hooks

@@ -8,7 +8,7 @@ from session_cluster.shared.cluster import packages
 COMMON = (
     *packages.BASE_PACKAGES,
     *packages.APP_PACKAGES,
-    *packages.FIREWALL_PACKAGES,
+    "nftables",
     *packages.REDIS_CLIENT_PACKAGES,
     packages.TIME_PACKAGES[0],
     "needrestart",

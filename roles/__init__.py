@@ -1,12 +1,11 @@
-"""The roles: one package for each service or feature that the kit can install on a host.
+"""The roles: one package for each service that every site has.
 
 The packages and modules cover these topics:
 
 lb, app, redis          nginx, the Spring Boot app, and Redis with Sentinel and TLS
-certificates            self-signed, supplied by the operator, or from an ACME CA
-firewall, virtual_ip, baseline (hardening), monitoring
 system                  every host's packages, resources and addresses
 site.py                 the settings that several roles share
+x509                    reads certificates and keys
 engine                  scripts, steps, the deploy lock and SSH, independent of any role
 
 The roles use the same module names: `settings`, `facts` (what hosts report), `paths`, `plan`

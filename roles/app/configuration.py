@@ -17,6 +17,7 @@ JVM_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS")
 # The maximum number of placeholders to replace in one text. Without a limit, properties that refer
 # to each other would cause an endless loop.
 MOST_REPLACEMENTS = 50
+TRUE, FALSE = ("true", "yes", "on", "1"), ("false", "no", "off", "0")
 
 
 @dataclass(frozen=True)
@@ -120,3 +121,9 @@ class Configuration:
             return self._profiles
         entry = self.entries.get(canonical(name))
         return entry.text if entry and (entry.name.isupper() or not name.isupper()) else default
+
+
+def boolean(text: str) -> bool | None:
+    """Parse a boolean as written in YAML, XML or Spring properties; None for any other text."""
+    word = text.strip().lower()
+    return word in TRUE if word in TRUE + FALSE else None

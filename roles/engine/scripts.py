@@ -1,7 +1,6 @@
 """Runs a script on a host in a single round trip.
 
-A script is either a shell file in a scripts/ folder, or an entry point of the agent (the kit's
-Python code on the hosts).
+A script is either a shell file in a scripts/ folder, or an entry point of the agent.
 """
 
 import re
@@ -28,7 +27,8 @@ from roles.engine.without_python import with_query_results
 # host. Without this limit, that host's sshd could reject some of the sessions.
 MAX_SSH_SESSIONS = 5
 # Matches a line `. path/file.sh`, which is replaced with that file's text before a script is sent.
-PART = re.compile(r"^\. ([\w/]+\.sh)$", re.MULTILINE)
+# With a * in the path, the line is replaced with all matching files, in alphabetical order.
+PART = re.compile(r"^\. ([\w/*]+\.sh)$", re.MULTILINE)
 AGENT_CALL = re.compile(r"\b(?:call|ask)_agent ((?:steps|queries)\.\w+)")
 # The shell wrapper that calls an entry point of the agent, for each folder of entry points.
 ENTRY_WRAPPERS = {
@@ -117,7 +117,8 @@ def _with_parts(text: str) -> str:
 
 
 def script_part(name: str) -> str:
-    return _read(next(folder / name for folder in PACKAGES if (folder / name).exists()))
+    first, *others = sorted(path for folder in PACKAGES for path in folder.glob(name))
+    return "".join(map(_read, [first, *others]))
 
 
 @cache

@@ -12,7 +12,6 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from roles.certificates.settings import KNOWN_TO_NGINX
 from roles.engine.templates import render
 from roles.lb.editing import Edit, adding, edited, replacing
 from roles.lb.inherited import BEFORE_ALL_MAPS
@@ -22,6 +21,7 @@ from roles.lb.own_settings import needs_certificate, offers_tls
 from roles.lb.own_site import TIMEOUTS, AppProxyPass, OwnSite, other_backends_in, streams_bodies
 from roles.lb.settings import LbSettings
 from roles.lb.syntax import Directive, parse, word
+from roles.lb.tls_settings import KNOWN_TO_NGINX
 from roles.lb.upstream import INNER, variable_name
 
 # The headers that the kit sets in each location for the app. If the operator has set such a header

@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from os import R_OK, access
 from os.path import isfile
 
-from roles.certificates.settings import KNOWN_TO_NGINX, ON_THE_HOST
 from roles.lb.settings import LbSettings
+from roles.lb.tls_settings import KNOWN_TO_NGINX, ON_THE_HOST
 from roles.lb.upstream import variable_name
 
 

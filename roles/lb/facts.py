@@ -5,7 +5,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from roles.certificates.facts import CertificateFacts
 from roles.engine.facts import all_of, by_name, content, fact, facts, flag, number, text
 from roles.lb.backends import Backend
 from roles.lb.existing_sites import NginxSite, NginxUpstream, read_nginx
@@ -40,9 +39,12 @@ def _in_nginx(kind: type[NginxSite] | type[NginxUpstream]) -> Any:
 
 
 @dataclass(frozen=True)
-class LbFacts(SystemFacts, CertificateFacts):
+class LbFacts(SystemFacts):
     """The state of nginx, the app's site and its upstream. Missing values are None or empty."""
 
+    # The certificate on disk, and the certificate that nginx serves.
+    certificate: bytes | None = content()
+    shown_certificate: bytes | None = content()
     nginx_version: str | None = text()
     nginx_active: bool = flag("nginx", "active")
     worker_connections: int | None = number()

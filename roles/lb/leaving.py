@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from posixpath import dirname
 
-from roles.agent.adoption.nginx_files import REWRITTEN, rewritten_mark
+from roles.agent.nginx_marks import REWRITTEN, rewritten_mark
 from roles.lb.editing import Edit, edited, replacing
 from roles.lb.includes import NginxFiles, matches
 from roles.lb.inherited import BEFORE_ALL_MAPS

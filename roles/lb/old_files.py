@@ -1,4 +1,4 @@
-"""Decides which nginx files an adoption (the takeover of a hand-made site) removes or edits.
+"""Decides which nginx files an adoption removes or edits.
 
 A file of the old site is removed if no other site needs it and nginx includes it through a
 wildcard, such as sites-enabled/*. The old site's other files, such as nginx.conf, are kept. The
@@ -7,7 +7,7 @@ adoption deletes only the app's server blocks from the kept files.
 
 from posixpath import dirname
 
-from roles.agent.adoption.nginx_files import REWRITTEN, rewritten_mark
+from roles.agent.nginx_marks import REWRITTEN, rewritten_mark
 from roles.lb.editing import INDENT, Edit, edited, replacing
 from roles.lb.facts import LbFacts
 from roles.lb.includes import NginxFiles, http_block, matches, pattern_of

@@ -6,13 +6,13 @@ from posixpath import dirname, join
 
 from pydantic import TypeAdapter, ValidationError
 
-from roles.certificates.settings import KNOWN_TO_NGINX, ON_THE_HOST, ServerName
 from roles.engine.errors import RefusedError
 from roles.lb.existing_sites import Listen, http_blocks, names_of
 from roles.lb.own_site import OwnSite, has_tls, public_listens
 from roles.lb.paths import LbPaths
 from roles.lb.settings import LbSettings
 from roles.lb.syntax import Directive
+from roles.lb.tls_settings import KNOWN_TO_NGINX, ON_THE_HOST, ServerName
 
 NAME = TypeAdapter[str](ServerName)
 

@@ -1,10 +1,10 @@
 """Paths on a load balancer."""
 
-from roles.certificates.paths import CertificatePaths
 from roles.engine.paths import AppPath
+from roles.lb.tls_paths import TlsPaths
 
 
-class LbPaths(CertificatePaths):
+class LbPaths(TlsPaths):
     """The app's nginx files, and the nginx files that all sites share."""
 
     site_file = AppPath("/etc/nginx/sites-available/{app}")

@@ -5,14 +5,14 @@ from urllib.parse import unquote
 
 from pydantic import AfterValidator, BeforeValidator, Field, StringConstraints
 
-from roles.certificates.settings import CertificateSettings
 from roles.engine.durations import Seconds, duration_in
 from roles.engine.local_paths import LocalFile
 from roles.engine.setting_types import Network, Port, keys_as_text, setting
 from roles.lb.own_routes import visitors_path
 from roles.lb.own_site import OwnSite, read_own_site
 from roles.lb.paths import LbPaths
-from roles.virtual_ip.settings import VirtualIpSettings
+from roles.lb.tls_settings import TlsSettings
+from roles.lb.virtual_address import VirtualIpSettings
 
 StickyBy = Literal["address", "cookie"]
 Scheme = Literal["http", "https"]
@@ -40,7 +40,7 @@ PageStatus = Literal["413", "429", "502", "503"]
 ErrorPages = Annotated[dict[PageStatus, LocalFile], BeforeValidator(keys_as_text)]
 
 
-class LbSettings(CertificateSettings, VirtualIpSettings):
+class LbSettings(TlsSettings, VirtualIpSettings):
     """Ports, proxies and limits of the site."""
 
     nginx_site: LocalFile = setting(example="nginx/shop.conf")

@@ -6,8 +6,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import cast
 
-from roles.certificates.paths import CertificatePaths
-from roles.certificates.supplied import TLS_CIPHERS
 from roles.engine.member import Member
 from roles.engine.templates import TEMPLATES, render
 from roles.engine.text_files import decoded
@@ -16,6 +14,8 @@ from roles.lb.inherited import resets
 from roles.lb.nginx_features import HostNginx
 from roles.lb.own_site import OwnSite, streams_bodies, with_host_files
 from roles.lb.settings import LbSettings, PageStatus
+from roles.lb.tls_paths import TlsPaths
+from roles.lb.tls_settings import TLS_CIPHERS
 from roles.lb.upstream import INNER, KEEPALIVE_SUFFIX, variable_name
 from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 
@@ -62,7 +62,7 @@ def render_default(settings: LbSettings, nginx: HostNginx, port: int) -> str:
         listens=listens(settings, nginx, port, is_default=True, tls=tls),
         http2_directive=nginx.has_http2_directive,
         tls_ciphers=TLS_CIPHERS,
-        ticket_key=CertificatePaths.ticket_key,
+        ticket_key=TlsPaths.ticket_key,
         header_buffers=HEADER_BUFFERS,
         header_buffer_kb=HEADER_BUFFER_KB,
     )

@@ -1,17 +1,13 @@
 """Renders nginx's files for each stage of a deploy, and tests or loads them on a load balancer."""
 
 from base64 import b64encode
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from hashlib import sha256
 from posixpath import dirname
 
-from roles.agent.adoption.nginx_files import rewritten_mark
+from roles.agent.health.judging import is_other_certificate
 from roles.agent.limits import BUSY_TIMEOUT
-from roles.certificates.paths import CertificatePaths
-from roles.certificates.plan import serves_other_certificate
-from roles.certificates.supplied import supplied_certificate
-from roles.certificates.tickets import new_ticket_key, ticket_sum
+from roles.agent.nginx_marks import rewritten_mark
 from roles.engine.installed_files import InstalledFile, checksum, plain
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
@@ -34,6 +30,18 @@ RELOAD_TIMEOUT = 20
 # The timeout for writing, testing, loading and restoring files, in seconds, excluding the drain.
 LOAD_TIMEOUT = 60
 LbRun = RoleRun[LbSettings, LbFacts]
+
+
+@dataclass(frozen=True)
+class TlsFiles:
+    """The secret files to write on a load balancer, by path; b"" removes a file.
+
+    The checksums go into nginx's configuration, so that a new certificate or key causes a reload.
+    """
+
+    secrets: Mapping[str, bytes] = field(default_factory=dict, repr=False)
+    certificate_sum: str = ""
+    ticket_sum: str = ""
 
 
 @dataclass(frozen=True)
@@ -63,6 +71,7 @@ class Routing:
     is_final: bool = False
     holds_long: bool = False
     static: str = ""
+    tls_files: Callable[[Member], TlsFiles] = lambda member: TlsFiles()
     restored: Mapping[str, str | None] = field(default_factory=dict)
     old_upstreams: Mapping[Member, Sequence[str]] = field(default_factory=dict)
 
@@ -77,38 +86,13 @@ def _in_maintenance(run: LbRun, routing: Routing) -> bool:
     return run.settings.maintenance or (is_page_shown and not routing.is_final)
 
 
-def lb_secrets(run: LbRun, lbs: Sequence[Member]) -> dict[str, bytes]:
-    """Return the content of each secret file to write, by path; b"" means to remove the file."""
-    files = {
-        run.settings.paths.certificate_file: _certificate(run),
-        CertificatePaths.ticket_key: new_ticket_key(run, lbs),
-    }
-    return {path: secret for path, secret in files.items() if secret is not None}
-
-
-def certificate_sum(run: LbRun, member: Member) -> str:
-    """Return the checksum of the operator's certificate; "" for a self-signed or ACME one."""
-    settings = run.settings
-    if settings.has_certificate_on_hosts:
-        return run.facts(member).certificate_sum or ""
-    supplied = supplied_certificate(settings)
-    return sha256(supplied).hexdigest() if supplied else ""
-
-
-def _certificate(run: LbRun) -> bytes | None:
-    """Return the content of the kit's certificate file: None to keep it, b"" to remove it."""
-    settings, kit_file = run.settings, run.settings.paths.certificate_file
-    if not settings.uses_tls or settings.certificate_files(kit_file) != (kit_file, kit_file):
-        return b""
-    return supplied_certificate(settings)
-
-
 def _site_state(run: LbRun, member: Member, routing: Routing) -> SiteState:
+    tls = routing.tls_files(member)
     return SiteState(
         _in_maintenance(run, routing),
         routing.app.actuators,
-        certificate_sum(run, member),
-        ticket_sum(run, routing.lbs),
+        tls.certificate_sum,
+        tls.ticket_sum,
         routing.holds_long,
         routing.static or run.facts(member).static,
     )
@@ -167,9 +151,8 @@ def fingerprint(run: LbRun, member: Member, routing: Routing) -> str:
 def loaded_fingerprint(facts: LbFacts) -> str | None:
     """Return the checksum of the files that nginx has loaded; None if that is uncertain."""
     running = facts.nginx_active and facts.site_enabled and not facts.lacks_hold
-    is_known = (
-        running and not serves_other_certificate(facts) and facts.lb_installed == facts.lb_loaded
-    )
+    serves_other = is_other_certificate(facts.shown_certificate, facts.certificate)
+    is_known = running and not serves_other and facts.lb_installed == facts.lb_loaded
     return facts.lb_loaded if is_known else None
 
 
@@ -186,7 +169,7 @@ def _file_lines(run: LbRun, member: Member, routing: Routing) -> list[str]:
     texts |= dict.fromkeys(unused_defaults(run.settings, run.facts(member)))
     texts |= routing.restored
     files = {path: (text or "").encode() for path, text in texts.items()}
-    secrets = lb_secrets(run, routing.lbs)
+    secrets = dict(routing.tls_files(member).secrets)
     # Only root may read the operator's nginx file (the setting nginx_site), because that file may
     # contain a password for another backend.
     private = {*secrets, run.settings.paths.own_site_file}

@@ -3,7 +3,15 @@
 from collections.abc import Iterator
 from datetime import UTC, datetime
 
-from roles.certificates.certificate import (
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.redis.facts import FoundRedisTls, RedisFacts
+from roles.redis.group import RedisGroup
+from roles.redis.primary import RETIRE
+from roles.redis.settings import RedisSettings
+from roles.x509.certificate import (
+    ENDS_SOON,
+    SELF_SIGNED_RENEWAL_MARGIN,
     Certificate,
     certificate_error,
     covers,
@@ -11,15 +19,8 @@ from roles.certificates.certificate import (
     leaf,
     read_certificate,
 )
-from roles.certificates.pem import public_key_of
-from roles.certificates.plan import ENDS_SOON, SELF_SIGNED_RENEWAL_MARGIN
-from roles.certificates.supplied import read_pair
-from roles.engine.errors import RefusedError
-from roles.engine.member import Member
-from roles.redis.facts import FoundRedisTls, RedisFacts
-from roles.redis.group import RedisGroup
-from roles.redis.primary import RETIRE
-from roles.redis.settings import RedisSettings
+from roles.x509.local_files import read_pair
+from roles.x509.pem import public_key_of
 
 BEGIN = b"-----BEGIN CERTIFICATE-----"
 END = b"-----END CERTIFICATE-----"

@@ -111,3 +111,6 @@ class SystemFacts:
     host_format: int = number(0)
     # The checksum of the file that excludes the site's services from needrestart.
     needrestart: str | None = text()
+
+    def has_address(self, address: str) -> bool:
+        return any(str(each.network.ip) == address for each in self.addresses)

@@ -9,15 +9,13 @@ from roles.app.versions import with_version
 from roles.engine.member import Member
 from session_cluster.rollout.goals import reason_to_stay
 from session_cluster.rollout.load_balancers import longest_linger
-from session_cluster.rollout.migrations.comparison import Changes, changes_of
-from session_cluster.rollout.migrations.wording import names, planned
-from session_cluster.rollout.plan.model import Method, Plan, Site, Slot, keys_of, listed
+from session_cluster.rollout.plan.model import Goal, Method, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.visitor_plan import by_reason, redis_test, sessions, waits
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.output.plan import Section, Topic
+from session_cluster.shared.output.plan import Section, Topic, names
 from session_cluster.shared.run.run import Run
 
 MOST_NAMES = 3
@@ -28,12 +26,12 @@ def _names(servers: list[str]) -> str:
     return " and ".join(servers)
 
 
-def _watch(settings: Settings, changes: Changes, plan: Plan) -> Iterator[str]:
+def _watch(settings: Settings, goal: Goal, plan: Plan) -> Iterator[str]:
     if not (watched := plan.slots("watch")):
         return
     standby = ", while the previous release keeps running" if plan.standby else ""
     result = "If the new release is worse, the run rolls it back."
-    if reason := reason_to_stay(settings, changes):
+    if reason := reason_to_stay(settings, goal):
         result = f"If the new release is worse, the run fails, but the release stays: {reason}."
     yield f"{settings.watch_seconds} s{standby}. {result}"
     if plan.emptied:
@@ -78,9 +76,11 @@ class Announcer:
 
     def __init__(self, run: Run) -> None:
         self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
-        self.command, self.changes = run.command, changes_of(run)
+        self.command = run.command
 
-    def sections(self, site: Site, plan: Plan, other_losses: Sequence[str] = ()) -> list[Section]:
+    def sections(
+        self, site: Site, goal: Goal, plan: Plan, other_losses: Sequence[str] = ()
+    ) -> list[Section]:
         settings = self.cluster.settings
         return [
             (Topic.RELEASE, self._release(site, plan)),
@@ -89,7 +89,7 @@ class Announcer:
             (Topic.VISITORS, waits(plan)),
             (Topic.SESSIONS, self._sessions(site, plan, other_losses)),
             (Topic.SESSIONS, redis_test(plan)),
-            (Topic.WATCH, _watch(settings, self.changes, plan)),
+            (Topic.WATCH, _watch(settings, goal, plan)),
             (Topic.JOBS, self._jobs(plan)),
             (Topic.HOSTS, announced_departures(self.cluster, self.facts)),
             (Topic.HOSTS, announced_skipped_hosts(self.cluster)),
@@ -146,8 +146,8 @@ class Announcer:
 
     def _sessions(self, site: Site, plan: Plan, other_losses: Sequence[str]) -> Iterator[str]:
         all_facts = map(self.facts, self.cluster.app)
-        has_run = any(site.loaded) or any(each.release or each.old_apps for each in all_facts)
-        if has_run or plan.losses or any(self.facts(lb).old_apps for lb in self.cluster.lb):
+        has_run = any(site.loaded) or any(each.release or each.has_old_app for each in all_facts)
+        if has_run or plan.losses or any(self.facts(lb).has_old_app for lb in self.cluster.lb):
             losses = [*lost_on_skipped(site), *self._unknown_cookies(plan), *other_losses]
             yield from sessions(self.cluster.settings, self.command, site, plan, losses)
         yield from self._redis_obstacles(site, plan)
@@ -182,7 +182,6 @@ class Announcer:
             yield f"Sessions like those on {listed(group)} fail in Redis: {reason}."
 
     def _database(self, plan: Plan) -> Iterator[str]:
-        yield from planned(self.changes)
         if (artifact := self.decision.artifact) and plan.slots("start"):
             yield from ddl_warnings(artifact, self.cluster.settings)
 

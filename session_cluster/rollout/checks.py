@@ -7,20 +7,15 @@ from time import monotonic
 
 from gevent.pool import Group
 
-from roles.engine.member import Member
-from roles.lb.backends import ADOPTED
+from session_cluster.rollout.extensions import AppAddress, RehearsalVerdict, extensions
 from session_cluster.rollout.plan.advice import unfit_for_redis
 from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_of
 from session_cluster.rollout.progress import Progress
-from session_cluster.rollout.rehearsal.pages import AppAddress
-from session_cluster.rollout.rehearsal.plan import RehearsalVerdict
-from session_cluster.rollout.rehearsal.steps import rehearse
 from session_cluster.rollout.returning.visitors import returning_visitors_of
 from session_cluster.rollout.slots import SlotController
 from session_cluster.rollout.watch.watching import Watch
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.old_apps import OldAppEndpoint
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.followed_session import (
     MOVED,
@@ -89,6 +84,7 @@ class Checks:
             return failures
         if self._verdict is None:
             began = monotonic()
+            rehearse = next(each.rehearse for each in extensions() if each.rehearse)
             self._verdict = rehearse(
                 self.run, self._instance(new), self._instance(old) if old else None
             )
@@ -160,7 +156,7 @@ class Checks:
         return Problem(slot.server, reason, self.log(slot, _seconds_since(began))[-1:])
 
     def watch(
-        self, slots: Sequence[Slot], replaced: Sequence[Slot], old: Sequence[OldAppEndpoint] = ()
+        self, slots: Sequence[Slot], replaced: Sequence[Slot], old: Sequence[Watched] = ()
     ) -> list[Problem]:
         """Monitor slots after the cutover; return a problem if their release is faulty."""
         began = monotonic()
@@ -171,7 +167,7 @@ class Checks:
             if slot.runs and slot.key not in keys_of(slots)
         ]
         cutover = min((slot.unwatched_since for slot in slots if slot.unwatched_since), default=0)
-        watch = Watch(self.run, list(new), [*previous, *map(watched_old_app, old)], cutover)
+        watch = Watch(self.run, list(new), [*previous, *old], cutover)
         verdict = watch.verdict(self.cluster.settings.watch_seconds)
         suspect = new[watch.suspect]
         self.progress.record.note_check(suspect.server, "watch", began, not verdict)
@@ -336,14 +332,6 @@ class Visitors:
         self.progress.say(slot.server, verdict.said)
         return verdict.reason
 
-    def session_of_old_app(self, app: OldAppEndpoint) -> Visitor | None:
-        """Return a visitor with a session on a manually started app; None if that fails."""
-        visitor, tried = watched_old_app(app).visits(self.run).new_session()
-        if tried.failed:
-            message = f"no test session from the old app: {tried.failed}"
-            self.progress.say(app.member.name, [message])
-        return visitor
-
     def unreadable(self, slot: Slot, visitor: Visitor) -> str | None:
         with self._visits(slot) as visits:
             return unreadable(visitor, visits)
@@ -355,7 +343,3 @@ def _seconds_since(began: float) -> int:
 
 def watched_slot(cluster: Cluster, slot: Slot) -> Watched:
     return Watched(cluster.member(slot.server), slot.name, slot.port, slot.revision)
-
-
-def watched_old_app(app: OldAppEndpoint) -> Watched:
-    return Watched(Member(app.member.name, app.address), ADOPTED, app.port)

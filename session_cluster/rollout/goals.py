@@ -8,7 +8,7 @@ from roles.app.serializers import may_have_own_serializer
 from roles.engine.command import Command
 from roles.engine.shares import part_of
 from roles.profile import Profile
-from session_cluster.rollout.migrations.comparison import Changes, changes_of
+from session_cluster.rollout.extensions import extensions
 from session_cluster.rollout.plan.model import Goal
 from session_cluster.shared.catalog import DRAIN, PATCH
 from session_cluster.shared.cluster.journey import proves_sessions
@@ -47,8 +47,10 @@ def goal_of(run: Run) -> Goal:
         return replace(goal, draining="stop" if settings.allow_session_loss else "move")
     revisions = {each.name: (decision.revision_of(each), decision.profile) for each in cluster.app}
     if command.installs_jar:
-        watches, migrates = bool(settings.watch_seconds), changes_of(run).method
-        return replace(goal, revisions=revisions, watches=watches, migrates=migrates)
+        goal = replace(goal, revisions=revisions, watches=bool(settings.watch_seconds))
+        for feature in extensions():
+            goal = feature.goal(run, goal)
+        return goal
     return replace(goal, revisions=revisions, draining="move")
 
 
@@ -64,25 +66,25 @@ def with_serializer_known(goal: Goal, run: Run) -> Goal:
 def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, Profile]]) -> Goal:
     """Return the goal for the recovery from a failed rollout.
 
-    `revisions` has an entry for each server that must be rolled back. The entry gives the revision
-    (a release plus its settings) and the session profile to return to. All other servers keep their
+    `revisions` has an entry for each server that must be rolled back. All other servers keep their
     current revision.
     """
     goal = replace(failed, keep=1, watches=False, migrates="", revisions=revisions)
     return replace(goal, draining="move" if revisions else "keep", restores_same_release=False)
 
 
-def rehearses(settings: Settings, command: Command) -> bool:
-    return bool(settings.rehearsal_sessions) and command.changes_revision
+def sessions_to_rehearse(settings: Settings, command: Command) -> int:
+    most = max((each.rehearsed_sessions(settings) for each in extensions()), default=0)
+    return most if command.changes_revision else 0
 
 
-def reason_to_stay(settings: Settings, changes: Changes) -> str | None:
+def reason_to_stay(settings: Settings, goal: Goal) -> str | None:
     """Return a reason to keep a failed release that already serves visitors, or None.
 
     After a breaking migration, the previous release may no longer work with the database. A
-    rollback relies on the journey (a test visitor's scripted requests) to detect such a failure.
+    rollback relies on the journey to detect such a failure.
     So the kit rolls back only if the journey's last step checks the page's content.
     """
-    if changes.method == "breaking" and not proves_sessions(settings.journey):
+    if goal.migrates == "breaking" and not proves_sessions(settings.journey):
         return WEAK_JOURNEY
     return None

@@ -22,9 +22,10 @@ from roles.lb import steps as lb
 from roles.lb.backends import Backend
 from roles.lb.cookies import CookieNames, SessionCookies, safe_cookie_attribute
 from roles.lb.static_files import bridge_between
-from roles.lb.steps import Routing
+from roles.lb.steps import Routing, TlsFiles
 from roles.lb.upstream import ProxiedApp
 from roles.profile import Profile
+from session_cluster.rollout.extensions import extensions
 from session_cluster.rollout.plan.model import AFTER_LINGER, Plan, Problem, Slot, Step, problems_of
 from session_cluster.rollout.progress import Progress
 from session_cluster.shared.cluster.cluster import Cluster
@@ -68,7 +69,7 @@ class Router:
 
     def __init__(self, run: Run, is_recovery: bool = False) -> None:
         self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
-        self.is_recovery = is_recovery
+        self.run, self.is_recovery = run, is_recovery
         # The name of the session cookie, by slot ID, for the slots that have passed their health
         # checks since the hosts' facts were read.
         self.accepted_cookies = record_of(run).cookies
@@ -88,7 +89,20 @@ class Router:
         is_final = step.is_final and not self.is_recovery
         holds_long = is_breaking and any(each.held_by for each in backends)
         app, static = self.proxied_app(is_final), self._static_for(step.revisions)
-        return Routing(self.cluster.lb, backends, app, step.drains, is_final, holds_long, static)
+        return Routing(
+            self.cluster.lb,
+            backends,
+            app,
+            step.drains,
+            is_final,
+            holds_long,
+            static,
+            self.tls_files,
+        )
+
+    def tls_files(self, lb: Member) -> TlsFiles:
+        provided = (each.tls_files(self.run, lb) for each in extensions() if each.tls_files)
+        return next(provided, TlsFiles())
 
     def proxied_app(self, is_final: bool) -> ProxiedApp:
         """Return what nginx's configuration needs to know about the app.

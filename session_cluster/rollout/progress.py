@@ -9,7 +9,7 @@ from pyinfra import logger
 from roles.agent.facts import Found
 from roles.app.facts import SlotFacts
 from roles.engine.steps.run import FAILED, PHASE
-from session_cluster.rollout.migrations.log import outcomes
+from session_cluster.rollout.migration_log import outcomes
 from session_cluster.rollout.plan.model import Plan, Slot, Step, listed
 from session_cluster.shared.reports.record import HealthCheckResult, RunRecord, record_of
 from session_cluster.shared.run.run import Run

@@ -4,10 +4,9 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import nullcontext
 from dataclasses import replace
 
+from session_cluster.rollout.extensions import extensions
 from session_cluster.rollout.goals import WEAK_JOURNEY, reason_to_stay, recovery_goal
-from session_cluster.rollout.migrations.comparison import changes_of
-from session_cluster.rollout.migrations.log import FAILED, RAN, UNFINISHED
-from session_cluster.rollout.migrations.wording import names
+from session_cluster.rollout.migration_log import FAILED, RAN, UNFINISHED
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import Goal, StepError
 from session_cluster.rollout.runner import Runner
@@ -37,11 +36,12 @@ class Recovery:
 
     def __init__(self, run: Run, runner_for: Callable[[Goal], Runner]) -> None:
         self.run, self.settings, self.runner_for = run, run.settings, runner_for
-        self.changes, self.record, self.observer = changes_of(run), record_of(run), Observer(run)
+        self.record, self.observer = record_of(run), Observer(run)
 
     def recover(self, failed: Runner, error: StepError) -> Iterator[str]:
         """Restore a state that serves visitors, and yield sentences that describe the state."""
-        yield from self._recover_slots(failed.goal, error)
+        goal = replace(failed.goal, migrates=failed.planned_migration)
+        yield from self._recover_slots(goal, error)
         if failed.start_pages:
             yield from failed.start_pages.restore_nginx_site(error, failed.routing, failed.lbs)
 
@@ -53,7 +53,7 @@ class Recovery:
         )
         has_cut_over = bool(self.record.releases)
         if has_cut_over:
-            stays = stays or reason_to_stay(self.settings, self.changes)
+            stays = stays or reason_to_stay(self.settings, failed)
         elif (
             has_had_visitors
             and self._has_migrated_earlier
@@ -65,22 +65,19 @@ class Recovery:
                 fresh_caches(self.run) if self.record.started or has_had_visitors else nullcontext()
             ):
                 yield self._restore(failed, rolls_back, stays)
-            if self._has_migrated:
+            if self._has_migrated(failed):
                 yield from _migrations(self.record.migrations)
                 yield from self._test_active_releases(failed, error)
-            elif self.changes.left:
-                yield (
-                    f"That release may fail because of {names(self.changes.left)}, which the "
-                    "database keeps. Deploy a fix on top of the current release instead."
-                )
+            else:
+                for feature in extensions():
+                    yield from feature.recovery_advice(self.run)
         except StepError as again:
             problem = again.problems[0]
             yield f"The recovery stopped at {problem.host} ({problem.reason}): see the status."
 
-    @property
-    def _has_migrated(self) -> bool:
-        """Whether this rollout may have migrated the database."""
-        return bool(self.record.started and (self.changes.method or self.record.migrations))
+    def _has_migrated(self, failed: Goal) -> bool:
+        """Return whether this rollout may have migrated the database."""
+        return bool(self.record.started and (failed.migrates or self.record.migrations))
 
     @property
     def _has_migrated_earlier(self) -> bool:
@@ -101,8 +98,8 @@ class Recovery:
         self.observer.read_again()
         revisions = self.observer.previous_revisions() if rolls_back and not stays else {}
         goal = recovery_goal(failed, revisions)
-        has_migrated = self._has_migrated or self._has_migrated_earlier
-        if stays and self.changes.method == "breaking":
+        has_migrated = self._has_migrated(failed) or self._has_migrated_earlier
+        if stays and failed.migrates == "breaking":
             goal = replace(goal, draining="force")
         try:
             self.runner_for(goal).roll_out()
@@ -120,7 +117,7 @@ class Recovery:
         return f"Active releases: {', '.join(active)}."
 
     def _test_active_releases(self, failed: Goal, cause: StepError) -> Iterator[str]:
-        """Run the journey (a test visitor's scripted requests) on each server; yield the results.
+        """Run the journey on each server; yield the results.
 
         Servers that fail are taken out of rotation, provided that at least one server passes.
         """

@@ -20,7 +20,8 @@ from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.steps import Routing
 from roles.profile import Profile
-from session_cluster.rollout.goals import rehearses, with_serializer_known
+from session_cluster.rollout.extensions import extensions
+from session_cluster.rollout.goals import sessions_to_rehearse, with_serializer_known
 from session_cluster.rollout.load_balancers import LoadBalancers, Router
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.out_of_redis import OutOfRedis, list_sessions
@@ -70,12 +71,18 @@ NO_SLOT_IS_FREE = (
 )
 
 
+def runner_of(run: Run, goal: Goal, is_recovery: bool = False) -> "Runner":
+    replacements = (each.runner(run, goal, is_recovery) for each in extensions() if each.runner)
+    return next(replacements, None) or Runner(run, goal, is_recovery=is_recovery)
+
+
 class Runner:
     """One rollout. The constructor makes the plan, and `roll_out` executes it.
 
-    When the kit adopts (takes over) a hand-made site, the manually installed app keeps serving its
-    existing visitors for a while. `read_old_apps` returns the nginx backends of such apps.
+    `read_old_apps` returns the backends of apps that the kit didn't start, and that keep visitors.
     """
+
+    visit_failure = "The start page failed on {}."
 
     def __init__(
         self,
@@ -85,8 +92,10 @@ class Runner:
         is_recovery: bool = False,
     ) -> None:
         self.run, self.goal = run, goal
+        # `goal` changes if a migration turns out to be breaking.
+        self.planned_migration = goal.migrates
         self.read_old_apps, self.is_recovery = read_old_apps, is_recovery
-        self.rehearses = rehearses(run.settings, run.command) and not is_recovery
+        self.rehearses = sessions_to_rehearse(run.settings, run.command) > 0 and not is_recovery
         self.progress = Progress(run)
         self.observer = Observer(run, is_recovery)
         self.slots = SlotController(run, is_recovery)
@@ -104,6 +113,10 @@ class Runner:
         # user of that loss.
         self._unannounced_restarts = set[str]()
         self.plan = self._make_plan()
+
+    def own_recovery(self, error: StepError) -> Iterable[str] | None:
+        """Recover from a failure and describe the result; None leaves that to `Recovery`."""
+        return None
 
     @cached_property
     def checks(self) -> "Checks":
@@ -398,7 +411,7 @@ class Runner:
             raise
 
     def _watch_moved_sessions(self, began: int) -> None:
-        """Run the watch (error monitoring) again after sessions have moved into or out of Redis.
+        """Run the watch again after sessions have moved into or out of Redis.
 
         The first watch, right after the cutover, didn't cover these sessions. They were still on
         the old JVM at that time.

@@ -3,6 +3,7 @@
 import os
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from functools import cache
 from typing import Literal
 
 from roles.agent.facts import Found, facts_in
@@ -16,7 +17,6 @@ from roles.app.environment import render_redis_lines
 from roles.app.facts import SlotFacts
 from roles.app.files import readiness_checks
 from roles.app.log import log_summary, masked
-from roles.app.migrations.migration import Migration
 from roles.app.own_files import read_app_files
 from roles.app.spring import stop_seconds
 from roles.engine.agent import call_of
@@ -26,9 +26,8 @@ from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import change
 from roles.profile import Profile
 from roles.redis.app_environment import redis_connection
-from session_cluster.rollout.migrations.log import LINES
-from session_cluster.rollout.migrations.stored import desired_migrations
-from session_cluster.rollout.migrations.wording import names
+from session_cluster.rollout.extensions import extensions
+from session_cluster.rollout.migration_log import LINES
 from session_cluster.rollout.plan.model import Problem, Slot
 from session_cluster.rollout.progress import Progress
 from session_cluster.shared.cluster.journey import variables as variables_of_journey
@@ -69,7 +68,7 @@ class SlotController:
     def __init__(self, run: Run, is_recovery: bool = False) -> None:
         self.run, self.progress = run, Progress(run)
         self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
-        self.migrations = desired_migrations(run)
+        self.locations = running_locations(run)
         self.how: RevisionChangeKind = "deploy" if run.command.installs_jar else "rollback"
         if is_recovery:
             self.how = "restore"
@@ -186,13 +185,15 @@ class SlotController:
         settings, release = self.cluster.settings, self.decision.release
         if self.how != "deploy" or action not in (Actions.start, Actions.accept):
             return NewRevision(release)
-        migrations = self.migrations.files(member.name)
+        files: dict[str, str] = {}
+        for feature in extensions():
+            files |= feature.revision_files(self.run, member)
         if action is Actions.accept:
-            return NewRevision(release, **migrations)
+            return NewRevision(release, **files)
         return NewRevision(
             release,
             **self.decision.app_files(member),
-            **migrations,
+            **files,
             file_lines=file_lines(read_app_files(settings.app_files)),
             journey=stored_text(settings.journey),
         )
@@ -245,14 +246,20 @@ class SlotController:
         deploy, or if the locations have changed, also print the app's web server, session store and
         migration locations.
         """
-        migrations, locations = self.migrations, tuple(output["location"])
-        migrations.reported[slot.server] = locations
-        is_first = not self.facts(self.cluster.member(slot.server)).revision
+        member, locations = self.cluster.member(slot.server), tuple(output["location"])
         (server,), (store,) = output["server"], output["store"]
-        if is_first or locations != migrations.running:
+        if not self.facts(member).revision or locations != self.locations:
             self.progress.say(slot.server, [described(server, store, locations)])
-        unplanned = [] if is_first else migrations.unplanned(slot.server)
-        self.progress.warn(slot.server, plan_mismatch_warnings(slot.profile, store, unplanned))
+        self.progress.warn(slot.server, store_warnings(slot.profile, store))
+        for feature in extensions():
+            self.progress.warn(slot.server, feature.app_started(self.run, member, locations))
+
+
+@cache
+def running_locations(run: Run) -> tuple[str, ...]:
+    """Return the locations of the migrations that the apps used when the run was planned."""
+    running = (each for server in run.cluster.app for each in run.facts(server).locations)
+    return tuple(dict.fromkeys(running))
 
 
 def described(server: str, store: str, locations: Sequence[str]) -> str:
@@ -261,19 +268,11 @@ def described(server: str, store: str, locations: Sequence[str]) -> str:
     return f"the app uses {server}, sessions in {store}{migrations}"
 
 
-def plan_mismatch_warnings(
-    profile: Profile, store: str, unplanned: Sequence[Migration]
-) -> Iterator[str]:
-    """Yield a warning for each way in which the app differs from the plan's assumptions."""
+def store_warnings(profile: Profile, store: str) -> Iterator[str]:
     # `store` is "memory", or names the framework that manages the sessions, such as Apache Shiro. A
     # framework may keep the sessions in Redis, so only "memory" causes a warning.
     if profile.in_redis and store == "memory":
         yield (
             "the app keeps its sessions in memory, not in Redis: if visitors have one, add Spring "
             'Session, or set session_profile = "sticky"'
-        )
-    if unplanned:
-        yield (
-            f"the app has migrations that the plan has not judged: {names(unplanned)}. The next "
-            "plan knows their location"
         )

@@ -6,7 +6,7 @@ The lines are part of the plan that the user sees before the rollout.
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from roles.engine.command import Command
-from session_cluster.rollout.goals import rehearses
+from session_cluster.rollout.goals import sessions_to_rehearse
 from session_cluster.rollout.load_balancers import longest_linger
 from session_cluster.rollout.plan.advice import stop_draining_command
 from session_cluster.rollout.plan.model import IN_REDIS, Plan, Site, Slot, keys_of, listed
@@ -136,8 +136,8 @@ def _in_redis(settings: Settings, command: Command, site: Site, plan: Plan) -> I
     )
     if before and after:
         rehearsal = ""
-        if rehearses(settings, command) and rehearsed_slots(site, plan):
-            rehearsal = f" A rehearsal tries copies of up to {settings.rehearsal_sessions} first."
+        if (most := sessions_to_rehearse(settings, command)) and rehearsed_slots(site, plan):
+            rehearsal = f" A rehearsal tries copies of up to {most} first."
         yield f"{_counted(site.sessions_in_redis)} will stay in Redis.{rehearsal}"
 
 

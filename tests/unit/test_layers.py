@@ -6,6 +6,7 @@ from graphlib import TopologicalSorter
 
 from roles.engine.folders import KIT, PACKAGES
 from roles.engine.scripts import PART
+from session_cluster.shared.cluster.features import FEATURES
 
 IMPORT = re.compile(r"^ *from ((?:roles|session_cluster|tests)[\w.]*) import", re.MULTILINE)
 
@@ -35,3 +36,8 @@ def test_tests_of_roles_build_no_cluster():
             assert not module.is_relative_to(KIT / "session_cluster"), file
             if module.is_relative_to(KIT / "tests") and module.exists() and module not in files:
                 files.append(module)
+
+
+def test_every_feature_is_in_the_list():
+    folders = (KIT / "session_cluster/features").glob("*/__init__.py")
+    assert sorted(each.parent.name for each in folders) == sorted(FEATURES)

@@ -19,6 +19,19 @@ def test_deploy_does_not_import_httpx_at_start() -> None:
     assert result.stdout.split() == ["True", "False"]
 
 
+def test_deploy_loads_the_large_parts_of_a_feature_only_when_it_needs_them() -> None:
+    script = (
+        "import sys; from session_cluster.rollout.extensions import extensions; extensions();"
+        "print(*sys.modules)"
+    )
+    result = subprocess.run(
+        [sys.executable, "-c", script], cwd=PROJECT, capture_output=True, text=True, check=True
+    )
+    loaded = {name.removeprefix("session_cluster.features.") for name in result.stdout.split()}
+    large = {"adoption.runner", "adoption.actions", "migrations.analysis.flyway", "rehearsal.steps"}
+    assert "adoption.extensions" in loaded and not loaded & {*large, "httpx", "sqlglot"}
+
+
 def test_native_windows_is_sent_to_wsl() -> None:
     # On Windows, click imports modules that Linux lacks.
     script = "import sys, click; sys.platform = 'win32'; import session_cluster.command"

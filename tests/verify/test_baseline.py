@@ -2,9 +2,9 @@
 
 import re
 
-from roles.baseline.files import kernel_settings, sshd_options
 from roles.engine.member import Member
-from session_cluster.shared.cluster.paths import Paths
+from session_cluster.features.baseline.declarations import BaselinePaths
+from session_cluster.features.baseline.files import kernel_settings, sshd_options
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 
@@ -15,7 +15,7 @@ def test_sshd_follows_the_baseline(target: Target, member: Member, evidence: Evi
     expected = sshd_options()
     check(
         member.name,
-        f"sshd uses the settings in {Paths.sshd_baseline}",
+        f"sshd uses the settings in {BaselinePaths.sshd_baseline}",
         expected=expected,
         found={option: found.get(option) for option in expected},
         command="sudo sshd -T",
@@ -41,9 +41,9 @@ def test_the_kernel_follows_the_baseline(
         evidence.skip(member.name, "the kernel was not checked: its settings are read-only")
     check(
         member.name,
-        f"the kernel uses the settings in {Paths.kernel_baseline}",
+        f"the kernel uses the settings in {BaselinePaths.kernel_baseline}",
         expected=expected,
         found={path: found[path] for path in expected},
-        command=f"sudo sysctl -a; cat {Paths.kernel_baseline}",
+        command=f"sudo sysctl -a; cat {BaselinePaths.kernel_baseline}",
     )
     evidence.saw(member.name, f"the kernel uses all {len(expected)} settings of the baseline")

@@ -5,17 +5,18 @@ from shlex import quote
 
 from roles.engine.member import Member
 from roles.engine.scripts import script_part
-from roles.firewall.files import ENABLED_BY_MARKER, render_rules
 from roles.profile import Profile
+from session_cluster.features.firewall.files import ENABLED_BY_MARKER, render_rules
+from session_cluster.features.firewall.paths import FirewallPaths
+from session_cluster.features.firewall.services import services
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
-from session_cluster.shared.cluster.peers import services
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 
 # The functions with which a deploy reads a host's firewall.
 FACTS = "".join(f"{name}={quote(value)}\n" for name, value in Paths("").variables.items())
-FACTS += script_part("firewall/scripts/parts/facts.sh")
+FACTS += script_part("features/firewall/scripts/parts/loaded.sh")
 SHOW_RULES = "sudo nft list table inet session_cluster"
 
 
@@ -23,7 +24,7 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
     target: Target, cluster: Cluster, member: Member, evidence: Evidence
 ) -> None:
     host = target.host(member)
-    if not host.file(Paths.firewall_table).exists:
+    if not host.file(FirewallPaths.firewall_table).exists:
         has_none = "has no firewall from this kit"
         check(
             member.name,
@@ -38,7 +39,7 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
         "its firewall is active, unchanged and enabled at boot",
         expected=True,
         found=host.run(f"{FACTS}\nis_firewall_loaded").succeeded,
-        command=f"systemctl status {Paths.firewall_unit}; {SHOW_RULES}",
+        command=f"systemctl status {FirewallPaths.firewall_unit}; {SHOW_RULES}",
     )
     facts = host.run(f"{FACTS}\nports= && print_listeners '' && print_ssh").stdout.split("\n")
     ports = sorted({int(line.split()[1]) for line in facts if line.startswith("ssh_port ")})

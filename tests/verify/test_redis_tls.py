@@ -5,9 +5,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from roles.certificates.certificate import covers, read_certificate
-from roles.certificates.plan import ENDS_SOON
 from roles.engine.member import Member
+from roles.x509.certificate import ENDS_SOON, covers, read_certificate
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.verify.target import Target

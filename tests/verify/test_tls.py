@@ -3,8 +3,8 @@
 import ssl
 from datetime import UTC, datetime
 
-from roles.certificates.certificate import MIN_REMAINING_VALIDITY, covers, leaf, read_certificate
 from roles.engine.member import Member
+from roles.x509.certificate import MIN_REMAINING_VALIDITY, covers, leaf, read_certificate
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.visits.clients import (
     trusting,

@@ -10,13 +10,7 @@ from typing import NamedTuple
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-
-REWRITTEN = "# Changed by session-cluster."
-
-
-def rewritten_mark(adopted: str) -> str:
-    """Return the comment that the adoption puts on the first line of each file it rewrites."""
-    return f"{REWRITTEN} The original is in {adopted}/nginx."
+from roles.agent.nginx_marks import rewritten_mark
 
 
 class NginxPaths(NamedTuple):

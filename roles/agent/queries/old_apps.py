@@ -1,6 +1,6 @@
 """Prints the state of the "old apps", which were started by hand rather than by the kit.
 
-session_cluster/shared/cluster/old_apps.py uses the output.
+session_cluster/features/adoption/old_apps.py uses the output.
 """
 
 from typing import NamedTuple

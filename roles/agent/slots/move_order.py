@@ -22,7 +22,7 @@ from roles.agent.slots.slot import HostSlot, read_other
 
 
 class MoveOrder(NamedTuple):
-    """An order for the slot (the blue or green JVM) with the ID `slot_id`.
+    """An order for the slot with the ID `slot_id`.
 
     `phase` is the action to perform. For example, "move" sends sessions into Redis, "take" fetches
     sessions from Redis, and "follow" only forwards requests. `attempt` is a unique name that the

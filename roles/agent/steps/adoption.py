@@ -1,6 +1,6 @@
 """Carries out one action of an adoption, in which the kit takes over a hand-made site.
 
-session_cluster/adoption/actions.py requests the actions.
+session_cluster/features/adoption/actions.py requests the actions.
 """
 
 import json

@@ -4,11 +4,11 @@ from functools import cache
 
 from pyinfra.api import Inventory
 
-from roles.certificates.paths import CertificatePaths
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.scripts import script_file
 from roles.engine.steps.lock import new_id
+from roles.lb.tls_paths import TlsPaths
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.paths import Paths
@@ -56,9 +56,9 @@ def backup_hosts_of(inventory: Inventory) -> BackupHosts:
 def certificate_paths(settings: Settings, paths: Paths) -> list[str]:
     """Return the paths of a load balancer's certificates, keys and ACME account."""
     certbot_paths = [
-        f"{CertificatePaths.letsencrypt}/accounts",
-        f"{CertificatePaths.letsencrypt}/archive/{paths.lineage}",
-        f"{CertificatePaths.letsencrypt}/live/{paths.lineage}",
+        f"{TlsPaths.letsencrypt}/accounts",
+        f"{TlsPaths.letsencrypt}/archive/{paths.lineage}",
+        f"{TlsPaths.letsencrypt}/live/{paths.lineage}",
         paths.renewal_file,
     ]
     own = settings.certificate_files(paths.certificate_file)

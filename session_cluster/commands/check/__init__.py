@@ -2,9 +2,8 @@
 
 The modules, grouped by purpose:
 
-command, settings, checking, stages, report   parse the options, run the check, print the result
+settings, checking, stages, report            read the settings, run the check, print the result
 databases, scratch                            keep the app away from the site's database
-previous, history                             test the previous release with the new migrations
 processes, unpacking, instance, nginx, redis  run the app, nginx and Redis as local processes
 browser, probe/                               send test requests, and inspect the app in its JVM
 attributes, races, size, local_state, proxy   find one kind of problem each

@@ -2,7 +2,7 @@
 
 import re
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from time import monotonic
@@ -14,7 +14,6 @@ from roles.app.dependencies import keeps_own_sessions, missing_session_starters,
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
 from session_cluster.commands.check.databases import configuration_of
-from session_cluster.commands.check.previous import try_previous
 from session_cluster.commands.check.processes import PROGRAMS, program
 from session_cluster.commands.check.redis import local_redis
 from session_cluster.commands.check.report import Finding, Report
@@ -31,11 +30,17 @@ from session_cluster.shared.cluster.secrets import app_secrets, journey_secrets,
 from session_cluster.shared.cluster.settings import Settings
 
 
-def check_app(settings: Settings, servers: int, previous: Settings | None) -> Report:
+def check_app(
+    settings: Settings,
+    servers: int,
+    previous: Settings | None,
+    try_previous: Callable[[Settings, Stages], bool],
+) -> Report:
     """Check an app and return the report; raises RefusedError if the check can't run.
 
     `servers` is the number of the site's app servers, or 0 if unknown. `previous` holds the
     settings for the previous release, if the user has passed that release's JAR with --previous.
+    `try_previous` tests that release, and returns whether the new release has started.
     """
     began, artifact = monotonic(), read_artifact(settings.jar)
     secrets = [*journey_secrets(settings.journey).values()]

@@ -9,17 +9,14 @@ from pyinfra.api.output import format_text
 from pyinfra.operations.util.files import generate_color_diff
 
 from roles.app import steps as app
-from roles.baseline import steps as baseline
 from roles.engine.errors import RefusedError
-from roles.engine.installed_files import InstalledFile, compared, plain, plain_files
+from roles.engine.installed_files import InstalledFile, compared, plain
 from roles.engine.member import Member
 from roles.engine.steps.holding import render_audit_logrotate
-from roles.firewall import steps as firewall
 from roles.lb import steps as lb
 from roles.lb.paths import LbPaths
 from roles.redis import variables as redis_step
-from roles.virtual_ip import steps as virtual_ip
-from session_cluster.shared.cluster.peers import services
+from session_cluster.rollout.extensions import extensions
 from session_cluster.shared.comparison.reading import plain_variables
 from session_cluster.shared.run.run import Run
 
@@ -72,16 +69,13 @@ def _installed_files(run: Run, member: Member, routing: lb.Routing) -> list[Inst
     # Only `deploy` renders the remaining files. A rollback restores copies that the host has kept.
     if not run.command.installs_jar:
         return files
-    files += baseline.installed_files(run)
-    if member in run.cluster.lb:
-        files += plain_files(virtual_ip.desired_files(run, member, run.cluster.every_lb))
     if member in run.cluster.app:
         files += app.installed_files(
             run, member, run.decision.app_files(member), plain_variables(run)
         )
     if run.cluster.redis_group.deploys(member):
         files += redis_step.installed_files(run.redis, member)
-    return files + firewall.installed_files(run, member, services(run.cluster, member))
+    return files + [file for each in extensions() for file in each.installed_files(run, member)]
 
 
 def _read(run: Run, member: Member, paths: Collection[str]) -> Mapping[str, str]:

@@ -1,6 +1,4 @@
-"""The steps for hosts of every role: preflight checks, packages, and the metrics script."""
-
-import re
+"""The steps for hosts of every role: preflight checks and packages."""
 
 from pyinfra import host, logger
 from pyinfra.api import FunctionCommand, Host
@@ -8,22 +6,17 @@ from pyinfra.api.state import State, StateStage
 
 from roles.app.java import choose_java, java_error
 from roles.app.steps import login_shell_error
-from roles.engine.agent import PYTHON_PACKAGE, variables_of
+from roles.engine.agent import PYTHON_PACKAGE
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import send_files_by_scp, transport_of
-from roles.engine.scripts import script_text
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.once import once
-from roles.firewall.plan import has_firewall, lockout_error
 from roles.redis.tls_plan import tls_mismatch
 from roles.system import steps as system
 from roles.system.addresses import address_error
 from roles.system.entries import has_run
 from roles.system.preflight import untested
-from roles.virtual_ip.plan import address_in_use_error
-from session_cluster.adoption.state import adoption_errors
-from session_cluster.commands.backups.stored import hosts_to_back_up
 from session_cluster.commands.deploy.preflight import (
     needs_own_address,
     ownership_errors,
@@ -31,12 +24,9 @@ from session_cluster.commands.deploy.preflight import (
 )
 from session_cluster.commands.deploy.redis_moves import redis_move_error, rollback_move_error
 from session_cluster.commands.deploy.surroundings import surroundings_error
-from session_cluster.shared.cluster.cluster import GROUPS
-from session_cluster.shared.cluster.facts import expected_of
+from session_cluster.rollout.extensions import extensions
 from session_cluster.shared.cluster.packages import packages
-from session_cluster.shared.cluster.peers import services
 from session_cluster.shared.comparison.guards import destruction_error
-from session_cluster.shared.run.gathering import fact_variables
 from session_cluster.shared.run.run import Run
 
 
@@ -60,13 +50,14 @@ def _host_errors(run: Run, member: Member) -> list[str]:
     cluster, facts = run.cluster, run.facts(member)
     if member == run.members[0] and (error := destruction_error(run)):
         return [error]
+    of_features = (error for each in extensions() for error in each.preflight(run, member))
     if not run.command.revision:
         # The command being run installs no release or settings. It does rewrite files of the app
         # and of nginx, so check only that the kit is allowed to overwrite them.
-        return [*ownership_errors(cluster, member, facts), *adoption_errors(run, member)]
+        return [*ownership_errors(cluster, member, facts), *filter(None, of_features)]
     upload = None if run.decision.release in facts.whole else run.decision.artifact
     reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
-    reasons += adoption_errors(run, member)
+    reasons += of_features
     if member in cluster.app:
         reasons.append(login_shell_error(run, member))
     if run.needs_update(member):
@@ -74,15 +65,7 @@ def _host_errors(run: Run, member: Member) -> list[str]:
     if not run.command.rolls_back:
         reasons.append(surroundings_error((run, member)))
         reasons.append(redis_move_error(cluster, member, run.facts))
-        reasons.append(lockout_error(run.settings, services(cluster, member), facts))
         reasons.append(run.redis.replication_error(member))
-        # Check that no host outside the cluster uses the virtual IP. Skip the check if a load
-        # balancer is excluded from this command (`--data without=HOST`). That load balancer might
-        # hold the IP, and would then be mistaken for an outside host.
-        if member in cluster.lb and cluster.lb == cluster.every_lb:
-            reasons.append(
-                address_in_use_error(run.settings.virtual_ip, map(run.facts, cluster.lb))
-            )
     else:
         reasons.append(tls_mismatch(run.redis.group, member, facts))
         reasons.append(rollback_move_error(cluster, member, run.facts, run.decision.kept_revision))
@@ -149,9 +132,9 @@ def check(run: Run, member: Member) -> None:
 @step("Install the packages of each host's role")
 def install_packages(run: Run, member: Member) -> Commands:
     facts, paths = run.facts(member), run.paths
-    firewall = has_firewall(run.settings, services(run.cluster, member), facts)
+    more = [name for each in extensions() for name in each.packages(run, member)]
     java = choose_java(run.settings, facts, run.decision.artifact)
-    if missing := packages(run.cluster, member, facts.packages, firewall, java.package):
+    if missing := packages(run.cluster, member, facts.packages, more, java.package):
         yield from system.install(
             run, missing, ("nginx", paths.redis_server, paths.sentinel_service)
         )
@@ -169,32 +152,3 @@ def install_python(run: Run, member: Member) -> Commands:
     """
     if PYTHON_PACKAGE in packages(run.cluster, member, run.facts(member).packages):
         yield from system.install(run, [PYTHON_PACKAGE], ())
-
-
-def inventory_name(run: Run) -> str:
-    """Return the inventory's name.
-
-    pyinfra puts all hosts into a group that has the name of the inventory file.
-    """
-    shared = set.intersection(*(set(each.groups) for each in run.inventory)) - {"all", *GROUPS}
-    return re.sub(r"[^\w.-]", "_", "+".join(sorted(shared)))
-
-
-def metrics_script(run: Run, member: Member) -> str:
-    """Return the script that writes a host's Prometheus metrics, or "" if metrics are disabled."""
-    cluster, settings, paths = run.cluster, run.settings, run.paths
-    if not settings.metrics_folder:
-        return ""
-    variables = {
-        **paths.variables,
-        **fact_variables(cluster, member, checks_health=True),
-        "roles": " ".join(cluster.roles(member)),
-        "needed_roles": " ".join({role: 0 for m in run.members for role in cluster.roles(m)}),
-        "site": inventory_name(run),
-        "backup_hours": str(settings.backup_max_hours)
-        if member in hosts_to_back_up(cluster)
-        else "",
-        "metrics_file": f"{settings.metrics_folder}/{paths.metrics_unit}.prom",
-        **variables_of(expected_of(cluster, member)),
-    }
-    return script_text("write_metrics", variables)

@@ -36,8 +36,9 @@ def try_own_site(run: Run, member: Member) -> Commands:
     # A placeholder backend is enough, as the operator's file doesn't depend on the real backends.
     address = f"{run.cluster.app[0].url_address}:{run.settings.app_port}"
     backends = [Backend("0", address, run.decision.profile)]
-    app = Router(run).proxied_app(is_final=True)
-    routing = lb.Routing(run.cluster.lb, backends, app, static=run.decision.static)
+    router = Router(run)
+    app, static = router.proxied_app(is_final=True), run.decision.static
+    routing = lb.Routing(run.cluster.lb, backends, app, static=static, tls_files=router.tls_files)
     if lb.has_new_own_site(run, member, routing):
         yield FunctionCommand(_try, (run, member, routing), {})
 

@@ -1,23 +1,19 @@
 """Preflight checks, which verify before any change that a host is fit for its roles."""
 
 from collections.abc import Iterator
-from datetime import UTC, datetime
 
 from roles.app.artifact import Artifact
 from roles.app.ownership import foreign_to_app, has_foreign_unit, is_app_server
-from roles.certificates.plan import certificate_on_host_error, is_shown
-from roles.engine.agent import PYTHON_PACKAGE
 from roles.engine.member import Member
 from roles.lb.conflicts import added_tls_error, nginx_clashes
-from roles.lb.old_files import adopted_files
 from roles.lb.ownership import foreign_to_lb, is_load_balancer
 from roles.redis.preflight import AS_EXTERNAL, redis_errors
 from roles.system.addresses import address_error
 from roles.system.facts import CONTAINER, Listener
 from roles.system.preflight import disk_error, not_root, too_few_sessions, wrong_system
-from roles.virtual_ip.plan import virtual_address_error
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.features import declarations
 
 # The distribution whose Redis and nginx are too old for some features. ACLs for channels need Redis
 # 6.2, and ssl_reject_handshake needs nginx 1.19.4.
@@ -96,16 +92,8 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
             and listener.port in {e.port for e in custom_site.listens}
         ):
             yield _port_in_use(listener, "http_port", f"choose another one in {custom_site.path}")
-    # An adopted site (a hand-made site that the kit takes over) may keep the certificate that it
-    # already serves, even an invalid one. So skip the certificate check if the site is adopted and
-    # nginx already serves the certificate that is on disk.
-    is_adopted = facts.adoption or adopted_files(cluster.settings, facts)
-    # The kit needs Python on the host to find out which certificate nginx serves. Without Python,
-    # assume that nginx serves the certificate on disk.
-    may_be_served = is_shown(facts) or (facts.certificate and PYTHON_PACKAGE not in facts.packages)
-    if not (custom_site and is_adopted and may_be_served):
-        yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
-    yield virtual_address_error(cluster.settings.virtual_ip, member, facts)
+    for feature in declarations():
+        yield from feature.lb_errors(cluster, member, facts)
 
 
 def needs_own_address(cluster: Cluster, member: Member, facts: HostFacts) -> bool:

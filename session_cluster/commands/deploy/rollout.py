@@ -4,7 +4,7 @@ The rollout updates the app servers and nginx. pyinfra calls the steps in this m
 but all hosts share a single rollout.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import nullcontext
 from functools import cache, partial
 from posixpath import dirname
@@ -23,15 +23,7 @@ from roles.engine.steps.run import PLAN, Failure
 from roles.redis.password_rotation import rotation_messages
 from roles.redis.steps import announced_restart, mixed_version_warnings
 from roles.system.steps import mark_format
-from session_cluster.adoption.runner import AdoptingRunner, runner_of
-from session_cluster.adoption.steps import (
-    announced_old_apps,
-    announced_open_ports,
-    lost_with_old_apps,
-)
-from session_cluster.adoption.switch import announced_adoption, announced_files
 from session_cluster.commands.deploy.differences import show_differences
-from session_cluster.commands.deploy.firewall import announced_firewall
 from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.deploy.redis_moves import full_replacement_warnings
 from session_cluster.commands.deploy.session_check import SESSION_LOST
@@ -43,11 +35,12 @@ from session_cluster.commands.deploy.warnings import (
     announced_warnings,
 )
 from session_cluster.rollout.announcement import Announcer
+from session_cluster.rollout.extensions import extensions
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.plan.model import StepError
 from session_cluster.rollout.proof.start_pages import start_pages_of
 from session_cluster.rollout.recovery import Recovery
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.runner import Runner, runner_of
 from session_cluster.rollout.start_page_check import record_start_pages
 from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.comparison.steps import announced_changes
@@ -80,18 +73,18 @@ def _other_sections(run: Run) -> list[Section]:
         *(announced_restart(run.redis) if is_deploy else []),
         *mixed_version_warnings(run.redis),
         *rotation_messages(run.redis),
-        *(announced_firewall(run) if is_deploy else []),
+        *(line for each in extensions() if is_deploy for line in each.host_changes(run)),
         *announced_command(run),
     ]
     return [(Topic.WARNING, warnings), (Topic.HOSTS, hosts)]
 
 
-def _other_losses(run: Run) -> list[str]:
-    if run.command is DRAIN:
-        return list(lost_with_old_apps(run))
-    return list(
-        full_replacement_warnings(run.cluster, {each: run.facts(each) for each in run.members})
-    )
+def _other_losses(run: Run, runner: Runner) -> Iterator[str]:
+    if run.command is not DRAIN:
+        all_facts = {each: run.facts(each) for each in run.members}
+        yield from full_replacement_warnings(run.cluster, all_facts)
+    for feature in extensions():
+        yield from feature.losses(runner)
 
 
 @cache
@@ -122,15 +115,10 @@ def announce(run: Run) -> None:
 
 
 def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> None:
-    losses = _other_losses(run)
-    if isinstance(runner, AdoptingRunner):
-        losses += runner.session_risks
-        files = announced_files(run.cluster, run.facts)
-        old_site = [*files, *announced_adoption(run.settings, runner.old_site)]
-    else:
-        old_site = [*announced_old_apps(run), *announced_open_ports(run)]
-    sections = Announcer(run).sections(runner.site, runner.plan, losses)
-    for line in plan_lines([*sections, (Topic.OLD_SITE, old_site), *others]):
+    of_features = [each for feature in extensions() for each in feature.rollout_sections(runner)]
+    losses = list(_other_losses(run, runner))
+    sections = Announcer(run).sections(runner.site, runner.goal, runner.plan, losses)
+    for line in plan_lines([*of_features, *sections, *others]):
         logger.info(f"    {line}", extra={PLAN: True})
 
 
@@ -159,8 +147,8 @@ def print_new_plan(run: Run, member: Member) -> Commands:
 
 
 def _recover(run: Run, runner: Runner, error: StepError) -> Iterable[str]:
-    if isinstance(runner, AdoptingRunner):
-        return runner.recover(error)
+    if (state := runner.own_recovery(error)) is not None:
+        return state
     if run.lease.lost_on:
         return [lost_lock_message(run.lease.lost_on)]
     return Recovery(run, partial(runner_of, run, is_recovery=True)).recover(runner, error)
@@ -168,12 +156,11 @@ def _recover(run: Run, runner: Runner, error: StepError) -> Iterable[str]:
 
 def _what_has_failed(runner: Runner, error: StepError) -> str:
     names = " and ".join(dict.fromkeys(each.host for each in error.problems))
-    if error.step.action == "visit" and isinstance(runner, AdoptingRunner):
-        return f"The new site differs from the old one on {names}."
+    if error.step.action == "visit":
+        return runner.visit_failure.format(names)
     if error.step.action == "return":
         return SESSION_LOST
-    subjects = {"route": "nginx", "visit": "The start page"}
-    return f"{subjects.get(error.step.action, 'The release')} failed on {names}."
+    return f"{'nginx' if error.step.action == 'route' else 'The release'} failed on {names}."
 
 
 def _log_of(run: Run, error: StepError) -> str:

@@ -11,19 +11,10 @@ from roles.app.dependencies import (
     own_session_store,
 )
 from roles.app.environment import COOKIE, configured_cookie_value
-from roles.certificates.pem import missing_issuer
-from roles.certificates.supplied import supplied_certificate
 from roles.engine.errors import RefusedError
 from roles.lb.conflicts import displaced_defaults
-from roles.lb.old_files import adopted_files, remaining_files
 from roles.lb.own_routes import visitors_path
-from roles.lb.own_site import with_host_files
-from session_cluster.adoption.known_differences import (
-    FORWARDED_HEADERS,
-    actuator_difference,
-    may_be_behind_proxy,
-    replaced_directives,
-)
+from session_cluster.rollout.extensions import extensions
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import bypass_errors
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
@@ -41,15 +32,15 @@ from session_cluster.shared.cluster.validation import smoke_journey
 from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
 
-# The last page of the sample app's journey (the scripted requests of a test visitor).
+# The last page of the sample app's journey.
 SAMPLE_PAGE = "/image/raw"
 
 
 def announced_app_warnings(run: Run) -> list[str]:
     """Return the warnings about the JAR and the settings.
 
-    Raises RefusedError for a problem that would make a first deploy or a swap (a change of session
-    profile) fail. A deploy counts as a first deploy if no server has a working app yet.
+    Raises RefusedError for a problem that would make a first deploy or a swap fail. A deploy counts
+    as a first deploy if no server has a working app yet.
     """
     artifact, settings = run.decision.artifact, run.settings
     if artifact is None:
@@ -64,8 +55,8 @@ def announced_app_warnings(run: Run) -> list[str]:
     runs_clustered = any(facts.profile.in_redis for facts in all_facts)
     forced = forced_redis_sessions(artifact, settings)
     # An annotation such as @EnableRedisHttpSession keeps the sessions in Redis, whatever the
-    # settings say. So refuse a swap from Redis to in-memory sessions. If no server runs `clustered`
-    # (the session profile for Redis), the annotation only causes a warning below.
+    # settings say. So refuse a swap from Redis to in-memory sessions. If no server runs
+    # `clustered`, the annotation only causes a warning below.
     if forced and runs_clustered:
         raise RefusedError("\n".join(forced))
     is_changing = any(map(run.needs_update, run.cluster.app))
@@ -76,7 +67,6 @@ def announced_app_warnings(run: Run) -> list[str]:
         *(_journey(artifact, settings) if is_new else []),
         *_two_stores_warnings(artifact),
         *_smoke_setting_warnings(run),
-        *_certificate_chain_warnings(settings),
         *_unrouted_steps(settings),
     ]
     return [
@@ -86,7 +76,7 @@ def announced_app_warnings(run: Run) -> list[str]:
         *_tcp_timeout_warnings(run),
         *filter(None, [newer_build_warning(artifact.path)]),
         *_default_server_warnings(run),
-        *_adopted_nginx_warnings(run, artifact),
+        *(line for feature in extensions() for line in feature.warnings(run)),
     ]
 
 
@@ -143,16 +133,6 @@ def _smoke_setting_warnings(run: Run) -> list[str]:
     return [f"Set journey = {json.dumps(journey)} instead of {names}: it means the same."]
 
 
-def _certificate_chain_warnings(settings: Settings) -> list[str]:
-    issuer = missing_issuer(supplied_certificate(settings) or b"")
-    if not issuer:
-        return []
-    return [
-        f"tls_certificate {settings.tls_certificate!r} lacks the certificate of {issuer}, which "
-        "browsers don't know: append it, as in fullchain.pem, unless your visitors trust it."
-    ]
-
-
 def _nginx_upgrade_warnings(run: Run) -> list[str]:
     """Warn of changes in nginx's behaviour that come with an upgrade of the kit."""
     settings, all_facts = run.settings, [run.facts(lb) for lb in run.cluster.lb]
@@ -198,18 +178,6 @@ def _default_server_warnings(run: Run) -> list[str]:
         for lb in run.cluster.lb
         for warning in displaced_defaults(run.settings, run.facts(lb))
     ]
-
-
-def _adopted_nginx_warnings(run: Run, artifact: Artifact) -> Iterator[str]:
-    settings = run.settings
-    for facts in map(run.facts, run.cluster.lb):
-        if not (settings.own_site and adopted_files(settings, facts)):
-            continue
-        own = with_host_files(settings.own_site, remaining_files(settings, facts))
-        yield from actuator_difference(artifact, settings.public_endpoints)
-        yield from replaced_directives(own)
-        if may_be_behind_proxy(own) and not settings.trusted_proxies:
-            yield ToDo(FORWARDED_HEADERS)
 
 
 def _unrouted_steps(settings: Settings) -> list[str]:
@@ -282,7 +250,7 @@ def _apps_at_same_name(settings: Settings, lb: HostFacts) -> Iterator[str]:
 
 
 def announced_old_revision(cluster: Cluster, facts: FactsOf, revision: str) -> Iterator[str]:
-    """Warn if a rollback would restore an outdated revision (a release plus its settings).
+    """Warn if a rollback would restore an outdated revision.
 
     A revision is outdated if its Java runtime is no longer installed, or if it contains passwords
     or URLs that have since been changed.

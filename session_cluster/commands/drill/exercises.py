@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from roles.engine.errors import RefusedError
 from roles.engine.steps.changes import command, required
 from roles.redis.sentinel_files import failover_timeout_ms
-from roles.virtual_ip.plan import holders
 from session_cluster.commands.backups.backing_up import backup_files
 from session_cluster.commands.backups.restoring import COPY_TIMEOUT, read_backup, upload_sessions
 from session_cluster.commands.status.health import lasting_problems
@@ -99,7 +98,7 @@ def _kill_primary(run: Run, visitors: Sequence[Visitor]) -> str:
 
 
 def _holder(run: Run) -> str:
-    found = holders(run.settings.virtual_ip, {lb.name: run.facts(lb) for lb in run.cluster.lb})
+    found = [lb.name for lb in run.cluster.lb if run.facts(lb).has_address(run.settings.virtual_ip)]
     if len(found) != 1:
         raise RefusedError(f"Expected one load balancer with virtual_ip, found {len(found)}.")
     return found[0]

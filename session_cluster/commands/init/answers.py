@@ -16,10 +16,10 @@ from pydantic import TypeAdapter, ValidationError
 from roles.app.actuator import CONTEXT_PATH
 from roles.app.artifact import Artifact, read_artifact
 from roles.app.built_jars import jars_of_project, only_match
-from roles.certificates.settings import ServerName
 from roles.engine.errors import RefusedError
 from roles.engine.setting_types import AppName, EnvironmentName
 from roles.engine.steps.failures import can_ask
+from roles.lb.tls_settings import ServerName
 from session_cluster.shared.cluster.journey import Path as PagePath
 from session_cluster.shared.cluster.settings import Settings
 

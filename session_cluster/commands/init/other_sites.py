@@ -1,7 +1,7 @@
 """Gives a new site its own name, ports and namespace, if other sites use the same hosts."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from itertools import chain, count
 from pathlib import Path
@@ -13,7 +13,6 @@ from roles.app.actuator import PORT
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import InventoryHost
-from session_cluster.adoption.old_site.carrying import free_ports
 from session_cluster.commands.init.files import NewSite
 from session_cluster.commands.init.readiness import facts_of_hosts
 from session_cluster.shared.cluster.facts import HostFacts
@@ -33,6 +32,12 @@ class Taken:
     def add(self, name: str, ports: Iterable[int]) -> None:
         self.names.add(name)
         self.ports.update(each for port in ports for each in (port, second_port_of(port)))
+
+
+def free_ports(taken: Iterable[int], start: int) -> Iterator[int]:
+    """Yield the ports that the new app could use, because their second port is free too."""
+    used = set(taken)
+    return (p for p in count(max(start, 8080)) if used.isdisjoint((p, second_port_of(p))))
 
 
 def avoid_site_conflicts(

@@ -69,10 +69,10 @@ def _obstacles(target: Target, member: Member, artifact: Artifact) -> Iterator[s
 
 
 def _network_errors(target: Target) -> Iterator[str]:
-    cluster, table = target.cluster, target.paths.firewall_table
+    cluster = target.cluster
     # Don't test connections to hosts on which the kit has installed its firewall for another app.
     # That firewall may still block the new site's ports. The deploy will open and test these ports.
-    members = [each for each in cluster.members if not target.host(each).file(table).exists]
+    members = [each for each in cluster.members if not _facts(target, each).has_kits_firewall]
     for source in cluster.members:
         yield from (each.advice for each in blocked_from(target.ask, cluster, source, members))
     port = cluster.settings.visitor_port

@@ -1,6 +1,5 @@
 """Prompts for a new site's settings, writes its files, and checks the app and the hosts."""
 
-from collections.abc import Mapping
 from dataclasses import replace
 from os.path import lexists
 from pathlib import Path
@@ -16,9 +15,6 @@ from roles.app.own_values import can_be_copied, own_settings
 from roles.app.spring import canonical, configured_names
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
-from roles.engine.steps.failures import can_ask
-from session_cluster.adoption.old_site.finding import running_site
-from session_cluster.commands.init.adopting import read_site
 from session_cluster.commands.init.advice import app_errors, explain_sticky, site_warnings
 from session_cluster.commands.init.answers import (
     Answers,
@@ -38,7 +34,7 @@ from session_cluster.commands.init.app import (
     public_endpoints,
     suggested_name,
 )
-from session_cluster.commands.init.checking import check_hosts, conclude
+from session_cluster.commands.init.checking import check_hosts
 from session_cluster.commands.init.database import ask_database
 from session_cluster.commands.init.files import NewSite, write_draft, write_files
 from session_cluster.commands.init.hosts import NamedHosts
@@ -46,13 +42,7 @@ from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluste
 from session_cluster.shared.comparison.overrides import overrides_of
 
 
-def write_site(
-    inventory: Path, supplied: Mapping[str, str | None], adds_keys: bool, adopts: bool
-) -> bool:
-    """Write the files of a new site, and return whether it can be deployed.
-
-    Raises RefusedError for invalid input, before any file is written.
-    """
+def refuse_unusable(inventory: Path) -> None:
     if inventory.suffix != ".py" or inventory.stem in ("all", *GROUPS):
         raise RefusedError(
             f"{inventory} can't be the inventory: choose a name such as staging.py, which isn't "
@@ -65,58 +55,29 @@ def write_site(
                 f"{file} exists and stays as it is: edit it, delete it to start again, or write "
                 "another site with --inventory staging.py."
             )
-    answers = Answers(supplied)
-    if adopts:
-        return _adopt(answers, _ask_login(answers, _hosts_to_read(answers)), inventory, adds_keys)
+
+
+def write_site(answers: Answers, inventory: Path, adds_keys: bool) -> tuple[NewSite, list[str]]:
+    """Write the files of a new site; return the site, and what to fix before its first deploy.
+
+    Raises RefusedError for invalid input, before any file is written.
+    """
     artifact = ask_artifact(answers)
     click.echo(description(artifact))
     site = _ask_site(answers, artifact)
     with TemporaryDirectory(prefix="site-") as folder:
-        site, cluster = _complete_and_validate(site, artifact, Path(folder, inventory.name))
+        site, cluster = complete_and_validate(site, artifact, Path(folder, inventory.name))
     to_do = list(app_errors(artifact, cluster))
-    _write(site, cluster, inventory)
+    write_and_report(site, cluster, inventory)
     if not site.groups["redis"] and not answers.is_given("redis"):
         explain_sticky(artifact, cluster)
-    to_do = _check_site(
+    to_do = check_site(
         site, cluster, artifact, inventory, adds_keys, [*site_warnings(artifact, cluster)], to_do
     )
-    if found := running_site(inventory) if to_do else None:
-        click.echo(
-            f"\n{found} `init --adopt` moves it in, with its settings, its nginx file and its "
-            "sessions."
-        )
-        if can_ask() and click.confirm("Do that instead?"):
-            inventory.unlink()
-            settings.unlink()
-            return _adopt(Answers({**supplied, "name": None}), site, inventory, adds_keys)
-        click.echo(f"To do that, delete {inventory} and {settings}, and add --adopt.")
-    return conclude(inventory, to_do)
+    return site, to_do
 
 
-def _adopt(answers: Answers, login: NewSite, inventory: Path, adds_keys: bool) -> bool:
-    for name in ("tls", "database", "redis"):
-        if answers.is_given(name):
-            click.echo(f"--{name} is ignored: an adopted site keeps what it has.")
-    names = list(login.hosts)
-    groups = {"lb": names, "app": names, "redis": list[str]()}
-    draft = NewSite(
-        "site", "site.jar", login.hosts, groups, login.ssh_user, login.ssh_key, login.domains
-    )
-    found = read_site(answers, draft, inventory, adds_keys)
-    with TemporaryDirectory(prefix="site-") as folder:
-        found.files.write(Path(folder))
-        site, cluster = _complete_and_validate(found.site, None, Path(folder, inventory.name))
-        artifact = read_artifact(cluster.settings.jar)
-        to_do = [*found.to_do, *app_errors(artifact, cluster)]
-        notes = [*found.notes, *site_warnings(artifact, cluster)]
-        found.files.write(inventory.parent)
-        _write(site, cluster, inventory)
-        click.echo(found.files.written)
-        to_do = _check_site(site, cluster, artifact, inventory, adds_keys, notes, to_do)
-    return conclude(inventory, to_do)
-
-
-def _check_site(
+def check_site(
     site: NewSite,
     cluster: Cluster,
     artifact: Artifact,
@@ -140,14 +101,7 @@ def _check_site(
     return [*to_do, *errors]
 
 
-def _hosts_to_read(answers: Answers) -> NewSite:
-    hosts = NamedHosts()
-    hosts.ask(answers, uses_redis=False)
-    domains = ask_domains(answers) if answers.is_given("domain") else []
-    return NewSite("", "", hosts.by_name, hosts.groups, "", domains=domains)
-
-
-def _ask_login(answers: Answers, site: NewSite) -> NewSite:
+def ask_login(answers: Answers, site: NewSite) -> NewSite:
     hosts = site.hosts.values()
     if answers.is_given("ssh_user") or not all(host.has_user for host in hosts):
         user = ask_ssh_user(answers)
@@ -168,7 +122,7 @@ def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
             "Update app_jar for each release."
         )
     site = NewSite(name, str(jar), hosts.by_name, hosts.groups, "", domains=domains, tls=tls)
-    site, profiles = _ask_login(answers, site), own_profiles(artifact)
+    site, profiles = ask_login(answers, site), own_profiles(artifact)
     url_properties = {
         name: value for name, value in packaged_url_properties(artifact).items() if is_fixed(value)
     }
@@ -184,7 +138,7 @@ def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
     )
 
 
-def _complete_and_validate(
+def complete_and_validate(
     site: NewSite, artifact: Artifact | None, draft: Path
 ) -> tuple[NewSite, Cluster]:
     """Add the app's Spring values, such as its session timeout, to the site's settings.
@@ -205,7 +159,7 @@ def _read_like_a_deploy(site: NewSite, inventory: Path) -> Cluster:
     return build_cluster(read_inventory(str(write_draft(site, inventory))))
 
 
-def _write(site: NewSite, cluster: Cluster, inventory: Path) -> None:
+def write_and_report(site: NewSite, cluster: Cluster, inventory: Path) -> None:
     write_files(site, inventory)
     (inventory.parent / "known_hosts").touch()
     click.echo(f"Wrote {inventory} and {inventory.parent / 'group_data' / inventory.name}.")

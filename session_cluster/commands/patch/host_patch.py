@@ -18,16 +18,15 @@ from roles.engine.member import Member
 from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.changes import command, required
 from roles.system.steps import FETCH_TIMEOUT
-from roles.virtual_ip.moving import move_address
-from session_cluster.adoption.runner import runner_of
 from session_cluster.commands.deploy.session_check import create_test_sessions, require_sessions
 from session_cluster.commands.patch.facts import Updates, read_updates
 from session_cluster.commands.patch.plan import is_primary, restart_error, shares_address
 from session_cluster.commands.status.health import lasting_problems, peers
+from session_cluster.rollout.extensions import extensions
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import StepError
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.runner import Runner, runner_of
 from session_cluster.shared.run.run import Run
 
 # A marker file whose absence shows that the host has rebooted, because a reboot empties /run.
@@ -158,7 +157,8 @@ class HostPatch:
             if role == "app":
                 self._carry_out(self._runner(suspends=member.name), "can't restart now")
             elif role == "lb" and shares_address(cluster):
-                move_address(run, member, run.cluster.lb)
+                for feature in extensions():
+                    feature.leave_lb(run, member)
             elif (
                 role == "redis" and cluster.redis_group.replicates and is_primary(all_facts[member])
             ):

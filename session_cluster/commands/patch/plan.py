@@ -6,7 +6,6 @@ from textwrap import shorten
 
 from roles.engine.member import Member
 from roles.redis.primary import redis_version
-from roles.virtual_ip.plan import has_virtual_ip
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts
@@ -28,7 +27,7 @@ def patch_order(
     """
 
     def sort_key(member: Member) -> tuple[bool, ...]:
-        has_address = has_virtual_ip(all_facts[member], cluster.settings.virtual_ip)
+        has_address = all_facts[member].has_address(cluster.settings.virtual_ip)
         last_patch_finished = not updates[member].unfinished
         return last_patch_finished, is_primary(all_facts[member]), has_address, member in cluster.lb
 

@@ -15,7 +15,7 @@ from roles.app.ownership import foreign_files
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.scripts import ScriptResult, run_script
-from roles.engine.steps.changes import Commands, refuse, show, trial_folder
+from roles.engine.steps.changes import Commands, refuse, show
 from roles.engine.steps.holding import under_own_lock
 from roles.engine.steps.lock import new_id
 from roles.engine.steps.run import PLAN
@@ -29,9 +29,9 @@ from session_cluster.shared.run.hosts import inventory_hosts
 
 # The prefixes of the lines that retire.sh prints. The script's header explains each of them.
 SERVES, DELETE, KNOWS, OTHER, USER, LEFT = "serves ", "delete ", "knows", "other ", "user ", "left "
-# The roles (components that the kit installs), in the order of their removal. A client is removed
+# The roles, in the order of their removal. A client is removed
 # before the service that it uses: the load balancer before the app, the app before Redis.
-ROLES = ("metrics", "adoption", "lb", "app", "redis", "baseline", "firewall", "needrestart")
+ROLES = ("lb", "app", "redis")
 LOOK_TIMEOUT = 30
 # How many seconds the app may take to finish its requests and stop.
 STOP_TIMEOUT = 180
@@ -110,7 +110,6 @@ def _run(
         "action": action,
         "roles": " ".join(role for role in ROLES if role not in spared),
         "data_folders": " ".join([paths.app_state, paths.app_logs, paths.app_cache]),
-        "trial": trial_folder("firewall"),
         "busy_timeout": str(BUSY_TIMEOUT),
         "lock_id": lock_id,
         "other_sites_file": site.kept_file if site else "",

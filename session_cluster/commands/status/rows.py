@@ -6,14 +6,16 @@ from datetime import UTC, datetime
 
 from roles.app.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
-from roles.certificates.plan import certificate_warnings, served_or_installed_certificate
 from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
 from roles.lb.facts import FoundServer
 from roles.profile import Profile
 from roles.redis.tls_plan import found_redis_certificate, redis_certificate_warnings
-from roles.virtual_ip.plan import has_virtual_ip, holders
+from session_cluster.commands.status.certificates import (
+    certificate_warnings,
+    served_or_installed_certificate,
+)
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts, role_health
 
@@ -120,7 +122,7 @@ def _virtual_ip_drift(cluster: Cluster, found: Found) -> str | None:
     address = cluster.settings.virtual_ip
     all_facts = {lb.name: found[lb.name] for lb in cluster.lb}
     read = {name: each for name, each in all_facts.items() if isinstance(each, HostFacts)}
-    owners = holders(address, read)
+    owners = [name for name, facts in read.items() if facts.has_address(address)]
     if len(owners) > 1:
         return f"{' and '.join(owners)} have {address} at once"
     if address and not owners and len(read) == len(cluster.every_lb):
@@ -145,7 +147,7 @@ def _lb_row(
         health=health,
         drift=[*certificate_warnings(facts, cluster.settings.tls, now), *filter(None, [ip_drift])],
         certificate_days=certificate.days_left(now) if certificate else None,
-        has_virtual_ip=has_virtual_ip(facts, virtual_ip) if virtual_ip else None,
+        has_virtual_ip=facts.has_address(virtual_ip) if virtual_ip else None,
     )
 
 

@@ -9,9 +9,9 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import InventoryHost, Member, host_address, refuse_shared_addresses
 from roles.engine.short_messages import short_refusals
 from roles.lb.contradictions import challenges_error
+from roles.lb.virtual_address import virtual_ip_error
 from roles.redis.group import RedisGroup
 from roles.redis.settings import redis_hosts_error
-from roles.virtual_ip.settings import virtual_ip_error
 from session_cluster.shared.cluster.contradictions import shared_port_error, skipped_hosts_error
 from session_cluster.shared.cluster.host_data import data_error
 from session_cluster.shared.cluster.settings import Settings

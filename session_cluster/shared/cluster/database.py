@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
-from roles.app.migrations.reading import schema_mode
+from roles.app.hibernate import schema_mode
 from session_cluster.shared.cluster.database_urls import bypassing_urls
 from session_cluster.shared.cluster.settings import Settings
 

@@ -1,4 +1,4 @@
-"""Combines every role's facts about a host into one class, and derives the host's health."""
+"""Combines the facts of all roles and features into one class, and derives a host's health."""
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
@@ -8,17 +8,13 @@ from roles.agent.facts import ReportedFacts, facts_in
 from roles.agent.health.judging import Expected, Health, health_of
 from roles.agent.health.symptoms import parse_warning
 from roles.app.facts import AppFacts
-from roles.baseline.facts import BaselineFacts
 from roles.engine.errors import RefusedError
-from roles.engine.facts import all_of, by_name, fact, facts, flag, number, read_facts, text
+from roles.engine.facts import all_of, fact, facts, flag, number, read_facts, text
 from roles.engine.member import Member
-from roles.firewall.facts import FirewallFacts
 from roles.lb.facts import LbFacts
-from roles.monitoring.facts import MonitoringFacts
 from roles.redis.facts import RedisFacts
-from roles.virtual_ip.facts import VirtualIpFacts
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.old_apps import FoundApp, found_apps
+from session_cluster.shared.cluster.feature_bases import FeatureFacts
 
 
 def _path(values: Sequence[str]) -> str:
@@ -26,9 +22,7 @@ def _path(values: Sequence[str]) -> str:
 
 
 @dataclass(frozen=True)
-class HostFacts(
-    LbFacts, AppFacts, RedisFacts, FirewallFacts, VirtualIpFacts, BaselineFacts, MonitoringFacts
-):
+class HostFacts(FeatureFacts, LbFacts, AppFacts, RedisFacts):
     """The state that facts.sh has read from a host. None means that an item doesn't exist yet."""
 
     # Problems that the operator must fix, but that don't affect visitors yet.
@@ -46,13 +40,11 @@ class HostFacts(
     # the load balancer, so that later checks can detect a change (see
     # roles/agent/entrance/start_pages.py).
     start_pages: str = text("")
-    # The next three fields describe the old apps that the kit replaces when it takes over a
-    # hand-made site. `old_apps` has the running apps by port. `old_draining` lists the ports of the
-    # draining apps. `old_stopped` maps the port of each stopped app to the memory that the app
-    # used, in MB.
-    old_apps: dict[int, FoundApp] = facts(found_apps)
+    # Whether an app that the kit didn't start serves the site, and the ports of those that drain.
+    has_old_app: bool = fact(bool, "old_app")
     old_draining: tuple[int, ...] = all_of(read=int)
-    old_stopped: dict[str, int] = by_name(read=int)
+    # Whether a firewall of the kit is installed, for this app or another one.
+    has_kits_firewall: bool = fact(bool, "firewall_files")
     # The Unix time of the last backup, and the error if the last attempt failed.
     backup_time: int = number(0)
     backup_error: str | None = text()

@@ -1,6 +1,6 @@
 """The packages that hosts need for their roles."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from itertools import chain
 
 from roles.app.java import OPENJDK, VERSIONS
@@ -8,16 +8,13 @@ from roles.engine.agent import PYTHON_PACKAGE
 from roles.engine.member import Member
 from roles.redis.paths import RedisPaths
 from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.features import declarations
 
 # It is safe to install "nginx" on a host that has a variant such as nginx-full. The two packages
 # are compatible, so the variant stays installed. curl is needed for health checks.
 LB_PACKAGES = ("nginx", "curl", PYTHON_PACKAGE)
-# openssl creates self-signed certificates for load balancers and Redis.
+# openssl creates self-signed certificates for Redis.
 CERTIFICATE_PACKAGES = ("openssl",)
-# The `patch` command uses nftables to move the virtual IP without breaking connections.
-VIRTUAL_IP_PACKAGES = ("keepalived", "nftables")
-# certbot requests certificates, and renews them with its own timer.
-ACME_PACKAGES = ("certbot",)
 # systemd-run --wait needs D-Bus.
 APP_PACKAGES = ("curl", "dbus", PYTHON_PACKAGE)
 # When the kit takes over a hand-made site, ACLs give the new app's user access to the old app's
@@ -26,7 +23,6 @@ ACL_PACKAGES = ("acl",)
 # App servers need redis-cli to query an external Redis, or to get the primary from Sentinel.
 REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools,)
 BASE_PACKAGES = ("iproute2", "procps", "logrotate")
-FIREWALL_PACKAGES = ("nftables",)
 # The packages that can synchronize the clock. A host needs only one of them. The app servers'
 # clocks must agree, because each server uses its own clock to decide when a session expires.
 TIME_PACKAGES = ("systemd-timesyncd", "chrony", "ntpsec", "ntp", "openntpd")
@@ -36,21 +32,18 @@ def packages(
     cluster: Cluster,
     member: Member,
     installed: Collection[str],
-    firewall: bool = False,
+    more: Iterable[str] = (),
     java: str = "",
 ) -> list[str]:
-    """Return the missing packages for a host's roles and its firewall.
+    """Return the missing packages for a host's roles and features, and those in `more`.
 
     `java`, if given, is the package to install instead of the java_package setting.
     """
     paths = cluster.settings.paths
-    needed = [*BASE_PACKAGES, *(FIREWALL_PACKAGES if firewall else ())]
-    needed += [PYTHON_PACKAGE] if cluster.settings.metrics_folder else []
+    needed = [*BASE_PACKAGES, *more]
+    needed += (name for each in declarations() for name in each.packages(cluster, member))
     if member in cluster.lb:
         needed += LB_PACKAGES
-        needed += CERTIFICATE_PACKAGES if cluster.settings.tls in ("self_signed", "acme") else ()
-        needed += ACME_PACKAGES if cluster.settings.tls == "acme" else ()
-        needed += VIRTUAL_IP_PACKAGES if cluster.settings.virtual_ip else ()
     if member in cluster.app:
         needed += [] if cluster.settings.java_command else [java or cluster.settings.java_package]
         needed += APP_PACKAGES
@@ -72,8 +65,8 @@ def known_packages(cluster: Cluster) -> list[str]:
     """Return all packages that a host may need, and their alternatives, for facts.sh to query."""
     settings = cluster.settings
     return [
-        *(BASE_PACKAGES + FIREWALL_PACKAGES + TIME_PACKAGES),
-        *(LB_PACKAGES + CERTIFICATE_PACKAGES + ACME_PACKAGES + VIRTUAL_IP_PACKAGES),
+        *(BASE_PACKAGES + TIME_PACKAGES + LB_PACKAGES + CERTIFICATE_PACKAGES),
+        *(name for each in declarations() for name in each.known_packages),
         *(APP_PACKAGES + ACL_PACKAGES + REDIS_CLIENT_PACKAGES),
         *(settings.paths.redis_server, settings.paths.sentinel_service, settings.java_package),
         *(OPENJDK.format(version) for version in sorted({*chain(*VERSIONS.values())})),

@@ -1,34 +1,16 @@
-"""All paths on the hosts, assembled from the roles."""
+"""All paths on the hosts, assembled from the roles and features."""
 
 from roles.app import ownership as app
 from roles.app.paths import AppPaths
-from roles.baseline.paths import BaselinePaths
-from roles.engine.paths import AppPath
-from roles.firewall.paths import FirewallPaths
 from roles.lb import ownership as lb
 from roles.lb.paths import LbPaths
-from roles.monitoring.paths import MonitoringPaths
 from roles.redis.paths import RedisPaths
 from roles.system.paths import SystemPaths
-from roles.virtual_ip.paths import VirtualIpPaths
+from session_cluster.shared.cluster.feature_bases import FeaturePaths
 
 
-class Paths(
-    AppPaths,
-    SystemPaths,
-    LbPaths,
-    RedisPaths,
-    FirewallPaths,
-    VirtualIpPaths,
-    BaselinePaths,
-    MonitoringPaths,
-):
+class Paths(FeaturePaths, AppPaths, SystemPaths, LbPaths, RedisPaths):
     """The paths of one app."""
-
-    # The systemd service that guards an adoption, in which the kit takes over a hand-made site. If
-    # the deploy dies in the middle of the adoption, this service restores the hand-made site.
-    guard_unit = AppPath("session-cluster-{app}-adoption.service")
-    guard_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-adoption.service")
 
     @property
     def named_files(self) -> str:

@@ -1,4 +1,4 @@
-"""Combines the settings of all roles and commands into one model, `Settings`.
+"""Combines the settings of all roles, commands and features into one model, `Settings`.
 
 The settings are validated before any host is changed. Their defaults and explanations are in
 group_data/.
@@ -10,24 +10,20 @@ from typing import Annotated
 from pydantic import BeforeValidator, StringConstraints
 
 from roles.app.settings import AppSettings
-from roles.baseline.settings import BaselineSettings
 from roles.engine.durations import SecondsOrZero
 from roles.engine.local_paths import LocalFolder
 from roles.engine.setting_types import setting
 from roles.engine.spelling import comma_separated
-from roles.firewall.settings import FirewallSettings
 from roles.lb.settings import LbSettings
-from roles.monitoring.settings import MonitoringSettings
 from roles.redis.settings import RedisSettings
 from roles.system.settings import SystemSettings
+from session_cluster.shared.cluster.feature_bases import FeatureSettings
 from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.cluster.workflow_settings import (
-    AdoptionSettings,
     BackupSettings,
     CheckSettings,
     PatchSettings,
-    RehearsalSettings,
     RolloutSettings,
 )
 
@@ -37,16 +33,12 @@ Names = Annotated[
 
 
 class Settings(
+    FeatureSettings,
     AppSettings,
     RolloutSettings,
     LbSettings,
     RedisSettings,
-    FirewallSettings,
     SystemSettings,
-    BaselineSettings,
-    MonitoringSettings,
-    AdoptionSettings,
-    RehearsalSettings,
     CheckSettings,
     BackupSettings,
     PatchSettings,
@@ -82,7 +74,7 @@ class Settings(
 
     @property
     def public_journey(self) -> list[JourneyStep]:
-        """The journey (a test visitor's requests), with the URL paths that visitors use.
+        """The journey, with the URL paths that visitors use.
 
         These paths can differ from the paths that the app receives. The operator's nginx
         configuration (the nginx_site setting) may publish the app under a different prefix.

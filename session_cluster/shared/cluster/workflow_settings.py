@@ -3,14 +3,11 @@
 The settings of the components on the hosts, such as nginx and Redis, are defined under roles/.
 """
 
-from contextlib import suppress
 from datetime import UTC, datetime
-from ipaddress import ip_address
 from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field, StringConstraints
 
-from roles.app.actuator import ReadinessPath
 from roles.engine.durations import (
     Seconds,
     SecondsOrZero,
@@ -19,13 +16,11 @@ from roles.engine.durations import (
     seconds_of,
 )
 from roles.engine.local_paths import LocalFile, LocalFolder
-from roles.engine.member import url_address
 from roles.engine.setting_types import RoleSettings, ShellCommand, TextLine, setting
-from roles.engine.shares import number_or_share, part_of
+from roles.engine.shares import number_or_share
 from roles.site import SiteSettings
 from session_cluster.shared.cluster.journey import Journey
 
-MOST_SESSIONS = 2000
 Servers = Annotated[int | str, number_or_share("servers", 1, 1000)]
 TIME = "([01][0-9]|2[0-3]):[0-5][0-9]"
 
@@ -76,40 +71,6 @@ class RolloutSettings(SiteSettings):
     def linger_seconds(self) -> int:
         """Return how long the previous release may keep serving its existing sessions."""
         return int(seconds_of(self.linger or self.session_timeout))
-
-
-def _endpoint(text: str) -> str:
-    host, _, port = text.rpartition(":")
-    with suppress(ValueError):
-        address = ip_address(host.strip("[]"))
-        if port.isascii() and 0 < int(port) < 2**16 and "%" not in host:
-            return f"{url_address(str(address))}:{int(port)}"
-    raise ValueError('IP addresses with ports, such as ["127.0.0.1:8080"]')
-
-
-class AdoptionSettings(RoleSettings):
-    """Settings of an adoption, in which the kit takes over a site that was set up by hand."""
-
-    adopt_apps: list[Annotated[str, AfterValidator(_endpoint)]] = setting(
-        example=["127.0.0.1:8080"], accepts='addresses with ports, such as ["127.0.0.1:8080"]'
-    )
-
-
-class RehearsalSettings(RoleSettings):
-    """Settings of the rehearsal, which tests a new release on copies of live sessions."""
-
-    rehearsal_sessions: Annotated[int, Field(ge=0, le=MOST_SESSIONS)] = setting(example=500)
-    rehearsal_tolerance: Annotated[int | str, number_or_share("sessions", 0, MOST_SESSIONS)] = (
-        setting(example="1%")
-    )
-    rehearsal_path: ReadinessPath = setting(
-        example="/account",
-        accepts='a path that starts with /, without spaces, or "" to run no page',
-    )
-
-    def tolerated_sessions(self, tested: int) -> int:
-        """Return how many tested sessions may be unreadable; a percentage is rounded down."""
-        return int(part_of(self.rehearsal_tolerance, tested))
 
 
 class CheckSettings(RoleSettings):

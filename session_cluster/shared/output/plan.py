@@ -1,7 +1,8 @@
 """Formats a rollout's plan in two columns: each topic on the left, and its lines on the right."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
+from typing import Protocol
 
 
 class Topic(StrEnum):
@@ -40,3 +41,15 @@ def plan_lines(sections: Iterable[Section]) -> Iterator[str]:
     for topic, lines in texts.items():
         for number, line in enumerate(dict.fromkeys(lines)):
             yield f"{'' if number else topic:{WIDTH}}{line}"
+
+
+class Named(Protocol):
+    """Something that the plan lists, such as a migration or a job."""
+
+    @property
+    def name(self) -> str: ...
+
+
+def names(items: Sequence[Named], most: int = 10) -> str:
+    first = ", ".join(each.name for each in items[:most])
+    return f"{first} and {len(items) - most} more" if items[most:] else first

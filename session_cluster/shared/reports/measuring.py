@@ -1,7 +1,7 @@
-"""Measures how a run (one execution of a command) affected requests and sessions.
+"""Measures how a run affected requests and sessions.
 
 At the end of the run, this module reads the access logs. It also counts the sessions in Redis and
-in each slot (one of the two JVM instances of an app server).
+in each slot.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -157,7 +157,7 @@ def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
 
     A draining slot counts as the old release in either of these cases:
     - The slot's JVM was the active JVM when the run began.
-    - The draining and the active slot have different revisions (a release plus its settings).
+    - The draining and the active slot have different revisions.
     """
     counts, drains_redis = list[int | None](), False
     for server in run.cluster.app:
@@ -167,7 +167,7 @@ def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
         is_old = is_replaced or slot.revision != active.revision
         # Empty facts mean that the host couldn't be read. `old_apps` are running apps that were
         # started without the kit. The facts have no session count for such apps.
-        if facts == HostFacts() or facts.old_apps:
+        if facts == HostFacts() or facts.has_old_app:
             counts.append(None)
         elif is_old and slot.profile.saves_sessions:
             counts.append(slot.staying if slot.is_shared else slot.sessions)
@@ -199,7 +199,7 @@ def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
     counts = []
     if any(slot.profile.in_redis for each in after for slot in each.slots):
         counts.append(f"{_format_total([in_redis(run, measured.after)])} in Redis")
-    if profiles != {Profile.CLUSTERED} or any(each.old_apps for each in after):
+    if profiles != {Profile.CLUSTERED} or any(each.has_old_app for each in after):
         record = record_of(run)
         moved = None if record.has_uncounted_moves else sum(record.moved_sessions.values())
         counts.append(f"{_format_total([moved])} moved")
@@ -239,12 +239,12 @@ def returning_sentences(results: ReturningResults) -> Iterator[str]:
 def sentence(run: Run, measured: Measured) -> str:
     """Return the summary of requests and sessions that is printed at the end of a run."""
     record, before = record_of(run), measured.before.values()
-    if not any(e.upstream or e.release or e.old_apps or e == HostFacts() for e in before):
+    if not any(e.upstream or e.release or e.has_old_app or e == HostFacts() for e in before):
         return NEW_SITE
     crashed, gaps = list(_crashed_slots(run, measured)), list(measured.gaps)
     if crashed or record.has_crashed:
         gaps.append("for responses that a crash cut off")
-    is_adopting = any(each.old_apps and each.adoption != "done" for each in before)
+    is_adopting = any(each.has_old_app and each.adoption != "done" for each in before)
     if is_adopting or run.settings.release == ORIGINAL:
         gaps.append("for the old site")
     uncounted = [None for slot in crashed if slot.profile.saves_sessions and not slot.is_shared]

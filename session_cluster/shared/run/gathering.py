@@ -9,10 +9,9 @@ from roles.engine.ssh.sudo import SUDO_ADVICE
 from roles.engine.steps.run import Hosts
 from roles.lb.files import lb_paths
 from roles.lb.includes import included_patterns
-from roles.virtual_ip.paths import VirtualIpPaths, keepalived_file
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts, parse_facts
-from session_cluster.shared.cluster.old_apps import old_ports
+from session_cluster.shared.cluster.features import declarations
 from session_cluster.shared.cluster.packages import known_packages
 from session_cluster.shared.cluster.paths import Paths
 
@@ -61,7 +60,7 @@ def fact_variables(
     """
     settings = cluster.settings
     pages = (s.path for s in settings.journey if s.method == "GET" and "{" not in s.path)
-    return {
+    variables = {
         "health_of": " ".join(cluster.roles(member)) if checks_health else "",
         "site_host": settings.site_host or member.url_address,
         "has_tls": "yes" if settings.uses_tls else "",
@@ -69,13 +68,15 @@ def fact_variables(
         "removed_pages": "\n".join(settings.removed_pages),
         "visitor_port": str(settings.visitor_port),
         "has_proxy_protocol": "yes" if settings.proxy_protocol else "",
-        "old_ports": " ".join(map(str, old_ports(cluster, member))),
         "replicas": str(max(0, len(cluster.every_redis) - 1)),
         "test_session_ids": "",
         **_system_variables(cluster),
         **_app_variables(cluster, member, desired_release),
         **_lb_variables(cluster, member),
     }
+    for each in declarations():
+        variables |= each.fact_variables(cluster, member)
+    return variables
 
 
 def _system_variables(cluster: Cluster) -> dict[str, str]:
@@ -95,7 +96,6 @@ def _system_variables(cluster: Cluster) -> dict[str, str]:
         "folders": " ".join(GROWING_FOLDERS),
         "packages": " ".join(known_packages(cluster)),
         "ports": " ".join(map(str, sorted(ports))),
-        "firewall": settings.firewall,
         "another_environment_file": ANOTHER.environment_file,
         "another_site_link": ANOTHER.site_link,
     }
@@ -118,22 +118,8 @@ def _app_variables(cluster: Cluster, member: Member, desired_release: str) -> di
 
 def _lb_variables(cluster: Cluster, member: Member) -> dict[str, str]:
     settings, is_lb = cluster.settings, member in cluster.lb
-    serves_tls, own = is_lb and settings.uses_tls, settings.own_site
-    certificate, key = settings.certificate_files(settings.paths.certificate_file)
-    virtual_ip = settings.virtual_ip if is_lb else ""
-    keepalived = (
-        VirtualIpPaths.keepalived_check,
-        VirtualIpPaths.keepalived_let_go,
-        VirtualIpPaths.keepalived_unit_options,
-        keepalived_file(virtual_ip),
-    )
+    own = settings.own_site
     return {
         "lb_files": " ".join(lb_paths(settings)),
         "own_includes": "\n".join(included_patterns(own.tree)) if own and is_lb else "",
-        "certificate": certificate if serves_tls else "",
-        "certificate_key": key if serves_tls else "",
-        "shown_at": str(settings.https_port) if serves_tls else "",
-        "shown_name": settings.site_host or "",
-        "virtual_ip": virtual_ip,
-        "keepalived_files": " ".join(keepalived) if virtual_ip else "",
     }

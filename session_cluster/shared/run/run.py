@@ -8,7 +8,6 @@ from pyinfra.api import Inventory
 from roles.agent.slots.environment import CONFIGURE_ACTIONS
 from roles.app.artifact import read_artifact
 from roles.app.spring import configured_values
-from roles.certificates.supplied import check_certificate
 from roles.engine.command import Command
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -21,6 +20,7 @@ from roles.redis.run import RedisRun
 from roles.redis.settings import supplied_password
 from roles.redis.tls_plan import check_redis_certificate
 from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.features import declarations
 from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions, version_error
 from session_cluster.shared.cluster.secrets import (
     app_secrets,
@@ -52,7 +52,8 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         if command.changes_hosts:
             # Missing secrets and wrong files are refused before any host is contacted.
             journey_secrets(settings.journey)
-            check_certificate(settings)
+            for feature in declarations():
+                feature.check_local_files(settings)
             check_redis_certificate(self.cluster.redis_group)
         if command.revision in ("new", "same") and settings.release:
             raise RefusedError(
@@ -118,8 +119,8 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
     def needs_update(self, server: Member) -> bool:
         """Return whether this run must start the desired revision on `server`.
 
-        A revision is a release plus its settings. When Redis's passwords are rotated, every app
-        server needs the update. The result is False for a host that isn't an app server.
+        When Redis's passwords are rotated, every app server needs the update. The result is False
+        for a host that isn't an app server.
         """
         facts = self.facts(server)
         is_done = facts.active and self.decision.is_desired(server, facts.slot("active"))

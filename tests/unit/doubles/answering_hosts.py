@@ -17,10 +17,10 @@ from roles.engine.scripts import script_text
 from roles.engine.steps import transfers
 from session_cluster.commands.backups import restoring
 from session_cluster.commands.deploy import hosts as base
-from session_cluster.commands.deploy import hosts as monitoring
 from session_cluster.commands.deploy import network
 from session_cluster.commands.retire import steps as retiring
-from session_cluster.rollout.rehearsal import copies
+from session_cluster.features.monitoring import steps as monitoring
+from session_cluster.features.rehearsal import copies
 from session_cluster.runs import run_of
 from session_cluster.shared.catalog import COMMANDS
 from session_cluster.shared.run.run import Run

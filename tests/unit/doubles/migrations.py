@@ -5,7 +5,7 @@ from zipfile import ZipFile
 
 from roles.app.artifact import read_artifact
 from roles.app.configuration import Configuration
-from roles.app.migrations.reading import read_migrations
+from session_cluster.features.migrations.analysis.reading import read_migrations
 from tests.unit.doubles.environments import app_settings
 from tests.unit.doubles.jars import write_app
 

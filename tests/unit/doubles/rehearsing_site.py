@@ -11,10 +11,11 @@ from roles.engine.scripts import ScriptResult, script_text
 from roles.engine.steps import changes
 from roles.engine.steps import run as engine_run
 from roles.redis.access import RedisAccess
-from session_cluster.rollout.rehearsal import copies
-from session_cluster.rollout.rehearsal.comparison import Rehearsal
-from session_cluster.rollout.rehearsal.pages import AppAddress, PageRequester
-from session_cluster.rollout.rehearsal.steps import rehearse_with_copies
+from session_cluster.features.rehearsal import copies
+from session_cluster.features.rehearsal.comparison import Rehearsal
+from session_cluster.features.rehearsal.pages import PageRequester
+from session_cluster.features.rehearsal.steps import rehearse_with_copies
+from session_cluster.rollout.extensions import AppAddress
 from tests.unit.doubles.held_lock import hold_lock
 
 SESSIONS, CART = "spring:session:sessions:", "sessionAttr:cart"

@@ -10,32 +10,32 @@ from pyinfra.context import ctx_host
 from roles.agent.steps.slot import Actions
 from roles.app import copying
 from roles.app.steps import install_slots, restore_tcp_timeout, share_old_folders
-from roles.certificates import steps as certificates
 from roles.engine import pyinfra_internals
 from roles.engine.errors import RefusedError
 from roles.engine.steps import changes as trial
 from roles.engine.steps import transfers
 from roles.lb import static_files
-from roles.monitoring import steps as monitoring
 from roles.profile import Profile
 from roles.system.steps import mark_format
-from roles.virtual_ip import steps as virtual_ip
-from roles.virtual_ip.moving import move_address
-from session_cluster.adoption import actions as adoption
 from session_cluster.commands.deploy import nginx
-from session_cluster.commands.deploy.hosts import metrics_script
 from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.host_patch import find_updates
+from session_cluster.features.adoption import actions as adoption
+from session_cluster.features.certificates import steps as certificates
+from session_cluster.features.monitoring import steps as monitoring
+from session_cluster.features.rehearsal import copies
+from session_cluster.features.rehearsal.pages import PageRequester
+from session_cluster.features.virtual_ip import answering as virtual_ip_visit
+from session_cluster.features.virtual_ip import steps as virtual_ip
+from session_cluster.features.virtual_ip.moving import move_address
+from session_cluster.rollout.extensions import AppAddress
 from session_cluster.rollout.out_of_redis import list_sessions
 from session_cluster.rollout.plan.model import Slot
-from session_cluster.rollout.rehearsal import copies
-from session_cluster.rollout.rehearsal.pages import AppAddress, PageRequester
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.comparison import reading
 from session_cluster.shared.comparison.steps import record_site
-from session_cluster.shared.visits import virtual_ip as virtual_ip_visit
 from session_cluster.shared.visits.in_redis import forget
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import INVENTORY, KEPT_REVISIONS
@@ -123,7 +123,7 @@ def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) ->
         host_patch.HostPatch(run, member, Updates())._update(Updates())
     with pytest.raises(RefusedError, match="No load balancer took the virtual address"):
         move_address(run, member, run.cluster.lb)
-    (install,) = monitoring.apply._inner(run, member, metrics_script(run, member))
+    (install,) = monitoring.apply._inner(run, member)
     install.function(run.inventory.state, run.host(member), *install.args)
 
 

@@ -19,16 +19,6 @@ unused_defaults() {
     done
 }
 
-# Removes from keepalived the virtual addresses that no site on this host uses any more. If another load balancer is
-# configured for a removed address, that load balancer takes the address over at once.
-leave_virtual_ips() {
-    [ -e "$keepalived_folder" ] || return 0
-    for file in "$keepalived_folder"/*.conf; do
-        address=$(basename "$file" .conf)
-        grep -qsF "# Virtual address: $address at " "${site_link%/*}"/* || rm -f "$file"
-    done
-    sh -c "$(loading)"
-}
 
 print_lb() {
     if systemctl is-active --quiet nginx && [ -e "$site_link" ] &&
@@ -66,7 +56,7 @@ remove_lb() {
         exit 1
     fi
     rm -f "$state/lb" "$state/site" "$state/start-pages"
-    leave_virtual_ips
+    for step in $after_site_removal; do "$step"; done
     ! systemctl is-active --quiet nginx || systemctl reload nginx
     rm -f "$certificate_file" "$certificate_file.loaded"
     grep -qRsF "$ticket_key" "${site_link%/*}" "${upstream_file%/*}" || rm -f "$ticket_key"
@@ -80,5 +70,5 @@ remove_lb() {
     rm -rf "$error_pages" "$static_releases" "$hold_unit_file" "$hold_script" "$earlier_hold_script"
     rm -rf "$outdated_routings" "$announced_file"
     rmdir "$(dirname "$error_pages")" 2>/dev/null || true
-    leave_acme
+    for step in $after_lb_removal; do "$step"; done
 }

@@ -11,24 +11,20 @@
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/nginx.sh
-. virtual_ip/scripts/parts/keepalived.sh
 . app/scripts/parts/retire.sh
-. certificates/scripts/parts/acme_leave.sh
 . lb/scripts/parts/retire.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/sentinel_host.sh
 . redis/scripts/parts/redis_tls.sh
 . redis/scripts/parts/retire.sh
-. baseline/scripts/parts/baseline.sh
-. firewall/scripts/parts/firewall.sh
-. monitoring/scripts/parts/metrics.sh
 
-has_adoption() { [ -e "$guard_unit_file" ]; }
-print_adoption() { say "delete $guard_unit; the old site's files are kept, and a running old app is not stopped"; }
-remove_adoption() {
-    systemctl disable --quiet --now "$guard_unit"
-    rm "$guard_unit_file"
-}
+# A feature adds itself to `roles`, or names a function for remove_lb to call.
+after_site_removal=
+after_lb_removal=
+# shellcheck source=/dev/null
+. features/*/scripts/parts/retire.sh
+roles="$roles needrestart"
+
 
 has_needrestart() { [ -e "$needrestart_file" ]; }
 print_needrestart() { say "delete the exceptions for needrestart"; }

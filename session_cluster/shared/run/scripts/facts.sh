@@ -3,21 +3,18 @@
 . system/scripts/parts/found_files.sh
 . system/scripts/parts/entries.sh
 . system/scripts/parts/network.sh
+. system/scripts/parts/sockets.sh
 . lb/scripts/parts/nginx.sh
 . engine/scripts/parts/basics.sh
 . engine/scripts/parts/agent.sh
 . app/scripts/parts/java.sh
 . app/scripts/parts/facts.sh
 . lb/scripts/parts/facts.sh
-. certificates/scripts/parts/facts.sh
-. virtual_ip/scripts/parts/facts.sh
 . redis/scripts/parts/facts.sh
 . redis/scripts/parts/redis_cli.sh
-. firewall/scripts/parts/facts.sh
 . redis/scripts/parts/sentinel_host.sh
 . redis/scripts/parts/sentinel_facts.sh
 . redis/scripts/parts/redis_tls.sh
-. monitoring/scripts/parts/metrics.sh
 . redis/scripts/parts/health.sh
 
 print_free_space() {
@@ -74,7 +71,6 @@ print_system() {
     # Read the kit version from the audit log. An entry without a version was written by version 0.1.0.
     grep -sv '^{"outcome": "abandoned"' "$audit_log" | tail -n 1 |
         sed 's/.*"kit_version": "\([0-9.]*\)".*/kit_version \1/; t; s/.*/kit_version 0.1.0/'
-    [ ! -e "$baseline_mark" ] || print_sum baseline "$sshd_baseline" "$kernel_baseline"
 }
 
 # Record the open UDP sockets, so that the firewall check can tell services from short-lived clients such as DNS
@@ -92,11 +88,6 @@ print_sentinel_facts
 [ ! -e "$redis_damaged_file" ] || echo "warning repaired $redis_damaged_file"
 print_nginx
 print_line adoption "$adopted/state"
-[ -z "$old_ports" ] || ask_agent queries.old_apps
-print_keepalived
-print_certificate
-print_served_certificate
-print_metrics_facts
 [ ! -e "$needrestart_file" ] || print_sum needrestart "$needrestart_file"
 [ ! -e "$state/backups" ] || cat "$state/backups"
 [ ! -e "$state/site" ] || cat "$state/site"
@@ -105,8 +96,10 @@ print_line backup_error "$state/backup-error"
 [ ! -e "$state/lb" ] || stat -c 'last_cutover %Y' "$state/lb"
 print_line start_pages "$state/start-pages"
 print_line host_format "$state/format"
-print_sockets
-print_firewall
+lists_all_sockets=
+# shellcheck source=/dev/null
+. features/*/scripts/parts/facts.sh
+print_sockets "$lists_all_sockets"
 # Run the health checks of each role in `health_of`. The checks send requests to the host's services.
 # roles/agent/health/judging.py computes the host's health from the checks' output and from the facts above.
 for role in $health_of; do "print_${role}_health"; done

@@ -4,12 +4,13 @@ from base64 import b64decode, b64encode
 
 import pytest
 
-from roles.agent.adoption.nginx_files import NginxPaths, restore_original_files, rewritten_mark
+from roles.agent.adoption.nginx_files import NginxPaths, restore_original_files
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.commands import Commands
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import machine_of
+from roles.agent.nginx_marks import rewritten_mark
 from roles.agent.queries import nginx_includes
 from roles.engine.facts import read_facts
 from roles.lb.conflicts import nginx_clashes

@@ -72,7 +72,7 @@ FILES = {"tls_certificate": "host:/etc/ssl/site.pem", "tls_key": "host:/etc/ssl/
 SECURE = {**NAMED, "tls": "files", **FILES, "hsts_seconds": 31_536_000}
 PROXIES = {"trusted_proxies": ["203.0.113.0/24", "2001:db8::/32"]}
 STICKY = {"session_profile": "sticky"}
-ACME = {"server_names": ["shop.example"], "tls": "acme", "acme_email": "a@shop.example"}
+ACME = {"server_names": ["shop.example"], "tls": "acme"}
 SITES: dict[str, tuple[Balancing, dict[str, Any]]] = {
     "http": ("round_robin", {}),
     "names": ("round_robin", NAMED),

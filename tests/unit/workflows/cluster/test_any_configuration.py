@@ -14,16 +14,16 @@ from roles.app.configuration import Configuration
 from roles.app.documents import read_properties
 from roles.app.environment import packaged_exclusions
 from roles.app.limits import MB, SizeBudget
-from roles.app.migrations.reading import read_migrations
 from roles.app.spring_yaml import read_yaml
 from roles.engine.errors import RefusedError
 from session_cluster.commands.init.app import placeholder_advice
+from session_cluster.features.migrations.analysis.reading import read_migrations
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.database_urls import address, database_name, databases
 from session_cluster.shared.cluster.jar_checks import other_profiles, refuse_packaged_contradictions
 from tests.unit.doubles.examples import cluster
 from tests.unit.roles.app.test_jar_properties import FOLDER
-from tests.unit.roles.app.test_limits import jar_with
+from tests.unit.workflows.cluster.test_limits_of_files import jar_with
 
 SEEDED = settings(derandomize=True, database=None, deadline=None)
 SETTINGS = cluster().settings

@@ -12,8 +12,8 @@ from roles.app.files import render_environment
 from roles.app.log import masked
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import environment
-from session_cluster.adoption.old_site.files import render_env_file
 from session_cluster.commands.check.scratch import safe_settings
+from session_cluster.features.adoption.old_site.files import render_env_file
 from session_cluster.shared.cluster.secrets import app_secrets, secrets_in_settings
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import cluster

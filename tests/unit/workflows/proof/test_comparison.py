@@ -12,8 +12,8 @@ from roles.agent.entrance.requests import Entrance, ProbeRequest, ProbeTimeouts,
 from roles.agent.machine.commands import ProgramResult
 from roles.agent.machine.network import ProbeResponse
 from roles.engine.errors import RefusedError
-from session_cluster.adoption.comparison import SiteComparison
-from session_cluster.adoption.questions import ComparisonRequests, comparison_requests_for
+from session_cluster.features.adoption.comparison import SiteComparison
+from session_cluster.features.adoption.questions import ComparisonRequests, comparison_requests_for
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.certificates import make_certificate

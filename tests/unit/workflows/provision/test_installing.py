@@ -42,7 +42,7 @@ def test_facts_of_host_with_all_packages_are_read_only_once(
     hosts: AnsweringHosts, run: Run, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     server = run.cluster.app[0]
-    needed = packages(run.cluster, server, (), firewall=True)
+    needed = packages(run.cluster, server, (), ["nftables"])
     installed = [f"package {name} installed" for name in needed]
     hosts.all_facts[server.name] = [*FRESH_HOST.splitlines(), *installed]
     found = run.facts(server)

@@ -5,8 +5,8 @@ import json
 import pytest
 from pyinfra.api.state import StateStage
 
-from roles.firewall.files import shared_firewall_files
 from roles.lb.paths import nginx_default_file
+from session_cluster.features.firewall.files import shared_firewall_files
 from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.retired_host import BLOG, SITE, RetiredHost
 

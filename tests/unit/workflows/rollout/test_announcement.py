@@ -5,11 +5,11 @@ import re
 import pytest
 
 from roles.app.jobs import Job
-from session_cluster.adoption.runner import runner_of
 from session_cluster.rollout import announcement
 from session_cluster.rollout.announcement import Announcer
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.plan.model import SessionList
+from session_cluster.rollout.runner import runner_of
 from session_cluster.rollout.visitor_plan import NONE_ENDS
 from session_cluster.shared.output.plan import plan_lines
 from tests.phrases import UNLOADABLE_SESSIONS
@@ -43,7 +43,7 @@ def plan(hosts, tmp_path, monkeypatch):
         jar = write_app(tmp_path / "app.jar")
         run = hosts.run(app_jar=str(jar), session_profile=after, **data)
         runner = runner_of(run, goal_of(run))
-        return "\n".join(plan_lines(Announcer(run).sections(runner.site, runner.plan)))
+        return "\n".join(plan_lines(Announcer(run).sections(runner.site, runner.goal, runner.plan)))
 
     return text
 

@@ -10,7 +10,7 @@ from session_cluster.rollout.plan.model import Slot
 
 def test_deploy_warns_of_the_hook_that_a_start_has_reported():
     started = Mock(succeeded=True, lines=["broken_hook handover"])
-    with patch.multiple(slots, Progress=Mock(), desired_migrations=Mock()):
+    with patch.multiple(slots, Progress=Mock(), running_locations=Mock()):
         controller = slots.SlotController(MagicMock())
     with patch.multiple(controller, _run=Mock(return_value=started), _facts_of=Mock()):
         assert controller.act(Actions.start, Slot("app1", "blue")) is None

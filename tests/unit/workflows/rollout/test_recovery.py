@@ -23,7 +23,7 @@ BACK = {"app1": ("old", Profile.STICKY)}
 @pytest.fixture
 def rolled_back(monkeypatch):
     """Return a function that recovers from a failed step, and returns the revisions to restore."""
-    monkeypatch.setattr(recovery, "changes_of", lambda run: Mock(method="", left=()))
+    monkeypatch.setattr(recovery, "extensions", list)
     monkeypatch.setattr(recovery, "record_of", lambda run: Mock(started=False))
     monkeypatch.setattr(recovery, "fresh_caches", MagicMock())
 

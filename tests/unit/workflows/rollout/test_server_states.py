@@ -7,8 +7,8 @@ import pytest
 
 from roles.agent.slots.fingerprint import app_fingerprint
 from roles.engine.errors import RefusedError
-from session_cluster.adoption.runner import runner_of
 from session_cluster.rollout.goals import goal_of
+from session_cluster.rollout.runner import runner_of
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import RUNNING

@@ -10,7 +10,7 @@ from pathlib import Path
 from roles.app.facts import Revision
 from roles.engine.steps.lock import new_lock
 from roles.redis.facts import RedisUser
-from roles.virtual_ip.facts import FoundKeepalived, VirtualAddress
+from session_cluster.features.virtual_ip.facts import FoundKeepalived, VirtualAddress
 from session_cluster.shared.run.gathering import OPENS_IPV6_SOCKET
 from tests.unit.doubles.folder_host import FolderHost
 

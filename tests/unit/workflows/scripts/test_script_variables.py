@@ -1,5 +1,6 @@
 """Every shell script gets the variables that it uses."""
 
+import fnmatch
 import re
 from collections import Counter
 from collections.abc import Mapping
@@ -12,13 +13,10 @@ from pyinfra.context import ctx_host
 
 from roles.agent.entry import filled, inputs_of
 from roles.app import steps as app
-from roles.app.migrations.migration import Migration
-from roles.baseline import steps as baseline
 from roles.engine.folders import PACKAGES
 from roles.engine.scripts import AGENT_CALL, ENTRY_WRAPPERS, PART, script_text
 from roles.engine.steps import changes, holding, waiting
 from roles.engine.steps.lock import LockAction, new_lock
-from roles.firewall import steps as firewall
 from roles.lb import steps as lb
 from roles.lb.access_log import AccessLog
 from roles.lb.upstream import ProxiedApp
@@ -30,11 +28,14 @@ from session_cluster.commands.deploy import differences
 from session_cluster.commands.deploy.surroundings import surroundings_error
 from session_cluster.commands.retire import steps as retiring
 from session_cluster.commands.retire.settings import RetireSettings
-from session_cluster.rollout.migrations.stored import read_list
+from session_cluster.features.baseline import steps as baseline
+from session_cluster.features.firewall import rules as firewall
+from session_cluster.features.firewall.services import services
+from session_cluster.features.migrations.analysis.migration import Migration
+from session_cluster.features.migrations.stored import read_list
 from session_cluster.rollout.watch.witness import Watched, look_at
 from session_cluster.shared.cluster.connections import opening_advice
 from session_cluster.shared.cluster.paths import Paths
-from session_cluster.shared.cluster.peers import services
 from session_cluster.shared.visits import in_redis
 from session_cluster.shared.visits.journeys import journeys_of
 from tests.unit.doubles.answering_hosts import AnsweringHosts
@@ -194,4 +195,6 @@ def test_every_part_is_included_by_a_script() -> None:
         for path in each.glob("**/scripts/**/*.sh")
     ]
     texts += ENTRY_WRAPPERS.values()
-    assert {part for text in texts for part in PART.findall(text) if "/parts/" in part} == parts
+    patterns = {part for text in texts for part in PART.findall(text) if "/parts/" in part}
+    assert [each for each in patterns if not fnmatch.filter(parts, each)] == []
+    assert {part for each in patterns for part in fnmatch.filter(parts, each)} == parts

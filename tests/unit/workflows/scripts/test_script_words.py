@@ -7,10 +7,8 @@ from collections import Counter
 import pytest
 
 from roles.engine.folders import PACKAGES
-from roles.engine.scripts import PART, script_file
+from roles.engine.scripts import PART, script_file, script_part
 from roles.engine.steps.lock import ABANDONED, FREED, HELD, LOST, LockAction
-from roles.firewall.files import ENABLED_BY_MARKER
-from roles.firewall.steps import FirewallAction
 from roles.redis.password_rotation import RotationStep
 from roles.redis.restart import DATA_SIZE_PREFIX, KEY_COUNT_PREFIX, RESTART
 from roles.redis.variables import RedisAction
@@ -25,21 +23,19 @@ from session_cluster.commands.retire.steps import (
     USER,
     RetireAction,
 )
+from session_cluster.features.firewall.files import ENABLED_BY_MARKER
+from session_cluster.features.firewall.rules import FirewallAction
 
 
 def text_of(script: str) -> str:
     return script_file(script).read_text(encoding="utf-8")
 
 
-def part_text(name: str) -> str:
-    return next(f / name for f in PACKAGES if (f / name).exists()).read_text(encoding="utf-8")
-
-
 LOCK, REDIS = text_of("lock.sh"), text_of("redis.sh")
-BASICS = part_text("engine/scripts/parts/basics.sh")
+BASICS = script_part("engine/scripts/parts/basics.sh")
 RETIRE = text_of("retire.sh")
 RETIRE_KEYWORDS = (SERVES, DELETE, KNOWS, OTHER, USER, LEFT)
-PACKAGE_LISTS = part_text("system/scripts/parts/package_lists.sh")
+PACKAGE_LISTS = script_part("system/scripts/parts/package_lists.sh")
 
 
 def test_lock_sh_prints_locks_after_the_expected_keywords() -> None:
@@ -73,7 +69,7 @@ def test_firewall_sh_supports_every_action() -> None:
 
 def test_firewall_scripts_find_apps_that_enable_the_firewall() -> None:
     for part in ("facts", "firewall"):
-        text = part_text(f"firewall/scripts/parts/{part}.sh")
+        text = script_part(f"features/firewall/scripts/parts/{part}.sh")
         assert f"grep -q '^{ENABLED_BY_MARKER}'" in text.replace("-qs", "-q")
 
 
@@ -83,7 +79,7 @@ def test_rotate_passwords_sh_supports_every_step() -> None:
 
 
 def test_retire_sh_prints_every_keyword_that_python_reads() -> None:
-    parts = map(part_text, PART.findall(RETIRE))
+    parts = map(script_part, PART.findall(RETIRE))
     printed = re.findall(r'\bsay "(\w+ ?)', "\n".join([RETIRE, *parts]))
     # The other lines are messages for the operator.
     assert set(RETIRE_KEYWORDS) <= set(printed)

@@ -5,7 +5,8 @@ from collections import Counter
 import httpx
 import pytest
 
-from session_cluster.rollout.rehearsal.pages import AppAddress, PageRequester
+from session_cluster.features.rehearsal.pages import PageRequester
+from session_cluster.rollout.extensions import AppAddress
 from session_cluster.shared.visits import clients
 from session_cluster.shared.visits import visits as visits_module
 from session_cluster.shared.visits.health_checks import HealthChecks

@@ -1,0 +1,1 @@
+"""Reads and validates certificates and keys, for nginx and for Redis."""

@@ -1,0 +1,1 @@
+"""Implements `init --adopt`."""

@@ -1,0 +1,1 @@
+"""Hardens sshd and the kernel."""

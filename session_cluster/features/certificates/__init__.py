@@ -1,0 +1,1 @@
+"""Provides nginx's certificate: self-signed, supplied, or from an ACME CA."""

@@ -1,0 +1,121 @@
+"""Steps that create a self-signed certificate, or request one from a CA such as Let's Encrypt.
+
+nginx serves the CA's HTTP challenge, so nginx must be running before a certificate is requested.
+Until the CA has issued the certificate, nginx uses a self-signed certificate.
+
+Each load balancer requests its own certificate, but the CA's validation request may reach any of
+the load balancers. So if nginx lacks the challenge file, it forwards the request to the other load
+balancers.
+"""
+
+from collections.abc import Iterable
+from datetime import UTC, datetime
+from ipaddress import ip_address
+from typing import cast
+
+from roles.agent.limits import BUSY_TIMEOUT
+from roles.engine.installed_files import checksum, in_base64
+from roles.engine.member import Member
+from roles.engine.scripts import script_file
+from roles.engine.steps.changes import Commands, script_step, step
+from roles.engine.steps.run import RoleRun
+from roles.engine.templates import render
+from roles.lb.tls_paths import TlsPaths
+from session_cluster.features.certificates.facts import CertificateFacts
+from session_cluster.features.certificates.plan import (
+    has_automatic_renewal,
+    needs_acme_certificate,
+    needs_self_signed,
+)
+from session_cluster.features.certificates.settings import CertificateSettings
+from session_cluster.shared.run.run import Run
+
+# How long certbot's renewal hook waits for a deploy that is changing nginx's files, in seconds.
+HOOK_BUSY_TIMEOUT = 300
+# The timeout for requesting the certificate, in seconds.
+ACME_REQUEST_TIMEOUT = 300
+# The timeout for checking that a host name leads to the load balancer, in seconds per name.
+NAME_TIMEOUT = 60
+# The lifetime of a self-signed certificate. The CA/Browser Forum allows at most 398 days for public
+# certificates issued until March 2026. Some browsers apply that limit to self-signed certificates
+# too.
+SELF_SIGNED_DAYS = 397
+SELF_SIGNED_TIMEOUT = 60
+CertificateRun = RoleRun[CertificateSettings, CertificateFacts]
+
+
+def alternatives(names: Iterable[str]) -> str:
+    """Return names in OpenSSL's notation for subject alternative names."""
+    return ",".join(f"{'IP' if _is_address(name) else 'DNS'}:{name}" for name in names)
+
+
+def _is_address(name: str) -> bool:
+    try:
+        ip_address(name)
+    except ValueError:
+        return False
+    return True
+
+
+@step("Create a self-signed certificate")
+def make_self_signed(run: Run, member: Member) -> Commands:
+    own = cast(CertificateRun, run)
+    if needs_self_signed(own.settings, own.facts(member), datetime.now(UTC)):
+        variables = {
+            "alternatives": alternatives(run.settings.server_names),
+            "days": str(SELF_SIGNED_DAYS),
+        }
+        yield script_step(run, "certificates", variables, SELF_SIGNED_TIMEOUT)
+
+
+def render_renewal_hook(paths: TlsPaths) -> str:
+    """Return certbot's hook that makes nginx load renewed certificates."""
+    return render(
+        "letsencrypt/renewal-hooks/deploy/session-cluster.j2",
+        **paths.variables,
+        busy_timeout=HOOK_BUSY_TIMEOUT,
+    )
+
+
+def render_renewal_retry(paths: TlsPaths) -> str:
+    """Return the drop-in for certbot.service that retries the renewal hook after a failure."""
+    return render(
+        "letsencrypt/systemd/system/certbot.service.d/session-cluster.conf.j2", **paths.variables
+    )
+
+
+def hook_sum(paths: TlsPaths) -> str:
+    """Return the checksum of the renewal hook and its systemd drop-in, as facts.sh computes it."""
+    return checksum(render_renewal_hook(paths), render_renewal_retry(paths))
+
+
+@step("Request the site's certificate from the CA")
+def request_from_ca(run: Run, member: Member) -> Commands:
+    """Request a load balancer's certificate and enable its renewal, if necessary."""
+    settings, paths = cast(CertificateSettings, run.settings), run.settings.paths
+    if settings.tls != "acme":
+        return
+    facts = cast(CertificateFacts, run.facts(member))
+    needs_certificate = needs_acme_certificate(settings, facts, datetime.now(UTC))
+    if not needs_certificate and has_automatic_renewal(facts, hook_sum(paths)):
+        return
+    changes_ca = facts.acme is not None and facts.acme.directory != settings.acme_url
+    variables = {
+        "asks": "yes" if needs_certificate else "",
+        "moves": "yes" if changes_ca else "",
+        "directory": settings.acme_url,
+        "email": settings.acme_email,
+        "names": " ".join(settings.server_names),
+        "renewal_hook_text": in_base64(render_renewal_hook(paths)),
+        "renewal_retry_text": in_base64(render_renewal_retry(paths)),
+        "leads_here": in_base64(script_file("leads_here.py").read_text(encoding="utf-8")),
+    }
+    timeout = 2 * BUSY_TIMEOUT + ACME_REQUEST_TIMEOUT + NAME_TIMEOUT * len(settings.server_names)
+    yield script_step(run, "acme", variables, timeout)
+
+
+@step("Stop renewing the CA's certificate")
+def stop_renewing(run: Run, member: Member) -> Commands:
+    """Stop renewing a certificate that is no longer configured."""
+    if run.settings.tls != "acme" and cast(CertificateFacts, run.facts(member)).acme:
+        yield script_step(run, "acme_leave", {}, BUSY_TIMEOUT)

@@ -1,0 +1,1 @@
+"""Lets only the site's visitors and hosts reach its ports."""

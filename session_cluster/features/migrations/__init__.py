@@ -1,0 +1,1 @@
+"""Judges whether the running release survives a new release's database migrations."""

@@ -1,0 +1,207 @@
+"""Compares the database migrations of the desired revision and of the running revisions.
+
+The result decides whether the old release may keep running while the new one migrates the database.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import cache
+from posixpath import dirname
+from typing import Literal
+
+from pyinfra.api.state import StateStage
+
+from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
+from roles.app.hibernate import schema_mode
+from roles.app.revisions import has_stored_revision
+from roles.engine.member import Member
+from roles.engine.steps.once import Once
+from session_cluster.features.migrations.analysis.judging import judge
+from session_cluster.features.migrations.analysis.migration import (
+    CALLBACK_KEY,
+    UNREADABLE_KEY,
+    Judgement,
+    Migration,
+    applied_checksum,
+    edited,
+    pending,
+)
+from session_cluster.features.migrations.stored import (
+    StoredMigrations,
+    desired_migrations,
+    read_list,
+)
+from session_cluster.shared.run.run import Run
+
+Method = Literal["", "compatible", "breaking"]
+Setting = Literal["auto", "compatible", "breaking"]
+HIBERNATE_UPDATES = (
+    "With ddl-auto=update, Hibernate changes the schema in ways that the kit can't see."
+)
+
+
+@dataclass(frozen=True)
+class Changes:
+    """The database changes of a deploy or rollback, and how to roll them out.
+
+    `method` is "compatible" if the old release may keep running during the migrations, "breaking"
+    if the old release must stop first, and "" if there is nothing to migrate.
+
+    `left` holds the migrations that remain applied in the database although the desired revision
+    lacks them, as after a rollback. `unseen` holds messages about possible schema changes that the
+    kit can't analyse. `doubts` holds warnings that the kit may not have found all migrations.
+    """
+
+    new: Sequence[Judgement] = ()
+    edited: Sequence[Migration] = ()
+    left: Sequence[Migration] = ()
+    unseen: Sequence[str] = ()
+    method: Method = ""
+    doubts: Sequence[str] = ()
+
+    @property
+    def judged_method(self) -> Method:
+        if any(each.risk != "compatible" for each in self.new):
+            return "breaking"
+        return "compatible" if self.new or self.unseen else ""
+
+
+def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -> Changes:
+    """Return how the `desired` migrations differ from those of any running revision."""
+    in_jar = [each for each in desired if not each.is_outside]
+    new = {each.key for old in running for each in pending(in_jar, old.checksums)}
+    changed = {each.key for old in running for each in edited(in_jar, old.checksums)}
+    new |= {each.key for old in running for each in _from_other_folders(in_jar, old)}
+    keys = {key for each in desired for key in each.keys}
+    left = {
+        each.key: each
+        for old in running
+        for each in old.migrations
+        if keys.isdisjoint(each.keys) and not each.key.startswith((UNREADABLE_KEY, CALLBACK_KEY))
+    }
+    unseen = [
+        f"The kit can't see the migrations in {e.name}."
+        for e in desired
+        if e.is_outside and not e.doubt
+    ]
+    if any(old.is_estimate for old in running):
+        unseen.append(
+            "An earlier kit has installed the running release, so changes within a migration's "
+            "file go unnoticed this time."
+        )
+    earlier = [each for each in desired if each.key not in new]
+    due = [each for each in in_jar if each.key in new or each.always_runs]
+    applied = {key: checksum for old in running for key, checksum in old.checksums.items()}
+    repeated = [each for each in due if applied_checksum(each, applied) is not None]
+    # `judge` derives the current schema from the SQL of the applied migrations. The migrations in
+    # `left` are applied, but the new JAR lacks their SQL. Pass them with an empty text, which tells
+    # `judge` that their effect on the schema is unknown.
+    left_without_sql = [replace(each, text="") for each in left.values()]
+    judged = judge(due, [*left_without_sql, *earlier], repeated)
+    return Changes(
+        # Besides the new migrations, `judged` has old migrations that run at every start, such as
+        # Liquibase's runAlways changesets. The running release already works with these old
+        # migrations, so report them only if they are rated as breaking.
+        [each for each in judged if each.migration.key in new or each.risk == "breaking"] or (),
+        [each for each in in_jar if each.key in changed],
+        list(left.values()),
+        unseen,
+        doubts=tuple(dict.fromkeys(each.doubt for each in desired if each.doubt)),
+    )
+
+
+def _from_other_folders(desired: Sequence[Migration], running: StoredMigrations) -> list[Migration]:
+    """Return the desired migrations that reuse the version of a migration in another folder.
+
+    For example, the running revision has db/h2/V1__init.sql, and the desired revision has
+    db/mysql/V1__init.sql. If the two files differ in content, the MySQL file counts as new.
+    """
+    listed = {each.key: each for each in running.migrations}
+    return [
+        each
+        for each in desired
+        if (old := listed.get(each.key))
+        if dirname(old.file) != dirname(each.file) and old.checksum != each.checksum
+    ]
+
+
+def for_new_release(changes: Changes, configuration: Configuration, setting: Setting) -> Changes:
+    """Add Hibernate's possible schema changes, and choose the rollout method.
+
+    `setting` is the value of the setting `migrations`.
+    """
+    if schema_mode(configuration) == "update":
+        changes = replace(changes, unseen=[*changes.unseen, HIBERNATE_UPDATES])
+    return _with_method(changes, setting)
+
+
+def _with_method(changes: Changes, setting: Setting) -> Changes:
+    return replace(changes, method=changes.judged_method if setting == "auto" else setting)
+
+
+def _replaced(run: Run) -> dict[str, Member]:
+    """Map each revision that the rollout replaces to a server that has the revision."""
+    return {
+        revision: server
+        for server in run.cluster.app
+        if (revision := run.facts(server).revision)
+        and has_stored_revision(run.facts(server), revision)
+        if revision != run.decision.revision and run.needs_update(server)
+    }
+
+
+def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Changes:
+    desired, setting = desired_migrations(run).planned(), run.settings.migrations
+    changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
+    if all(run.facts(server).release == run.decision.release for server in replaced.values()):
+        # The JAR is unchanged, and only the settings differ. There can still be new migrations, if
+        # the settings point Flyway or Liquibase to another location.
+        return _with_method(replace(changes, unseen=()), setting if changes.new else "auto")
+    configuration = Configuration(artifact, run.settings, run.decision.secrets)
+    return for_new_release(changes, configuration, setting)
+
+
+def _of_first_deploy(run: Run) -> Changes:
+    """Return a `Changes` that holds only the warnings for a site's first deploy.
+
+    For example, the kit warns if the app uses Flyway but no migration files were found. A first
+    deploy needs no compatibility check, because no old release is running.
+    """
+    if any(run.facts(server).revision for server in run.cluster.app):
+        return Changes()
+    placeholders = (each for each in desired_migrations(run).planned() if each.is_opaque)
+    return Changes(doubts=tuple(dict.fromkeys(each.doubt for each in placeholders if each.doubt)))
+
+
+def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:
+    running = [read_list(run, server, name) for name, server in replaced.items()]
+    applied = {each.key: each for old in running for each in old.migrations}
+    if not applied:
+        return Changes()
+    revision = run.decision.revision
+    source = next(
+        each for each in run.cluster.app if has_stored_revision(run.facts(each), revision)
+    )
+    known = read_list(run, source, revision, list(applied.values())).checksums
+    missing = (each for key, each in applied.items() if key not in known)
+    return Changes(left=[each for each in missing if not each.is_callback])
+
+
+def _find_changes(run: Run) -> Changes:
+    artifact = run.decision.artifact
+    if not run.command.changes_revision:
+        return Changes()
+    if not (replaced := _replaced(run)):
+        return _of_first_deploy(run)
+    return _of_deploy(run, artifact, replaced) if artifact else _of_rollback(run, replaced)
+
+
+@cache
+def _changes(run: Run, stage: StateStage) -> Once[Changes]:
+    return Once(lambda: _find_changes(run))
+
+
+def changes_of(run: Run) -> Changes:
+    """Return the database changes, as determined before the rollout; raises RefusedError."""
+    return _changes(run, run.stage).get()

@@ -1,0 +1,1 @@
+"""Writes each host's metrics for node_exporter."""

@@ -1,0 +1,8 @@
+# shellcheck shell=sh disable=SC2154
+. features/monitoring/scripts/parts/metrics.sh
+
+roles="metrics $roles"
+
+has_metrics() { [ -e "$metrics_script" ]; }
+
+print_metrics() { say "delete the timer that writes metrics"; }

@@ -1,0 +1,118 @@
+"""The rehearsal, which tests a new release on copies of live sessions before visitors reach it."""
+
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+from uuid import uuid4
+
+from session_cluster.features.rehearsal.comparison import Rehearsal
+from session_cluster.features.rehearsal.copies import (
+    COPY_SECONDS,
+    Copy,
+    RehearsalError,
+    delete_copies,
+    make_copies,
+)
+from session_cluster.features.rehearsal.declarations import rehearsal_settings
+from session_cluster.features.rehearsal.pages import PageRequester
+from session_cluster.features.rehearsal.plan import ReadabilityResult, verdict, without_veto
+from session_cluster.rollout.extensions import AppAddress, RehearsalVerdict
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.followed_session import unreadable
+from session_cluster.shared.visits.in_redis import forget
+from session_cluster.shared.visits.sessions import session_cookies, session_keys
+from session_cluster.shared.visits.visits import Visits
+
+UUID = re.compile("[0-9a-f-]{36}")
+ROLLBACK_BREAKS_SESSIONS = "A rollback would break sessions"
+
+
+def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> RehearsalVerdict:
+    """Test whether the new release can read the live sessions.
+
+    Also warn if the old release can't read the new release's sessions, because a rollback would
+    then break these sessions.
+    """
+    settings, visits = run.settings, Visits(run, new.member, new.port)
+    visitor, tried = visits.new_session()
+    try:
+        if visitor is None:
+            return RehearsalVerdict(error=tried.failed)
+        cookie, session = _session_of(settings, visitor.cookies)
+        path = rehearsal_settings(settings).rehearsal_path or visitor.walk.last_path
+        is_encoded = session not in visitor.cookies.values()
+        pages = PageRequester(run, path, cookie, is_encoded, str(visitor.client.base_url))
+        result = rehearse_with_copies(Rehearsal(pages, new, old), session)
+        forget(run, pages.issued)
+        if run.command.rolls_back:
+            return without_veto(result)
+        if old and (error := unreadable(visitor, Visits(run, old.member, old.port))):
+            line = (
+                f"{ROLLBACK_BREAKS_SESSIONS}: the running release can't read a session that the "
+                f"new release has created ({error})."
+            )
+            return replace(result, lines=(*result.lines, line))
+        return result
+    finally:
+        visits.forget()
+
+
+def _session_of(settings: Settings, cookies: Mapping[str, str]) -> tuple[str | None, str]:
+    """Return the name of a visitor's session cookie, and the session ID.
+
+    If the visitor has no session, return None and an unused ID.
+    """
+    known = session_cookies(settings, cookies)
+    found = [
+        (name, key.rpartition(":")[2])
+        for key, name in session_keys(settings, known or cookies).items()
+    ]
+    # If the session cookie can't be recognised by its name, recognise it by its value. By default,
+    # Spring Session uses a base64-encoded UUID. Ignore a plain UUID, which could be a CSRF token.
+    found = [
+        (name, session)
+        for name, session in found
+        if known or (session != cookies[name] and UUID.fullmatch(session))
+    ]
+    # Take the last entry, to prefer the base64-decoded ID. `session_keys` lists a cookie's raw
+    # value first, and its decoded value second.
+    return found[-1] if found else (None, str(uuid4()))
+
+
+def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVerdict:
+    """Copy sessions, compare the releases, and always delete the copies."""
+    run, notes, used = comparison.pages.run, list[str](), None
+    copies: list[Copy] = []
+    try:
+        copies, live = make_copies(run, own_session)
+        forward = comparison.forward(copies, own_session)
+        back = comparison.back() if run.command.installs_jar else ReadabilityResult()
+    except RehearsalError as error:
+        # On an external Redis, the app's account may lack permission for the commands that copy
+        # sessions. So if the copying has failed, skip the rehearsal instead of failing the deploy.
+        if run.settings.redis_address and not copies:
+            return RehearsalVerdict((f"No rehearsal (docs/sessions.md): {error}",))
+        return RehearsalVerdict(
+            error=f"{error}.", advice="To skip it, set rehearsal_sessions to 0."
+        )
+    finally:
+        try:
+            used = delete_copies(run)
+        except RehearsalError as error:
+            notes.append(f"The hosts delete the copies within {COPY_SECONDS} s ({error}).")
+    if not copies:
+        reason = "too little free memory for copies" if live else "no live sessions"
+        return RehearsalVerdict((f"No rehearsal: Redis has {reason}.",))
+    if used == 0 and not forward.unreadable:
+        reason = "the page doesn't use the session. Set rehearsal_path, or session_cookie"
+        return RehearsalVerdict((f"No rehearsal: {reason}.",))
+    if partial_copies := sum(copy.is_partial for copy in copies):
+        notes.append(
+            f"Not rehearsed: attributes with a refresh token, in {partial_copies} of the copies."
+        )
+    if back.unreadable:
+        notes.append(f"{ROLLBACK_BREAKS_SESSIONS} that the new release has saved: {back.sentence}.")
+    return verdict(
+        forward, rehearsal_settings(run.settings).tolerated_sessions(forward.tested), tuple(notes)
+    )

@@ -1,0 +1,1 @@
+"""Moves the site's address between the load balancers, with keepalived."""

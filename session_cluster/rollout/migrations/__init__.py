@@ -1,1 +1,0 @@
-"""Finds out which database migrations a release adds, and which migrations have run."""

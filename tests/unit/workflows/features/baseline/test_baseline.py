@@ -1,0 +1,40 @@
+"""The baseline settings of sshd and the kernel: deploy and documentation."""
+
+import pytest
+
+from roles.engine.installed_files import checksum
+from roles.engine.member import Member
+from session_cluster.features.baseline import steps as baseline
+from session_cluster.features.baseline.declarations import BaselineFacts, BaselineSettings
+from session_cluster.features.baseline.files import baseline_files, kernel_settings, sshd_options
+from tests.unit.doubles.executed_steps import executed
+from tests.unit.doubles.role import PROJECT, OneRole, role_facts, role_settings
+
+DOCUMENT = (PROJECT / "docs/firewall.md").read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize(
+    ("enabled", "found", "actions"),
+    [
+        (False, [], []),
+        (True, [], ["try"]),
+        (True, [f"baseline {checksum(*baseline_files().values())}"], []),
+        (True, ["baseline ofanotherversion"], ["try"]),
+        (False, [f"baseline {checksum(*baseline_files().values())}"], ["leave"]),
+    ],
+)
+def test_baseline_is_applied_or_removed_as_configured(
+    enabled: bool, found: list[str], actions: list[str]
+) -> None:
+    facts = {Member("app1", "192.0.2.11"): role_facts(BaselineFacts, *found)}
+    run = OneRole(role_settings(BaselineSettings, baseline=enabled), facts)
+    scripts = executed(run, baseline.apply)
+    assert [each["action"] for name, each in scripts.items() if name != "confirm"] == actions
+
+
+def test_documentation_lists_every_baseline_setting() -> None:
+    documented = (
+        DOCUMENT[: DOCUMENT.index("### Rules that are not applied")].replace(" = ", " ").lower()
+    )
+    for name, value in {**sshd_options(), **kernel_settings()}.items():
+        assert f"`{name} {value}`".lower() in documented

@@ -1,0 +1,90 @@
+"""What the recovery from a failed release does and advises, once a migration has run."""
+
+from contextlib import nullcontext
+from unittest.mock import Mock
+
+import pytest
+
+from roles.profile import Profile
+from session_cluster.rollout import recovery
+from session_cluster.rollout.migration_log import RAN
+from session_cluster.rollout.plan.model import Goal, Problem, Slot, Step, StepError
+from session_cluster.shared.cluster.journey import REFUSED_USER
+from tests.unit.doubles.examples import UPLOAD
+
+SERVERS = ("app1", "app2")
+PREVIOUS = dict.fromkeys(SERVERS, ("0ld.1", Profile.STICKY))
+FIX_THE_RELEASE = "Fix the release and deploy it"
+
+
+class FailedRelease:
+    """A release that has migrated the database, and has failed in its watch."""
+
+    def __init__(self, hosts, patch):
+        self.hosts, self.goals = hosts, []
+        self.previous_release_starts, self.failing_servers = True, set()
+        self.migrates = "compatible"
+        migrations = {("app1", "V2__change.sql"): RAN}
+        record = Mock(started=True, releases={"app1": "2ew"}, migrations=migrations)
+        observer = Mock()
+        observer.previous_revisions.return_value = PREVIOUS
+        observer.releases.return_value = dict.fromkeys(SERVERS, "0ld")
+        patch.setattr(recovery, "record_of", lambda run: record)
+        patch.setattr(recovery, "Observer", lambda run: observer)
+        patch.setattr(recovery, "fresh_caches", lambda run: nullcontext())
+
+    def recover(self, journey=UPLOAD, reason="it is worse"):
+        """Return what the recovery says; `goals` then has the rollouts that have succeeded."""
+        failed = Mock(goal=Goal("run", (8080,)), planned_migration=self.migrates, start_pages=None)
+        error = StepError(Step("watch"), [Problem("app1", reason)])
+        recovering = recovery.Recovery(self.hosts.run(journey=journey), self._runner_for)
+        return " ".join(recovering.recover(failed, error))
+
+    def _runner_for(self, goal):
+        def roll_out():
+            if goal.revisions and not self.previous_release_starts:
+                raise StepError(Step("check"), [Problem("app1", "no column title")])
+            self.goals.append(goal)
+
+        runner = Mock(goal=goal, roll_out=roll_out)
+        runner.site.slots = [Slot(server, "blue", "active", "0ld.1") for server in SERVERS]
+        runner.checks.visitors.find_journey_error = lambda slot: (
+            "status 500" if slot.server in self.failing_servers else None
+        )
+        return runner
+
+
+@pytest.fixture
+def release(hosts, monkeypatch):
+    return FailedRelease(hosts, monkeypatch)
+
+
+def test_previous_release_returns_if_it_works_with_the_migrated_database(release):
+    said = release.recover()
+    assert [goal.revisions for goal in release.goals] == [PREVIOUS]
+    assert "V2__change.sql" in said and FIX_THE_RELEASE in said
+
+
+def test_release_stays_if_the_previous_one_fails_with_the_migrated_database(release):
+    release.migrates, release.previous_release_starts = "breaking", False
+    said = release.recover()
+    assert [(goal.revisions, goal.draining) for goal in release.goals] == [({}, "force")]
+    assert "no column title" in said
+
+
+def test_release_stays_after_a_breaking_migration_if_the_journey_proves_nothing(release):
+    release.migrates = "breaking"
+    release.recover(journey=[{"get": "/"}])
+    assert [goal.revisions for goal in release.goals] == [{}]
+
+
+@pytest.mark.parametrize(("failing", "skipped"), [({"app2"}, {"app2"}), (set(SERVERS), set())])
+def test_servers_that_fail_now_get_no_visitors_unless_all_do(release, failing, skipped):
+    release.failing_servers = failing
+    said = release.recover()
+    assert set(release.goals[-1].failing) == skipped
+    assert FIX_THE_RELEASE not in said
+
+
+def test_release_is_not_blamed_for_a_refused_test_user(release):
+    assert FIX_THE_RELEASE not in release.recover(reason=f"smoke: {REFUSED_USER} ada")
