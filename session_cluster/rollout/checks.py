@@ -7,6 +7,7 @@ from time import monotonic
 
 from gevent.pool import Group
 
+from roles.agent.slots.reasons import Code
 from session_cluster.rollout.extensions import AppAddress, RehearsalVerdict, extensions
 from session_cluster.rollout.plan.advice import unfit_for_redis
 from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_of
@@ -66,7 +67,8 @@ class Checks:
         def with_log(slot: Slot) -> Problem:
             # Omit the log after a rehearsal, because it may quote data from visitors' sessions.
             lines = self.log(slot, _seconds_since(began)) if self._verdict is None else ()
-            return Problem(slot.server, str(failures[slot].failed), lines)
+            code = error.code if (error := failures[slot].error) else Code.OTHER
+            return Problem(slot.server, str(failures[slot].failed), lines, code=code)
 
         return problems_of(with_log, failures)
 

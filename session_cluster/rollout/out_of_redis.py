@@ -10,6 +10,7 @@ from functools import partial
 
 from gevent.pool import Group
 
+from roles.agent.slots.reasons import Code
 from roles.agent.steps.slot import Actions
 from roles.engine.member import Member
 from roles.redis.access import external_login
@@ -57,7 +58,7 @@ class OutOfRedis:
         """
         listed = self.list_sessions()
         if listed.failure and may_decline:
-            return _declined_restart(slot, listed.failure)
+            return _declined_restart(slot, listed.failure, Code.REDIS_FAILURE)
         if listed.failure:
             self.progress.record.has_left_redis = True
         ids = id_lines(listed, slot, step.owners)
@@ -68,7 +69,9 @@ class OutOfRedis:
             # blue-green has been ruled out. So report the failure without requesting a retry.
             return _declined_restart(slot, "the release can't load them")
         return (
-            _declined_restart(slot, problem.reason) if problem and problem.is_refusal else problem
+            _declined_restart(slot, problem.reason, problem.code)
+            if problem and problem.is_refusal
+            else problem
         )
 
     def _move_in_rounds(self, step: Step) -> list[Problem]:
@@ -106,11 +109,10 @@ def id_lines(listed: SessionList, slot: Slot, owners: Sequence[Slot]) -> str:
     return "".join(f"{each} test\n" if each in listed.test_ids else f"{each}\n" for each in share)
 
 
-def _declined_restart(slot: Slot, reason: str) -> Problem:
+def _declined_restart(slot: Slot, reason: str, code: Code = Code.OTHER) -> Problem:
     # A failed restart can trigger an automatic rollback, which could lose sessions while Redis is
     # failing. Setting `Problem.stays` to an explanation prevents that rollback.
-    # The Java library and `list_sessions` begin each message about a Redis failure with "Redis ".
-    stays = ROLLBACK_NEEDS_REDIS if reason.startswith("Redis ") else None
+    stays = ROLLBACK_NEEDS_REDIS if code is Code.REDIS_FAILURE else None
     return Problem(slot.server, unfit_for_memory(slot, reason), stays=stays)
 
 

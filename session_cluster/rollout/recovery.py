@@ -4,13 +4,14 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import nullcontext
 from dataclasses import replace
 
+from roles.agent.slots.reasons import Code
 from session_cluster.rollout.extensions import extensions
 from session_cluster.rollout.goals import WEAK_JOURNEY, reason_to_stay, recovery_goal
 from session_cluster.rollout.migration_log import FAILED, RAN, UNFINISHED
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import Goal, StepError
 from session_cluster.rollout.runner import Runner
-from session_cluster.shared.cluster.journey import REFUSED_USER, proves_sessions
+from session_cluster.shared.cluster.journey import proves_sessions
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import fresh_caches
@@ -142,5 +143,5 @@ class Recovery:
                 f"Visitors get errors. Deploy a release that works with this database{unchanged}, "
                 "or restore the database from your backup."
             )
-        elif not any(REFUSED_USER in each.reason for each in cause.problems):
+        elif not any(each.code is Code.TEST_USER_REFUSED for each in cause.problems):
             yield f"Fix the release and deploy it{unchanged}."

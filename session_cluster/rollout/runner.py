@@ -15,7 +15,8 @@ from gevent import spawn
 from gevent.pool import Group
 from pyinfra import logger
 
-from roles.agent.steps.slot import HAVE_OPEN_REQUESTS, Actions
+from roles.agent.slots.reasons import Code
+from roles.agent.steps.slot import Actions
 from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.steps import Routing
@@ -395,7 +396,7 @@ class Runner:
                     f"    {slot} keeps running for {count} of the sessions, because {reason}. "
                     "The host stops it when it has none left."
                 )
-            elif reason == HAVE_OPEN_REQUESTS or self.is_recovery:
+            elif problem.code is Code.OPEN_REQUESTS or self.is_recovery:
                 logger.warning(f"    {slot} is needed, so {count} visitors wait for its stop.")
                 must_stop.append(slot)
             else:
@@ -610,10 +611,8 @@ def _swap_refusal(slot: Slot, problem: Problem) -> str:
     # The old JVM serializes the sessions for the test and for the move, so a fix of a class in the
     # new release comes too late. A fix of the app's serializer doesn't.
     reason, fitness = problem.reason, slot.redis_fitness
-    is_about_class = reason == fitness.fault or any(
-        word in reason for word in ("Serializable", "transient", "writeObject")
-    )
-    if is_about_class:
+    # A reason that equals the inspection's finding comes from Java's serialization too.
+    if problem.code is Code.CLASS_OBSTACLE or reason == fitness.fault:
         reason = f"{reason}. {RELEASE_FIX_FIRST}"
     if problem.breaks_new_visitors:
         return breaks_new_visitors(reason, bool(fitness.fault) and fitness.is_doubtful)

@@ -11,6 +11,7 @@ from roles.agent.health.broken_hooks import ADVICE, loss_of
 from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS
 from roles.agent.slots.candidate import CurrentRedisAccess, NewRevision, file_lines
 from roles.agent.slots.environment import redis_place_in
+from roles.agent.slots.reasons import code_named
 from roles.agent.steps import slot as agent
 from roles.agent.steps.slot import Actions, SlotOrder
 from roles.app.environment import render_redis_lines
@@ -100,14 +101,16 @@ class SlotController:
             return None
         if not output["failure"]:
             return Problem(slot.server, " / ".join(result.lines[-3:]))
-        failure = "".join(output["failure"])
+        failure, code = "".join(output["failure"]), code_named("".join(output["code"]))
         if output["staying"]:
             staying = int(output["staying"][0])
             self.progress.stop_declined(slot, before, staying)
-            return Problem(slot.server, failure, is_refusal=True, staying=staying)
+            return Problem(slot.server, failure, is_refusal=True, staying=staying, code=code)
         if action in REFUSABLE or output["unfit"]:
             breaks = bool(output["breaks"])
-            return Problem(slot.server, failure, is_refusal=True, breaks_new_visitors=breaks)
+            return Problem(
+                slot.server, failure, is_refusal=True, breaks_new_visitors=breaks, code=code
+            )
         if action is Actions.start:
             self.progress.start_failed(slot, output)
         return self._with_retry_method(

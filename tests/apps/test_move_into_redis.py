@@ -194,7 +194,8 @@ def test_failed_lookup_stops_a_request_only_if_real_sessions_may_be_in_redis(swa
 def test_sessions_stay_in_memory_if_redis_is_full(swap):
     visitor = Visitor(swap.old, "ada")
     swap.redis.ask("CONFIG", "SET", "maxmemory", "1")
-    assert swap.give("move")[2].startswith("stays Redis is full")
+    *_, reason, code = swap.give("move")
+    assert reason.startswith("stays Redis is full") and code == "code REDIS_FAILURE"
     assert visitor.is_logged_in(swap.old) and not swap.is_in_redis(visitor)
 
 
@@ -264,7 +265,8 @@ def test_inspection_names_what_redis_cannot_keep(swap):
     reason = "the class java.lang.Object in the attribute note cannot be stored in Redis"
     assert any(line.startswith(f"unfit {reason}") for line in swap.inspect())
     assert "javaserializer 1" in swap.description()
-    assert swap.give("move")[1] == "staying 1" and swap.is_in_redis(fit)
+    _, staying, _, code = swap.give("move")
+    assert (staying, code) == ("staying 1", "code CLASS_OBSTACLE") and swap.is_in_redis(fit)
     assert unfit.ask(swap.old, "/note").text.startswith("java.lang.Object")
     unfit.ask(swap.old, "/note?text=plain")
 
@@ -288,7 +290,8 @@ def test_apps_own_serializer_is_tried_first_and_moves_logins_once_it_is_set_up(t
             writer.ask(swap.old, "/logout", "POST")
 
             refused = Visitor(swap.old, "grace")
-            reason = swap.give("try")[2]
+            *_, reason, code = swap.give("try")
+            assert code == "code OBSTACLE"
             assert "in the attribute SPRING_SECURITY_CONTEXT cannot be stored in Redis" in reason
             assert "Configure the app's GenericJackson2JsonRedisSerializer" in reason
             assert fault_of(swap) == reason.replace("stays", "unfit", 1)

@@ -18,13 +18,8 @@ from roles.agent.slots.counts import (
     text_in,
 )
 from roles.agent.slots.description import has_flag
+from roles.agent.slots.released_reasons import is_lost_value, is_only_obstacle_to_moving
 from roles.agent.slots.slot import HostSlot
-
-# Kits 0.4.0 and 0.5.0 report every obstacle to a move as `unfit`. The obstacles with these words
-# don't keep Redis from storing a session.
-OLD_OBSTACLES_TO_MOVING = "would get copies|would become a copy|^Wicket keeps|^Tomcat itself keeps"
-# With these words, they report a lost value, which newer kits mark as `doubtful`.
-OLD_LOST_VALUES = "would lose its value|would be altered|^Hibernate has not loaded"
 
 
 class RedisFit(NamedTuple):
@@ -55,11 +50,11 @@ def redis_fit_in(answer: str, counts: Counts) -> RedisFit:
         is_doubtful = "doubtful" in found
     else:
         # An older library skips the test for Redis in a session that can't move.
-        obstacle, is_skipped = unfit, bool(re.search(OLD_OBSTACLES_TO_MOVING, unfit))
+        obstacle, is_skipped = unfit, is_only_obstacle_to_moving(unfit)
         fault = "" if is_skipped else unfit
         has_looked = "kilobytes" in found and found.get("unchecked", 0) < (counts.real or 0)
         is_tested = has_looked and not is_skipped
-        is_doubtful = bool(re.search(OLD_LOST_VALUES, fault))
+        is_doubtful = is_lost_value(fault)
     is_tested = is_tested and not counts.are_hidden
     return RedisFit(fault, obstacle, is_tested, found.get("kilobytes", 0), is_doubtful)
 

@@ -48,7 +48,8 @@ def _carry_out(machine: Machine, phase: str, slot: HostSlot, receiver: HostSlot)
     moved = move_order.await_answer(machine, slot, order)
     report = read_report(machine.files, receiver.runtime("/unfit"))
     if moved.reason and report.startswith(f"{order.attempt}\n"):
-        return moved._replace(reason=text_in(report, "unfit"), is_fault=True)
+        reason, code = text_in(report, "unfit"), move_order.code_in(report)
+        return moved._replace(reason=reason, is_fault=True, code=code)
     return moved
 
 

@@ -15,9 +15,11 @@ from typing import NamedTuple
 from roles.agent.limits import LET_GO_SECONDS, MOVE_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.counts import numbers_in, read_report, reason_in
+from roles.agent.slots.counts import numbers_in, read_report, reason_in, text_in
 from roles.agent.slots.description import read_description, reported_cookie
 from roles.agent.slots.layout import Layout
+from roles.agent.slots.reasons import Code, code_named
+from roles.agent.slots.released_reasons import code_of
 from roles.agent.slots.slot import HostSlot, read_other
 
 
@@ -52,6 +54,7 @@ class Moved(NamedTuple):
     is_counted: bool = True
     # True if `reason` is that the app's serializer can't store an attribute in Redis.
     is_fault: bool = False
+    code: Code = Code.OTHER
 
 
 def give(machine: Machine, phase: str, slot: HostSlot, redis_slot: HostSlot) -> MoveOrder:
@@ -158,4 +161,11 @@ def _answer(files: Files, slot: HostSlot, order: MoveOrder) -> Moved | None:
     if not text.startswith(f"{order.attempt}\n"):
         return None
     found = numbers_in(text)
-    return Moved(found.get("moved", 0), found.get("staying", 0), reason_in(text))
+    return Moved(
+        found.get("moved", 0), found.get("staying", 0), reason_in(text), code=code_in(text)
+    )
+
+
+def code_in(report: str) -> Code:
+    name = text_in(report, "code")
+    return code_named(name) if name else code_of(text_in(report, "stays|unfit"))

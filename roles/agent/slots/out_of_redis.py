@@ -71,10 +71,11 @@ def order_export(machine: Machine, redis_slot: HostSlot, id_lines: str) -> None:
     move_order.give(machine, "save", redis_slot, redis_slot)
 
 
-def export_failure(files: Files, slot: HostSlot) -> str:
-    """Return why the JVM that has just stopped has not exported all of its sessions, or ""."""
+def export_failure(files: Files, slot: HostSlot) -> Moved:
+    """Return why the JVM that has just stopped has not exported all of its sessions, if so."""
     result = read_report(files, f"{slot.sessions_folder}/SESSIONS.count")
-    return reason_in(result) if result else NOT_EXPORTED
+    reason = reason_in(result) if result else NOT_EXPORTED
+    return Moved(reason=reason, code=move_order.code_in(result))
 
 
 def reason_to_keep_release(files: Files, redis_slot: HostSlot) -> str:

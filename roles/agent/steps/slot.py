@@ -23,6 +23,7 @@ from roles.agent.slots.description import broken_hooks, read_description, report
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
 from roles.agent.slots.readiness import Readiness, await_readiness, probe
+from roles.agent.slots.reasons import Code
 from roles.agent.slots.revisions import (
     has_intact_revision,
     keep_as_healthy,
@@ -223,7 +224,9 @@ class Actions:
         """Fail if this slot's serializer can't store what the old JVMs' sessions contain."""
         if into_redis.uses_java_serialization(self._machine.files, self._slot):
             if self._order.redis_fault:
-                self._refuse_swap(Moved(reason=self._order.redis_fault, is_fault=True))
+                self._refuse_swap(
+                    Moved(reason=self._order.redis_fault, is_fault=True, code=Code.CLASS_OBSTACLE)
+                )
             return
         tried = into_redis.try_without_moving(self._machine, self._slot)
         if tried.is_fault:
@@ -272,6 +275,7 @@ class Actions:
 
     def _refuse_swap(self, result: Moved) -> NoReturn:
         self._machine.say("unfit yes")
+        self._machine.say(f"code {result.code.name}")
         if result.is_fault:
             self._machine.say("breaks yes")
         raise FailedError(f"failure {result.reason}")
@@ -294,12 +298,12 @@ class Actions:
             self._fail(f"start: {reason}")
 
     def _require_export(self) -> None:
-        if not (reason := out_of_redis.export_failure(self._machine.files, self._slot)):
+        export = out_of_redis.export_failure(self._machine.files, self._slot)
+        if not export.reason:
             return
         if self._order.can_drain:
-            self._machine.say("unfit yes")
-            raise FailedError(f"failure {reason}")
-        self._machine.say(f"cause not all sessions have left Redis, because {reason}")
+            self._refuse_swap(export)
+        self._machine.say(f"cause not all sessions have left Redis, because {export.reason}")
 
     def _accept_with_saved_sessions(self) -> HostSlot:
         """Move the sessions that the old JVM saved to disk into Redis, and accept the new JVM.
@@ -331,10 +335,12 @@ class Actions:
         if left.sessions:
             self._restart_supervisor()
             self._machine.say(f"staying {left.sessions}")
+            if not left.reason:
+                self._machine.say(f"code {Code.OPEN_REQUESTS.name}")
             raise FailedError(f"failure {left.reason or HAVE_OPEN_REQUESTS}")
 
     def _write_revision(self) -> str:
-        """Write the next revision (a release plus its settings) into a folder, and return the path.
+        """Write the next revision into a folder, and return the path.
 
         Call this method before stopping the old JVM, so that visitors don't wait for the writing.
         """

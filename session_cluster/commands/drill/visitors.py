@@ -26,7 +26,11 @@ from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.sessions import session_cookies, session_keys
 from session_cluster.shared.visits.visitor import Visitor
-from session_cluster.shared.visits.walk import HttpsRequiredError, StepFailedError
+from session_cluster.shared.visits.walk import (
+    ConnectionClosedError,
+    HttpsRequiredError,
+    StepFailedError,
+)
 
 VISITORS = 10
 # To check a session on every app server, a visitor sends ROUNDS times as many requests as there are
@@ -134,9 +138,7 @@ def _reload_page(visitor: Visitor) -> None:
     """Repeat the last request, and retry once if the connection was closed, as a browser does."""
     try:
         visitor.look()
-    except StepFailedError as error:
-        if not error.found.startswith(("ReadError", "RemoteProtocolError")):
-            raise
+    except ConnectionClosedError:
         visitor.look()
 
 

@@ -8,6 +8,7 @@ from typing import Literal, TypeVar
 from gevent.pool import Group
 
 from roles.agent.slots.names import State
+from roles.agent.slots.reasons import Code
 from roles.lb.backends import Backend
 from roles.profile import Profile
 
@@ -401,6 +402,7 @@ class Problem:
     breaks_new_visitors: bool = False
     # For a declined stop: the number of sessions that are still on the slot.
     staying: int = 0
+    code: Code = Code.OTHER
 
 
 class StepError(Exception):

@@ -300,7 +300,7 @@ class ReturningVisitors:
         is_lost = error is not None and not self._abandon_if_explained(session, error, logins)
         if is_lost or (is_last and session in self._sessions):
             self._record.note_check(session.slot.server, RETURNING, began, not is_lost)
-        if not is_lost:
+        if error is None or not is_lost:
             return None
         self._results.lost.add(session.place)
         self._record.lost_sessions.append(None)
@@ -308,7 +308,7 @@ class ReturningVisitors:
         if self._run.settings.allow_session_loss:
             return None
         reason = f"a test session that had worked {session.place} fails through nginx at {error}"
-        return Problem(session.slot.server, reason)
+        return Problem(session.slot.server, reason, code=error.code)
 
     def _session_specific_error(
         self, session: ReturningVisitor, is_last: bool

@@ -16,6 +16,7 @@ from urllib.parse import quote
 import httpx
 from PIL import Image
 
+from roles.agent.slots.reasons import Code
 from roles.app.log import MISSING_PAGE
 from session_cluster.shared.cluster.journey import (
     REFUSED_USER,
@@ -86,6 +87,8 @@ class StepFailedError(Exception):
     status is irrelevant.
     """
 
+    code = Code.OTHER
+
     def __init__(
         self,
         number: int,
@@ -104,8 +107,14 @@ class HttpsRequiredError(StepFailedError):
     """The app has redirected a visitor who uses HTTP to HTTPS."""
 
 
+class ConnectionClosedError(StepFailedError):
+    """The server has closed the connection instead of responding."""
+
+
 class UserRefusedError(StepFailedError):
     """The app has refused the test user's login."""
+
+    code = Code.TEST_USER_REFUSED
 
 
 def _refusal(
@@ -284,7 +293,9 @@ class Walk:
                 answers.append(answer := (yield answer.next_request))
         except httpx.HTTPError as error:
             found = f"{type(error).__name__} {error}".strip()
-            raise StepFailedError(number, step, "a response", found, is_retryable=True) from None
+            is_closed = isinstance(error, httpx.ReadError | httpx.RemoteProtocolError)
+            kind = ConnectionClosedError if is_closed else StepFailedError
+            raise kind(number, step, "a response", found, is_retryable=True) from None
         if step.login:
             self._refusal = _refusal(number, step, answers)
         self._check(number, answer)

@@ -5,6 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.slots.reasons import Code
 from roles.agent.steps.slot import HAVE_OPEN_REQUESTS, Actions
 from roles.profile import Profile
 from session_cluster.rollout.plan.model import (
@@ -85,10 +86,10 @@ def test_slot_keeps_running_for_its_last_sessions_after_a_release(reason, caplog
 
 
 def test_slot_that_is_needed_stops_for_open_requests_but_ends_no_uncounted_session():
-    busy = Problem("app1", HAVE_OPEN_REQUESTS, is_refusal=True, staying=2)
+    busy = Problem("app1", HAVE_OPEN_REQUESTS, is_refusal=True, staying=2, code=Code.OPEN_REQUESTS)
     assert stopping(busy, False) == ([], ["app1 (blue)"])
     with pytest.raises(StepError):
-        stopping(replace(busy, reason=REASON), False)
+        stopping(replace(busy, code=Code.OTHER), False)
 
 
 @pytest.mark.parametrize(("failure", "last"), [(None, "share"), (REASON, "withdraw")])

@@ -5,11 +5,11 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.slots.reasons import Code
 from roles.profile import Profile
 from session_cluster.rollout import recovery
 from session_cluster.rollout.migration_log import RAN
 from session_cluster.rollout.plan.model import Goal, Problem, Slot, Step, StepError
-from session_cluster.shared.cluster.journey import REFUSED_USER
 from tests.unit.doubles.examples import UPLOAD
 
 SERVERS = ("app1", "app2")
@@ -33,10 +33,10 @@ class FailedRelease:
         patch.setattr(recovery, "Observer", lambda run: observer)
         patch.setattr(recovery, "fresh_caches", lambda run: nullcontext())
 
-    def recover(self, journey=UPLOAD, reason="it is worse"):
+    def recover(self, journey=UPLOAD, code=Code.OTHER):
         """Return what the recovery says; `goals` then has the rollouts that have succeeded."""
         failed = Mock(goal=Goal("run", (8080,)), planned_migration=self.migrates, start_pages=None)
-        error = StepError(Step("watch"), [Problem("app1", reason)])
+        error = StepError(Step("watch"), [Problem("app1", "it is worse", code=code)])
         recovering = recovery.Recovery(self.hosts.run(journey=journey), self._runner_for)
         return " ".join(recovering.recover(failed, error))
 
@@ -87,4 +87,4 @@ def test_servers_that_fail_now_get_no_visitors_unless_all_do(release, failing, s
 
 
 def test_release_is_not_blamed_for_a_refused_test_user(release):
-    assert FIX_THE_RELEASE not in release.recover(reason=f"smoke: {REFUSED_USER} ada")
+    assert FIX_THE_RELEASE not in release.recover(code=Code.TEST_USER_REFUSED)

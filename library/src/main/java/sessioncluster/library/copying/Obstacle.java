@@ -20,9 +20,20 @@ public final class Obstacle extends IOException {
         NO_ROOM,
     }
 
-    static final String FOR_JAVA = "Make it Serializable, or keep it out of the session";
+    /** What the user can do about an obstacle. `changesClass` tells whether that is a change of a class in the sessions. */
+    static final class Remedy {
+        final String text;
+        final boolean changesClass;
+
+        Remedy(String text, boolean changesClass) {
+            this.text = text;
+            this.changesClass = changesClass;
+        }
+    }
+
+    static final Remedy FOR_JAVA = new Remedy("Make it Serializable, or keep it out of the session", true);
     // For a value that is already serializable, but changes when it is written and read back.
-    static final String FOR_JAVA_IF_CHANGED = "Save it in writeObject and restore it in readObject, or keep it out of the session";
+    static final Remedy FOR_JAVA_IF_CHANGED = new Remedy("Save it in writeObject and restore it in readObject, or keep it out of the session", true);
     private static final String PROXY_REMEDY = "Move the methods with @Transactional, @Cacheable or a similar annotation to a singleton bean";
     private static final String SINGLETON_REMEDY =
             "Keep that object out of the session: remove the field, and pass the object to the methods that need it";
@@ -33,6 +44,7 @@ public final class Obstacle extends IOException {
     public final Kind kind;
     public final String reason;
     public final String remedy;
+    private final boolean isAboutClass;
     // Whether the app may work despite the obstacle. For example, a lost value may be a cache that the app refills.
     public final boolean mayBeHarmless;
 
@@ -41,11 +53,21 @@ public final class Obstacle extends IOException {
     }
 
     private Obstacle(Kind kind, String reason, String remedy, boolean mayBeHarmless) {
-        super(reason + ". " + remedy);
+        this(kind, reason, new Remedy(remedy, false), mayBeHarmless);
+    }
+
+    private Obstacle(Kind kind, String reason, Remedy remedy, boolean mayBeHarmless) {
+        super(reason + ". " + remedy.text);
         this.kind = kind;
         this.reason = reason;
-        this.remedy = remedy;
+        this.remedy = remedy.text;
         this.mayBeHarmless = mayBeHarmless;
+        isAboutClass = remedy.changesClass;
+    }
+
+    /** Returns whether the remedy is to change a class of the release that has created the session. */
+    public boolean isAboutClass() {
+        return isAboutClass;
     }
 
     static String nameOf(Field field) {
@@ -53,14 +75,14 @@ public final class Obstacle extends IOException {
     }
 
     static Obstacle unserializable(String type, String place) {
-        return new Obstacle(Kind.INCOMPLETE, "the class " + type + " in " + place + " cannot be serialized", FOR_JAVA);
+        return new Obstacle(Kind.INCOMPLETE, "the class " + type + " in " + place + " cannot be serialized", FOR_JAVA, false);
     }
 
-    static Obstacle notForRedis(String type, String place, String remedy) {
-        return new Obstacle(Kind.INCOMPLETE, "the class " + type + " in " + place + " cannot be stored in Redis and read again", remedy);
+    static Obstacle notForRedis(String type, String place, Remedy remedy) {
+        return new Obstacle(Kind.INCOMPLETE, "the class " + type + " in " + place + " cannot be stored in Redis and read again", remedy, false);
     }
 
-    static Obstacle changedByRedis(String type, String place, String remedy) {
+    static Obstacle changedByRedis(String type, String place, Remedy remedy) {
         return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would be altered by storing it in Redis", remedy, true);
     }
 
@@ -76,19 +98,19 @@ public final class Obstacle extends IOException {
 
     static Obstacle proxyWithoutAdvice(String type, String place) {
         return new Obstacle(Kind.INCOMPLETE, "Spring's proxy for " + type + " in " + place + " would not work after it is read from Redis",
-                PROXY_REMEDY);
+                new Remedy(PROXY_REMEDY, true), false);
     }
 
     static Obstacle transientValue(Field field) {
         Class<?> type = field.getType();
         boolean mayBeSerializable = type.isPrimitive() || type.isInterface() || Serializable.class.isAssignableFrom(type);
         return new Obstacle(Kind.INCOMPLETE, "the transient field " + nameOf(field) + " would lose its value",
-                mayBeSerializable ? "Remove `transient`, or restore the value in readObject" : "Restore the value in readObject", true);
+                new Remedy(mayBeSerializable ? "Remove `transient`, or restore the value in readObject" : "Restore the value in readObject", true), true);
     }
 
     static Obstacle inheritedValue(Field field) {
         return new Obstacle(Kind.INCOMPLETE, "the field " + nameOf(field) + " would lose its value",
-                "Let " + field.getDeclaringClass().getSimpleName() + " implement Serializable", true);
+                new Remedy("Let " + field.getDeclaringClass().getSimpleName() + " implement Serializable", true), true);
     }
 
     static Obstacle shared(String type, String place) {

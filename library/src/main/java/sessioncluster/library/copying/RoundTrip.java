@@ -57,13 +57,13 @@ public final class RoundTrip {
 
     private final CopyContext copying;
     private final Serializer serializer;
-    private final String remedy;
+    private final Obstacle.Remedy remedy;
 
     public RoundTrip(CopyContext copying, Serializer serializer, boolean usesJava, String serializerName) {
         this.copying = copying;
         this.serializer = serializer;
         this.usesJava = usesJava;
-        remedy = usesJava ? Obstacle.FOR_JAVA : "Configure the app's " + serializerName + " for that class";
+        remedy = usesJava ? Obstacle.FOR_JAVA : new Obstacle.Remedy("Configure the app's " + serializerName + " for that class", false);
     }
 
     /**

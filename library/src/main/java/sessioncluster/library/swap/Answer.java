@@ -2,12 +2,13 @@ package sessioncluster.library.swap;
 
 import java.util.Map;
 import org.springframework.core.NestedExceptionUtils;
+import sessioncluster.library.copying.Obstacle;
 
 /** The outcome of a control request, or of an attempt to move a session. Decisions depend only on its kind. */
 final class Answer {
 
-    /** Don't rename the constants, because the JVMs send their names to each other. */
-    enum Kind { DONE, NO, BUSY, OBSTACLE, REDIS_FAILURE, UNANSWERED }
+    /** Don't rename the constants, because the JVMs send their names to each other and to the kit. */
+    enum Kind { DONE, NO, BUSY, OBSTACLE, CLASS_OBSTACLE, REDIS_FAILURE, UNANSWERED }
 
     static final String KIND_HEADER = "Session-Cluster-Answer";
     static final Answer DONE = new Answer(Kind.DONE, "done");
@@ -33,6 +34,10 @@ final class Answer {
         return new Answer(Kind.OBSTACLE, reason);
     }
 
+    static Answer obstacle(Obstacle obstacle) {
+        return new Answer(obstacle.isAboutClass() ? Kind.CLASS_OBSTACLE : Kind.OBSTACLE, obstacle.getMessage());
+    }
+
     /** Describes a Redis failure without the exception's message, which may contain a session ID. */
     static Answer redisFailure(RuntimeException failure) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
@@ -47,6 +52,11 @@ final class Answer {
         Map<String, Kind> kinds = Map.of("done", Kind.DONE, "no", Kind.NO,
             "the slot that uses Redis does not answer. Deploy again when it does", Kind.UNANSWERED);
         return kinds.getOrDefault(text, text.startsWith("Redis ") ? Kind.REDIS_FAILURE : Kind.OBSTACLE);
+    }
+
+    /** Returns the lines of a report to the kit: the text after `key`, and the code. */
+    String asLines(String key) {
+        return isDone() ? "" : key + " " + text + "\ncode " + kind + "\n";
     }
 
     boolean isDone() {

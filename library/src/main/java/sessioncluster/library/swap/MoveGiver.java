@@ -191,7 +191,7 @@ final class MoveGiver {
         }
         Packing packing = Packing.ofIdle(tomcat.copying, appState, session, Packing.Limit.NONE);
         if (packing.obstacle().isPresent()) {
-            return Answer.obstacle(packing.obstacle().get().getMessage());
+            return Answer.obstacle(packing.obstacle().get());
         }
         byte[] packed = MovingSession.pack(session, packing);
         return question == Question.SAVE ? save(current, session, packed, reservedUntil) : receiver.ask(current, question, packed);

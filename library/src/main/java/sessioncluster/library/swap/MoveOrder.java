@@ -70,7 +70,7 @@ final class MoveOrder {
 
     /** Writes the result file for the kit (see library/README.md). */
     void answer(long moved, long staying, Answer outcome) throws IOException {
-        String lines = "moved " + moved + "\nstaying " + staying + "\n" + (outcome.isDone() ? "" : "stays " + outcome.text + "\n");
+        String lines = "moved " + moved + "\nstaying " + staying + "\n" + outcome.asLines("stays");
         TextFiles.replace(slot.runtimeFolder().orElseThrow().resolve("move"), attempt + "\n" + lines);
     }
 }

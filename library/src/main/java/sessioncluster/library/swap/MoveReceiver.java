@@ -129,7 +129,7 @@ public final class MoveReceiver {
                     return question == Question.SAVE ? changeRedis(question, request, () -> sessions.save(session)) : Answer.DONE;
             }
         } catch (Obstacle obstacle) {
-            return Answer.obstacle(obstacle.getMessage());
+            return Answer.obstacle(obstacle);
         } catch (RuntimeException failure) {
             return Answer.redisFailure(failure);
         }
@@ -144,7 +144,7 @@ public final class MoveReceiver {
             sessions.roundTrip.require(session.attributes);
         } catch (Obstacle fault) {
             if (!fault.mayBeHarmless) {
-                TextFiles.replace(slot.runtimeFolder().orElseThrow().resolve("unfit"), order.attempt + "\nunfit " + fault.getMessage() + "\n");
+                TextFiles.replace(slot.runtimeFolder().orElseThrow().resolve("unfit"), order.attempt + "\n" + Answer.obstacle(fault).asLines("unfit"));
             }
             throw fault;
         }
@@ -187,7 +187,7 @@ public final class MoveReceiver {
                 order.answer(0, 0, Answer.DONE);
             }
         } catch (Obstacle obstacle) {
-            order.answer(0, 0, Answer.obstacle(obstacle.getMessage()));
+            order.answer(0, 0, Answer.obstacle(obstacle));
         } catch (RuntimeException failure) {
             order.answer(0, 0, Answer.redisFailure(failure));
         }

@@ -109,7 +109,7 @@ final class RedisExport {
         try {
             result = save(order);
         } catch (RuntimeException failure) {
-            result = "stays " + Answer.redisFailure(failure).text + "\n";
+            result = Answer.redisFailure(failure).asLines("stays");
         }
         TextFiles.replace(slot.savedForRedis().resolveSibling("SESSIONS.count"), result);
     }
@@ -120,7 +120,7 @@ final class RedisExport {
         prefixes.recentIds().forEach(id -> isTestById.putIfAbsent(id, false));
         List<StandardSession> real = new ArrayList<>();
         List<StandardSession> tests = new ArrayList<>();
-        List<String> obstacles = new ArrayList<>();
+        List<Answer> obstacles = new ArrayList<>();
         for (Map.Entry<String, Boolean> listed : isTestById.entrySet()) {
             StandardSession session = find(listed.getKey());
             if (session == null) {
@@ -132,7 +132,7 @@ final class RedisExport {
                 (listed.getValue() ? tests : real).add(session);
             } catch (Obstacle obstacle) {
                 if (!listed.getValue()) {
-                    obstacles.add(obstacle.getMessage());
+                    obstacles.add(Answer.obstacle(obstacle));
                 }
             }
         }
@@ -148,7 +148,7 @@ final class RedisExport {
         // end only the copy in memory, and the copy in Redis could later log the visitor back in.
         Stream.concat(real.stream(), tests.stream()).forEach(session -> sessions.remove(session.getIdInternal()));
         Files.move(unfinished, unfinished.resolveSibling("SESSIONS.ser"), StandardCopyOption.ATOMIC_MOVE);
-        return "saved " + (real.size() + obstacles.size()) + "\n" + (obstacles.isEmpty() ? "" : "stays " + obstacles.get(0) + "\n");
+        return "saved " + (real.size() + obstacles.size()) + "\n" + (obstacles.isEmpty() ? "" : obstacles.get(0).asLines("stays"));
     }
 
     private void restore() throws IOException {

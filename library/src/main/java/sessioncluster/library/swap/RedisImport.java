@@ -170,7 +170,7 @@ final class RedisImport {
             }
             return take(order, id);
         } catch (Obstacle obstacle) {
-            return Answer.obstacle(obstacle.getMessage());
+            return Answer.obstacle(obstacle);
         } finally {
             reserved = "";
         }
