@@ -235,7 +235,9 @@ class ReturningVisitors:
             self._give_up(session, str(error))
 
     def _renew_sessions(self) -> None:
-        slots, self._to_renew = list(filter(self._routes.is_routed, self._to_renew)), []
+        # Two refused logins at once can queue the same slot twice.
+        due, self._to_renew = dict.fromkeys(self._to_renew), []
+        slots = list(filter(self._routes.is_routed, due))
         # A test session created before the cutover still tests the cutover. So remove the
         # "Sessions were not checked" warning that `_renew_later` added.
         if not self._routes.has_cut_over:

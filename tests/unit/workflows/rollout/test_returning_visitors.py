@@ -8,6 +8,7 @@ from uuid import uuid4
 
 import httpx
 import pytest
+from gevent.pool import Group
 
 from roles.agent.machine.network import TEST_HEADER
 from roles.engine.errors import RefusedError
@@ -297,6 +298,12 @@ def test_restart_in_place_must_keep_a_session_that_the_library_has_agreed_to_sav
 def test_login_of_the_health_check_is_not_blamed_on_a_restart(rollout, second_login):
     rollout.app.second_login = second_login
     assert rollout.plan(ports=IN_PLACE).go() == [] and "one session per user" in rollout.last_line
+
+
+def test_two_servers_can_free_the_test_user_at_once(rollout):
+    visitors = rollout.plan("clustered", "clustered").runner.checks.returning
+    rollout.events["start"] = lambda: Group().map(lambda _: visitors.free_test_user(), range(2))
+    assert rollout.go() == [] and rollout.last_line == KEPT
 
 
 @pytest.mark.parametrize(
