@@ -157,7 +157,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
 
 
 def assert_every_script_gets_its_variables(passed: dict[str, Mapping[str, str]]) -> None:
-    assert set(NAMES) <= set(passed)
+    assert set(NAMES) <= set(passed), "the fixture `passed` must run every script"
     for script, variables in passed.items():
         for entry in AGENT_CALL.findall(script_text(script, {})):
             for kind in inputs_of(import_module(f"roles.agent.{entry}").main):
