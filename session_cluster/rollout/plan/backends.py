@@ -11,61 +11,61 @@ from session_cluster.rollout.plan.model import AFTER_LINGER, Server, Site, Slot
 from session_cluster.rollout.plan.projection import Projection
 
 
-def backends_of(state: Projection, server: Server, held: Sequence[Slot]) -> Iterator[Backend]:
-    for slot in state.in_use(server.name):
-        is_unfit = not slot.answers or slot.id in state.stale_ids
-        is_out = slot.state == "active" and is_unfit and state.serving()
-        is_held = slot in held or slot.key in state.paused
-        routed = state.successors.get(slot.key, slot)
+def backends_of(future: Projection, server: Server, held: Sequence[Slot]) -> Iterator[Backend]:
+    for slot in future.in_use(server.name):
+        is_unfit = not slot.answers or slot.id in future.stale_ids
+        is_out = slot.state == "active" and is_unfit and future.serving()
+        is_held = slot in held or slot.key in future.paused
+        routed = future.successors.get(slot.key, slot)
         yield Backend(
             routed.id,
             f"{server.host}:{slot.port}",
             routed.profile,
             "out" if is_out else slot.state,
             slot.until,
-            state.goal.lock_id if is_held else "",
+            future.goal.lock_id if is_held else "",
             routed.families,
             slot.prefixes,
         )
         if slot.is_shared:
-            other = state.other(slot)
+            other = future.other(slot)
             yield Backend(other.id, f"{server.host}:{other.port}", other.profile, STANDBY)
-    if not state.in_use(server.name):
+    if not future.in_use(server.name):
         # Without a placeholder backend, ip_hash would reassign the other servers' visitors.
         identity = sha256(server.host.encode()).hexdigest()[:ID_LENGTH]
-        yield Backend(identity, f"{server.host}:{state.goal.ports[0]}", Profile.NONE, "out")
+        yield Backend(identity, f"{server.host}:{future.goal.ports[0]}", Profile.NONE, "out")
 
 
-def removed_backends(state: Projection, is_final: bool) -> tuple[list[Backend], list[str]]:
+def removed_backends(future: Projection, is_final: bool) -> tuple[list[Backend], list[str]]:
     """Return the backends of servers that have left the inventory, but still keep visitors.
 
     Also return the keys for `Plan.losses` under which sessions on removed servers end.
     """
     backends, losses = [], []
-    hosts = {server.host for server in state.site.servers}
-    for each in {each.id: each for each in state.site.backends}.values():
+    hosts = {server.host for server in future.site.servers}
+    for each in {each.id: each for each in future.site.backends}.values():
         if each.host in hosts or not each.profile.pins_visitors or each.state == STANDBY:
             continue
         if each.state != "removed":
             losses.append(f"on {each.host} when linger ends")
             each = replace(each, state="removed", until=AFTER_LINGER)
-        prefixes = _prefixes_after_removal(state, each)
-        is_stopped = is_final and state.goal.draining == "stop"
+        prefixes = _prefixes_after_removal(future, each)
+        is_stopped = is_final and future.goal.draining == "stop"
         # Some sessions on the removed server may be reachable only by prefix.
         if is_stopped or prefixes != each.prefixes:
             losses.append(f"on {each.host}")
-        if not is_stopped and (each.until == AFTER_LINGER or each.until >= state.site.now):
+        if not is_stopped and (each.until == AFTER_LINGER or each.until >= future.site.now):
             backends.append(replace(each, prefixes=prefixes))
     return backends, losses
 
 
-def _prefixes_after_removal(state: Projection, removed: Backend) -> str:
+def _prefixes_after_removal(future: Projection, removed: Backend) -> str:
     """Return the prefixes that nginx can still route to a server that has been removed."""
-    if any(slot.profile.in_redis for slot in state.active()):
+    if any(slot.profile.in_redis for slot in future.active()):
         # The ID of a session in Redis can begin with any prefix.
         return ""
-    taken = "".join(slot.prefixes for slot in state.slots.values())
-    owned = state.owned_prefixes(removed.host, removed.prefixes)
+    taken = "".join(slot.prefixes for slot in future.slots.values())
+    owned = future.owned_prefixes(removed.host, removed.prefixes)
     return "".join(prefix for prefix in owned if prefix not in taken)
 
 

@@ -11,67 +11,69 @@ from session_cluster.rollout.plan.projection import Projection
 from session_cluster.rollout.plan.swap_into_redis import will_move_to_redis
 
 
-def target_of(state: Projection, server: Server) -> Slot | None:
+def target_of(future: Projection, server: Server) -> Slot | None:
     """Return the slot that becomes active on a server; None if nothing needs to change."""
-    if server.name not in state.goal.revisions:
+    if server.name not in future.goal.revisions:
         return None
-    slots = [state.slots[slot.key] for slot in server.slots]
+    slots = [future.slots[slot.key] for slot in server.slots]
     active, other = sorted(slots, key=lambda slot: slot.state != "active")
-    in_place, blue_green = updated(state, active), updated(state, other)
-    can_move = not (active.redis_fitness.obstacle or _would_get_visitors_of(state, other, active))
-    in_place = replace(in_place, takes_saved=can_move and will_move_to_redis(state.goal, active))
-    if state.runs_as(in_place):
+    in_place, blue_green = updated(future, active), updated(future, other)
+    can_move = not (active.redis_fitness.obstacle or _would_get_visitors_of(future, other, active))
+    in_place = replace(in_place, takes_saved=can_move and will_move_to_redis(future.goal, active))
+    if future.runs_as(in_place):
         return None
-    if state.runs_as(blue_green) and other.answers:
+    if future.runs_as(blue_green) and other.answers:
         return blue_green
-    if server.obstacle or len(state.goal.ports) == 1 or active.state == "empty":
+    if server.obstacle or len(future.goal.ports) == 1 or active.state == "empty":
         return in_place
-    if active.key in state.paused and (active.profile == in_place.profile or in_place.takes_saved):
+    if active.key in future.paused and (active.profile == in_place.profile or in_place.takes_saved):
         return in_place
-    cost_in_place = _cost(state, active, in_place)
+    cost_in_place = _cost(future, active, in_place)
     prefers_one_jvm = bool(server.drawback) or not active.runs
     if prefers_one_jvm and cost_in_place == 0:
         return in_place
-    return in_place if cost_in_place < _cost(state, other, blue_green) else blue_green
+    return in_place if cost_in_place < _cost(future, other, blue_green) else blue_green
 
 
-def _would_get_visitors_of(state: Projection, draining: Slot, active: Slot) -> bool:
+def _would_get_visitors_of(future: Projection, draining: Slot, active: Slot) -> bool:
     """Return whether nginx routes `active`'s visitors to `draining` once `active`'s ID is gone.
 
     Their sessions would then be unreachable in Redis.
     """
-    is_routed = draining.profile.pins_visitors and draining in state.in_use(draining.server)
+    is_routed = draining.profile.pins_visitors and draining in future.in_use(draining.server)
     ids = (active.id, *active.families)
     return is_routed and any(each.startswith(draining.families) for each in ids)
 
 
-def _cost(state: Projection, old: Slot, new: Slot) -> float:
+def _cost(future: Projection, old: Slot, new: Slot) -> float:
     """Return the cost of restarting `old` as `new`, in lost sessions.
 
     A restart that preserves all sessions costs 0. Any other restart costs the expected loss plus 1.
     The extra 1 keeps the cost above 0 for a slot that has no sessions now, because a visitor may
     still log in before the restart.
     """
-    is_harmless = old.profile == new.profile and state.survives_restart(old)
-    if is_harmless or old not in state.in_use(old.server):
+    is_harmless = old.profile == new.profile and future.survives_restart(old)
+    if is_harmless or old not in future.in_use(old.server):
         return 0
-    loss = state.site.sessions_in_redis if old.profile.in_redis else state.loss_in_restart(old, new)
+    loss = (
+        future.site.sessions_in_redis if old.profile.in_redis else future.loss_in_restart(old, new)
+    )
     return float("inf") if loss is None else loss + 1
 
 
-def updated(state: Projection, slot: Slot) -> Slot:
+def updated(future: Projection, slot: Slot) -> Slot:
     """Return a slot as it would be if it were active with the desired revision."""
-    revision, profile = state.goal.revisions[slot.server]
-    other = state.other(slot)
-    free = [port for port in state.goal.ports if port != other.port] or [slot.port]
+    revision, profile = future.goal.revisions[slot.server]
+    other = future.other(slot)
+    free = [port for port in future.goal.ports if port != other.port] or [slot.port]
     port = slot.port if slot.port in free else free[0]
     new = replace(slot, state="active", revision=revision, profile=profile, port=port, until=0)
-    if state.runs_as(new := new.running()):
+    if future.runs_as(new := new.running()):
         return new
     # If app1 returns to Redis while app2 is still `sticky`, app1 must keep its prefixes. Otherwise
     # app1 could create the session "9...". nginx would send that visitor to app2, which doesn't
     # read from Redis.
-    has_other_owner = any(each.prefixes and each.key != slot.key for each in state.in_memory())
+    has_other_owner = any(each.prefixes and each.key != slot.key for each in future.in_memory())
     keeps_prefixes = has_other_owner if profile.in_redis else profile == slot.profile
     # Assume that the new JVM can move sessions. Its abilities are unknown until it starts.
     of_memory = Abilities(can_share=True, can_give=True, can_import=True)
@@ -84,12 +86,12 @@ def updated(state: Projection, slot: Slot) -> Slot:
         is_vacant=False,
         unwatched_since=0,
     )
-    if profile == slot.profile and len(slot.id) == ID_LENGTH and slot.id not in state.stale_ids:
+    if profile == slot.profile and len(slot.id) == ID_LENGTH and slot.id not in future.stale_ids:
         return new
     return replace(
         new,
         # With a new ID, the cookies of the slot's earlier sessions no longer route to it.
-        id=_new_id(state, new, other),
+        id=_new_id(future, new, other),
         families=_families_in_redis(slot, other) if profile.in_redis and has_other_owner else (),
         sessions=replace(new.sessions, count=0, unsaveable=0, unchecked=0),
         redis_fitness=replace(slot.redis_fitness, fault="", obstacle="", kilobytes=0),
@@ -109,34 +111,34 @@ def _families_in_redis(slot: Slot, other: Slot) -> tuple[str, ...]:
     return families_of([slot.id, *slot.families, *inherited])
 
 
-def _new_id(state: Projection, slot: Slot, other: Slot) -> str:
-    seed = f"{state.goal.lock_id} {state.site.now} {slot} {slot.id}"
+def _new_id(future: Projection, slot: Slot, other: Slot) -> str:
+    seed = f"{future.goal.lock_id} {future.site.now} {slot} {slot.id}"
     identity = sha256(seed.encode()).hexdigest()[:ID_LENGTH]
     if not (slot.profile.pins_visitors and other.profile.pins_visitors):
         return identity
     # Cookies still name the family's earlier IDs, and four random digits could repeat one. The
     # clock's last digits repeat only after 18 hours.
-    times = (f"{state.site.now + later:08x}" for later in (0, 1))
+    times = (f"{future.site.now + later:08x}" for later in (0, 1))
     family = (other.id + identity)[:FAMILY_LENGTH]
     ids = (family + each[FAMILY_LENGTH - ID_LENGTH :] for each in times)
     return next(each for each in ids if each != other.id)
 
 
-def method_of(state: Projection, new: Slot) -> Method:
-    if not state.active(new.server):
+def method_of(future: Projection, new: Slot) -> Method:
+    if not future.active(new.server):
         return "first"
-    if state.runs_as(new):
+    if future.runs_as(new):
         return "running"
-    return "in place" if state.slots[new.key].state == "active" else "blue-green"
+    return "in place" if future.slots[new.key].state == "active" else "blue-green"
 
 
-def batches(state: Projection, targets: list[Slot]) -> Iterator[list[Slot]]:
+def batches(future: Projection, targets: list[Slot]) -> Iterator[list[Slot]]:
     """Yield the targets in batches. Slots that aren't in rotation come first, all at once."""
 
     def serves(slot: Slot) -> bool:
-        return state.slots[slot.key] in state.serving()
+        return future.slots[slot.key] in future.serving()
 
-    if targets and (state.goal.migrates or not state.active()):
+    if targets and (future.goal.migrates or not future.active()):
         # Start one server first, so that only one JVM migrates or initialises the database.
         targets.sort(key=serves)
         yield [targets.pop(0)]
@@ -144,6 +146,6 @@ def batches(state: Projection, targets: list[Slot]) -> Iterator[list[Slot]]:
     if out_of_rotation := [slot for slot in targets if slot not in waiting]:
         yield out_of_rotation
     while waiting:
-        size = max(1, min(state.goal.batch, len(state.serving()) - state.goal.keep))
+        size = max(1, min(future.goal.batch, len(future.serving()) - future.goal.keep))
         yield waiting[:size]
         del waiting[:size]

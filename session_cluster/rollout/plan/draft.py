@@ -10,17 +10,17 @@ from session_cluster.rollout.plan.projection import Projection
 
 
 class Draft:
-    """A plan in the making. `state` is the slots' state after the steps added so far."""
+    """A plan in the making. `future` is the slots' state after the steps added so far."""
 
-    def __init__(self, state: Projection) -> None:
-        self.state, self.plan = state, Plan()
+    def __init__(self, future: Projection) -> None:
+        self.future, self.plan = future, Plan()
         # The distinct backend lists that the load balancers have after the steps added so far. If
         # all load balancers agree, the set contains one list.
-        self._loaded = set(state.site.loaded)
+        self._loaded = set(future.site.loaded)
         # Whether a reload may end sessions that no host will report.
         self._has_uncountable_loss = False
-        for each in state.site.backends:
-            if each.prefixes != state.owned_prefixes(each.host, each.prefixes):
+        for each in future.site.backends:
+            if each.prefixes != future.owned_prefixes(each.host, each.prefixes):
                 self.note_uncountable_loss(f"on {each.host}")
 
     def add(self, action: Action, slots: Iterable[Slot], is_optional: bool = False) -> None:
@@ -28,20 +28,20 @@ class Draft:
         if not (slots := tuple(slots)):
             return
         is_export = action == "start" and any(slot.loads_exported for slot in slots)
-        step, state = Step(action, slots, is_optional=is_optional), self.state
+        step, future = Step(action, slots, is_optional=is_optional), self.future
         if is_export or action == "move_out":
             # A removed server may have moved sessions into Redis, and may still forward their
             # requests. It can't follow these sessions into the memory of another server.
             has_removed = any(each.state == "removed" for loaded in self._loaded for each in loaded)
-            strands = has_removed or state.site.may_have_outdated_cookies
-            owners = (*state.in_memory(), *state.in_redis())
+            strands = has_removed or future.site.may_have_outdated_cookies
+            owners = (*future.in_memory(), *future.in_redis())
             step = replace(step, strands_sessions=strands, owners=owners)
         self._append(step)
         # A slot that is started or checked is only a candidate. Its state changes with "accept".
         if action not in ("start", "check", "try_redis"):
-            state.slots |= {slot.key: slot for slot in slots}
+            future.slots |= {slot.key: slot for slot in slots}
         if action in ("accept", "stop"):
-            state.paused -= keys_of(slots)
+            future.paused -= keys_of(slots)
 
     def route(
         self, held: Sequence[Slot] = (), drains: bool = False, is_final: bool = False
@@ -51,13 +51,13 @@ class Draft:
         With `is_final` (the cutover, or a clean-up after it), the step is added even if the
         backends are unchanged, because the step also installs the rest of nginx's configuration.
         """
-        state, site = self.state, self.state.site
-        own = (each for s in site.servers for each in backends.backends_of(state, s, held))
-        removed, losses = backends.removed_backends(state, is_final)
+        future, site = self.future, self.future.site
+        own = (each for s in site.servers for each in backends.backends_of(future, s, held))
+        removed, losses = backends.removed_backends(future, is_final)
         self.plan.losses |= dict.fromkeys(losses)
         after, before = (*own, *removed), [each for loaded in self._loaded for each in loaded]
-        if state.active() and (is_final or self._loaded != {after}):
-            revisions = tuple(slot.revision for slot in state.active())
+        if future.active() and (is_final or self._loaded != {after}):
+            revisions = tuple(slot.revision for slot in future.active())
             strands = self._has_uncountable_loss or backends.strands_sessions(site, before, after)
             hides = any(hides_redis_sessions(loaded, after) for loaded in self._loaded)
             if hides or backends.leaves_redis_behind(site, before, after):
@@ -67,17 +67,17 @@ class Draft:
 
     def stop(self, slots: Sequence[Slot], is_final: bool = False) -> None:
         # An optional stop leaves a slot running if the slot has sessions that it can't hand over.
-        is_optional = is_final and self.state.goal.draining in ("keep", "move")
+        is_optional = is_final and self.future.goal.draining in ("keep", "move")
         for slot in slots:
             if not (is_optional and slot.is_shared):
                 self.count_loss(f"on {slot}", slot.loss())
                 self.count_exclusive_redis_loss(slot)
                 if slot.sessions.staying:
                     self.plan.cut_off.append(slot)
-            self.state.note_stop(slot)
+            self.future.note_stop(slot)
         if slots or is_final:
             self.route(drains=bool(slots), is_final=is_final)
-        self.add("stop", [self.state.slots[slot.key] for slot in slots], is_optional)
+        self.add("stop", [self.future.slots[slot.key] for slot in slots], is_optional)
 
     def _append(self, step: Step) -> None:
         self.plan.steps.append(replace(step, cuts_off_redis=self.plan.gives_up_redis))
@@ -91,12 +91,14 @@ class Draft:
         self._has_uncountable_loss = True
 
     def count_redis_loss(self) -> None:
-        self.count_loss(IN_REDIS, self.state.site.sessions_in_redis)
-        active = (slot for slot in self.state.site.slots if slot.state == "active")
-        gets_sessions = any(s.profile.in_redis and s.id not in self.state.stale_ids for s in active)
+        self.count_loss(IN_REDIS, self.future.site.sessions_in_redis)
+        active = (slot for slot in self.future.site.slots if slot.state == "active")
+        gets_sessions = any(
+            s.profile.in_redis and s.id not in self.future.stale_ids for s in active
+        )
         self.plan.gives_up_redis = gets_sessions or IN_REDIS in self.plan.losses
 
     def count_exclusive_redis_loss(self, leaving: Slot) -> None:
         """Count the Redis sessions as lost if some of them can be served only by `leaving`."""
-        if self.state.has_exclusive_redis_sessions(leaving) and not leaving.is_vacant:
+        if self.future.has_exclusive_redis_sessions(leaving) and not leaving.is_vacant:
             self.count_redis_loss()

@@ -12,50 +12,50 @@ from session_cluster.rollout.plan.projection import Projection
 
 def free_slots(draft: Draft) -> None:
     """Stop the draining slots that block the rollout, if their visitors don't need them."""
-    state, goal = draft.state, draft.state.goal
+    future, goal = draft.future, draft.future.goal
 
     def blocking() -> list[Slot]:
-        return [slot for slot in state.draining() if _blocks_rollout(state, slot)]
+        return [slot for slot in future.draining() if _blocks_rollout(future, slot)]
 
     # Complete any handover on a server that is about to be patched, by stopping the draining slot.
     # The server may reboot, and a reboot during a handover would lose sessions.
-    draft.stop([s for s in state.draining() if s.is_shared and s.server == goal.suspends])
+    draft.stop([s for s in future.draining() if s.is_shared and s.server == goal.suspends])
     # If the active JVM has crashed and the draining JVM serves its visitors, make the draining slot
     # active again, and stop the crashed slot.
-    for slot in (slot for slot in blocking() if _serves_as_fallback(state, slot)):
+    for slot in (slot for slot in blocking() if _serves_as_fallback(future, slot)):
         draft.add("accept", [replace(slot, state="active", until=0)])
-        draft.stop([state.other(slot)])
-    for slot in (slot for slot in blocking() if _is_vacant(state, slot)):
+        draft.stop([future.other(slot)])
+    for slot in (slot for slot in blocking() if _is_vacant(future, slot)):
         abilities = replace(slot.abilities, can_share=False)
-        state.note(replace(slot.with_session_count(0), abilities=abilities))
+        future.note(replace(slot.with_session_count(0), abilities=abilities))
     hand_over(draft, (slot for slot in blocking() if _must_hand_over(goal, slot)))
     swap_into_redis.move(draft, (slot for slot in blocking() if _has_other_profile(goal, slot)))
     if any(slot.profile.in_redis and _has_other_profile(goal, slot) for slot in blocking()):
         swap_out_of_redis.move(draft)
-    draft.stop([slot for slot in blocking() if _can_be_freed(state, slot)])
+    draft.stop([slot for slot in blocking() if _can_be_freed(future, slot)])
 
 
-def _blocks_rollout(state: Projection, slot: Slot) -> bool:
+def _blocks_rollout(future: Projection, slot: Slot) -> bool:
     """Return whether a draining slot's server must start a new JVM, or may run only one JVM."""
-    if slot.server not in state.goal.revisions:
+    if slot.server not in future.goal.revisions:
         return False
-    active = state.other(slot)
-    is_reused = state.runs_as(updated(state, slot)) and slot.answers
-    starts = not (is_reused or state.runs_as(updated(state, active)))
-    return len(state.goal.ports) == 1 or (starts and active.state == "active")
+    active = future.other(slot)
+    is_reused = future.runs_as(updated(future, slot)) and slot.answers
+    starts = not (is_reused or future.runs_as(updated(future, active)))
+    return len(future.goal.ports) == 1 or (starts and active.state == "active")
 
 
-def _serves_as_fallback(state: Projection, slot: Slot) -> bool:
+def _serves_as_fallback(future: Projection, slot: Slot) -> bool:
     """Return whether a draining slot serves the visitors of an active slot that is down."""
-    return slot.is_shared and slot.answers and not state.other(slot).answers
+    return slot.is_shared and slot.answers and not future.other(slot).answers
 
 
-def _is_vacant(state: Projection, slot: Slot) -> bool:
+def _is_vacant(future: Projection, slot: Slot) -> bool:
     """Return whether a draining slot has no real visitors, and will get no new visitors."""
     if not slot.profile.in_redis:
         return slot.is_vacant and not slot.is_shared
-    has_left_redis = not any(each.profile.in_redis for each in state.active())
-    is_empty = bool(slot.until) and state.site.sessions_in_redis == 0
+    has_left_redis = not any(each.profile.in_redis for each in future.active())
+    is_empty = bool(slot.until) and future.site.sessions_in_redis == 0
     return has_left_redis and (slot.is_vacant or is_empty)
 
 
@@ -70,10 +70,10 @@ def _must_hand_over(goal: Goal, slot: Slot) -> bool:
     return not (goal.lingers and is_two_port_deploy) or _has_other_profile(goal, slot)
 
 
-def _can_be_freed(state: Projection, slot: Slot) -> bool:
-    if slot.is_shared or _is_vacant(state, slot):
+def _can_be_freed(future: Projection, slot: Slot) -> bool:
+    if slot.is_shared or _is_vacant(future, slot):
         return True
-    goal, active = state.goal, state.other(slot)
+    goal, active = future.goal, future.other(slot)
     has_swapped = _has_other_profile(goal, slot) and not _has_other_profile(goal, active)
     return len(goal.ports) == 1 and not has_swapped
 
@@ -83,44 +83,48 @@ def _has_other_profile(goal: Goal, slot: Slot) -> bool:
 
 
 def hand_over(draft: Draft, slots: Iterable[Slot]) -> None:
-    able = [slot for slot in slots if _can_hand_over(draft.state, slot)]
+    able = [slot for slot in slots if _can_hand_over(draft.future, slot)]
     draft.add("share", able)
     for slot in able:
-        draft.state.note_sharing(slot)
+        draft.future.note_sharing(slot)
 
 
-def _can_hand_over(state: Projection, slot: Slot) -> bool:
+def _can_hand_over(future: Projection, slot: Slot) -> bool:
     """Return whether the active slot is expected to accept a draining slot's sessions."""
-    if not state.goal.hands_over or slot.sessions.reason_to_stay or slot.key in state.goal.staying:
+    if (
+        not future.goal.hands_over
+        or slot.sessions.reason_to_stay
+        or slot.key in future.goal.staying
+    ):
         return False
-    are_able = slot.abilities.can_share and state.other(slot).abilities.can_share
-    return are_able and state.can_send_to_active(slot)
+    are_able = slot.abilities.can_share and future.other(slot).abilities.can_share
+    return are_able and future.can_send_to_active(slot)
 
 
-def fates(state: Projection, is_forced: bool) -> tuple[list[Slot], list[Slot], list[Slot]]:
+def fates(future: Projection, is_forced: bool) -> tuple[list[Slot], list[Slot], list[Slot]]:
     """Return the draining slots to restart with the active revision, to stop, and to leave unmoved.
 
     See `Plan.unmoved`. All other draining slots need no change before the cutover.
     """
     restarting, stopping, unmoved = [], [], []
-    for slot in state.draining():
-        if _serves_as_fallback(state, slot) or _can_swap(state, slot):
+    for slot in future.draining():
+        if _serves_as_fallback(future, slot) or _can_swap(future, slot):
             continue
         # A server has no active slot if its first deploy was interrupted just before "accept".
-        revision = (state.active(slot.server) or [slot])[0].revision
-        must_move = state.goal.draining in ("move", "force") or slot.key in state.paused
+        revision = (future.active(slot.server) or [slot])[0].revision
+        must_move = future.goal.draining in ("move", "force") or slot.key in future.paused
         moves = must_move and slot.revision != revision
         # `drain` has no revision to enforce, so it ends sessions only when told to "stop".
-        may_end = is_forced or bool(state.goal.revisions) or slot.loss() == 0
+        may_end = is_forced or bool(future.goal.revisions) or slot.loss() == 0
         is_inaccessible = slot.profile.saves_sessions and slot.sessions.unsaveable is None
         is_lost = moves and may_end and is_inaccessible
-        if is_lost or state.goal.draining == "stop" or slot not in state.in_use(slot.server):
+        if is_lost or future.goal.draining == "stop" or slot not in future.in_use(slot.server):
             stopping.append(slot)
-        elif moves and (is_forced or state.survives_restart(slot)):
+        elif moves and (is_forced or future.survives_restart(slot)):
             # If the kit supports the app's Spring Session setup, the restarted JVM can export
             # sessions from Redis. A running JVM reports that support as `can_take`. Accept the
             # report of any slot, because this slot's JVM may have crashed.
-            is_supported = any(each.abilities.can_take for each in state.slots.values())
+            is_supported = any(each.abilities.can_take for each in future.slots.values())
             abilities = replace(slot.abilities, can_export=slot.profile.in_redis and is_supported)
             restarted = replace(slot, revision=revision, until=0, abilities=abilities)
             restarting.append(restarted.running())
@@ -129,17 +133,17 @@ def fates(state: Projection, is_forced: bool) -> tuple[list[Slot], list[Slot], l
     return restarting, stopping, unmoved
 
 
-def _can_swap(state: Projection, slot: Slot) -> bool:
-    return swap_into_redis.can_move(state, slot) or swap_out_of_redis.can_move(state, slot)
+def _can_swap(future: Projection, slot: Slot) -> bool:
+    return swap_into_redis.can_move(future, slot) or swap_out_of_redis.can_move(future, slot)
 
 
 def finish_swap(draft: Draft) -> None:
     """Move the sessions into or out of Redis, and stop the emptied slots."""
     swap_out_of_redis.move(draft)
-    draining = draft.state.draining()
+    draining = draft.future.draining()
     vacant = [slot for slot in draining if slot.profile.in_redis and slot.is_vacant]
     stopping = swap_into_redis.move(draft, draining) + vacant
-    if draft.state.goal.draining == "stop":
-        stopping = [slot for slot in draft.state.draining() if _can_swap(draft.state, slot)]
+    if draft.future.goal.draining == "stop":
+        stopping = [slot for slot in draft.future.draining() if _can_swap(draft.future, slot)]
     if stopping:
         draft.stop(stopping, is_final=True)

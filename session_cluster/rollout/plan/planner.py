@@ -20,14 +20,14 @@ from session_cluster.rollout.plan.projection import Projection
 
 
 def plan_rollout(site: Site, goal: Goal) -> Plan:
-    draft = Draft(state := Projection(site, goal))
-    draft.add("revert", [slot.running() for slot in state.slots.values() if slot.is_suspended])
+    draft = Draft(future := Projection(site, goal))
+    draft.add("revert", [slot.running() for slot in future.slots.values() if slot.is_suspended])
     draining.free_slots(draft)
     if goal.suspends:
         restarts.suspend_for_patch(draft, goal.suspends)
         return draft.plan
     if goal.resumes:
-        draft.add("check", state.in_use(goal.resumes))
+        draft.add("check", future.in_use(goal.resumes))
     if goal.migrates == "breaking":
         restarts.pause_for_migration(draft)
     _update_servers(draft)
@@ -44,52 +44,52 @@ def plan_rollout(site: Site, goal: Goal) -> Plan:
 
 def _update_servers(draft: Draft) -> None:
     """Start the desired revision on each server that lacks it, then check and activate it."""
-    state = draft.state
-    targets = [slot for server in state.site.servers if (slot := target_of(state, server))]
+    future = draft.future
+    targets = [slot for server in future.site.servers if (slot := target_of(future, server))]
     swap_into_redis.assess(draft, targets)
     targets = swap_out_of_redis.with_exports(draft, targets)
-    for number, batch in enumerate(batches(state, targets)):
+    for number, batch in enumerate(batches(future, targets)):
         for slot in batch:
             _note_method(draft, slot)
-        restarts.start(draft, [slot for slot in batch if not state.runs_as(slot)])
+        restarts.start(draft, [slot for slot in batch if not future.runs_as(slot)])
         draft.add("check", batch)
-        draft.add("try_redis", swap_into_redis.serializer_trials(state, draft.plan, batch))
-        others = [other for other in map(state.other, batch) if other.state != "empty"]
-        draft.add("try_move", (s for s in others if swap_into_redis.will_try_move(state, s)))
+        draft.add("try_redis", swap_into_redis.serializer_trials(future, draft.plan, batch))
+        others = [other for other in map(future.other, batch) if other.state != "empty"]
+        draft.add("try_move", (s for s in others if swap_into_redis.will_try_move(future, s)))
         for other in others:
-            state.note(replace(other, state="draining", until=0))
+            future.note(replace(other, state="draining", until=0))
         draft.add("accept", batch)
-        if state.goal.migrates == "compatible" and number == 0:
-            running = {slot.revision: slot for slot in state.outdated() if slot.answers}
+        if future.goal.migrates == "compatible" and number == 0:
+            running = {slot.revision: slot for slot in future.outdated() if slot.answers}
             draft.add("recheck", running.values())
 
 
 def _note_method(draft: Draft, new: Slot) -> None:
-    method, other = method_of(draft.state, new), draft.state.other(new)
+    method, other = method_of(draft.future, new), draft.future.other(new)
     draft.plan.methods.setdefault(method, []).append(new)
     if method == "blue-green" and other.profile.saves_sessions and not other.runs:
         # The old slot gets no route, although systemd may restart it before the cutover.
         draft.note_uncountable_loss(f"on {other}")
     draft.plan.replaced += [
-        replace(old, runs=old.runs and old.key not in draft.state.paused)
-        for old in draft.state.active(new.server)
+        replace(old, runs=old.runs and old.key not in draft.future.paused)
+        for old in draft.future.active(new.server)
         if old.revision not in ("", new.revision)
     ]
 
 
 def _hand_over(draft: Draft) -> None:
-    state, goal = draft.state, draft.state.goal
+    future, goal = draft.future, draft.future.goal
     if goal.draining != "keep":
-        draining.hand_over(draft, state.draining())
+        draining.hand_over(draft, future.draining())
     elif not goal.lingers:
         # If a slot has a deadline, an earlier run has already decided to let that slot drain.
-        draining.hand_over(draft, (slot for slot in state.draining() if not slot.until))
+        draining.hand_over(draft, (slot for slot in future.draining() if not slot.until))
 
 
 def _watched(draft: Draft) -> list[Slot]:
     """Return the slots to watch, including any whose watch an earlier run didn't finish."""
-    active = draft.state.active()
-    others = [draft.state.other(slot) for slot in active if slot.unwatched_since]
+    active = draft.future.active()
+    others = [draft.future.other(slot) for slot in active if slot.unwatched_since]
     draft.plan.replaced += [slot for slot in others if slot.answers]
     accepted = keys_of(draft.plan.slots("accept")) if draft.plan.replaced else set()
     return [slot for slot in active if slot.unwatched_since or slot.key in accepted]
@@ -97,8 +97,8 @@ def _watched(draft: Draft) -> list[Slot]:
 
 def _restart_draining_slots(draft: Draft) -> list[Slot]:
     """Restart the draining slots that need the active revision; return those that must stop."""
-    is_forced = draft.state.goal.draining == "force" or bool(draft.state.paused)
-    restarting, stopping, draft.plan.unmoved = draining.fates(draft.state, is_forced)
+    is_forced = draft.future.goal.draining == "force" or bool(draft.future.paused)
+    restarting, stopping, draft.plan.unmoved = draining.fates(draft.future, is_forced)
     restarts.start(draft, restarting, is_optional=not is_forced)
     draft.add("check", restarting)
     draft.add("accept", restarting)
@@ -107,20 +107,20 @@ def _restart_draining_slots(draft: Draft) -> list[Slot]:
 
 def _cut_over_and_watch(draft: Draft, stopping: Sequence[Slot], watched: Sequence[Slot]) -> None:
     """Load the final routing, stop `stopping`, and give the other draining slots a deadline."""
-    state = draft.state
+    future = draft.future
     # Keep the previous release running for a possible rollback until the watch ends.
     replaced = keys_of(slot for slot in draft.plan.replaced if slot.runs)
     standby = [slot for slot in stopping if watched and slot.runs and slot.key in replaced]
     stopping = [slot for slot in stopping if slot not in standby]
-    untimed = [slot for slot in state.draining() if not slot.until and slot not in stopping]
+    untimed = [slot for slot in future.draining() if not slot.until and slot not in stopping]
     for slot in untimed:
-        state.note(replace(slot, until=AFTER_LINGER))
+        future.note(replace(slot, until=AFTER_LINGER))
     draft.stop(stopping, is_final=True)
     # Send the deadline to the app servers only after the nginx reload in `stop`. A server that got
     # the deadline earlier could stop a slot that nginx still treats as active.
-    draft.add("drain", [state.slots[slot.key] for slot in untimed])
-    draft.add("watch", [state.slots[slot.key] for slot in watched])
-    emptied = [state.note_stop(slot) for slot in standby]
+    draft.add("drain", [future.slots[slot.key] for slot in untimed])
+    draft.add("watch", [future.slots[slot.key] for slot in watched])
+    emptied = [future.note_stop(slot) for slot in standby]
     # The `standby` slots are normally no longer nginx backends. During a handover (`is_shared`),
     # however, nginx uses a standby slot as the active slot's fallback, so reload nginx first.
     if any(slot.is_shared for slot in standby):

@@ -11,25 +11,25 @@ from session_cluster.rollout.plan.projection import Projection
 def start(draft: Draft, slots: Sequence[Slot], is_optional: bool = False) -> None:
     if slots:
         _route_ahead_of_export(draft, slots)
-        _hold(draft, [draft.state.slots[slot.key] for slot in slots], slots)
+        _hold(draft, [draft.future.slots[slot.key] for slot in slots], slots)
         draft.add("start", slots, is_optional)
 
 
 def suspend_for_patch(draft: Draft, server: str) -> None:
-    slots = draft.state.in_use(server)
+    slots = draft.future.in_use(server)
     _hold(draft, slots, slots)
     draft.add("suspend", slots)
 
 
 def pause_for_migration(draft: Draft) -> None:
     """Suspend the outdated slots that have visitors, and stop the other outdated slots."""
-    outdated = draft.state.outdated()
-    in_use = [slot for slot in outdated if slot in draft.state.in_use(slot.server)]
-    draft.state.paused = keys_of(in_use)
+    outdated = draft.future.outdated()
+    in_use = [slot for slot in outdated if slot in draft.future.in_use(slot.server)]
+    draft.future.paused = keys_of(in_use)
     draft.plan.held += in_use
     draft.route()
     draft.add("suspend", in_use)
-    draft.add("stop", [draft.state.note_stop(slot) for slot in outdated if slot not in in_use])
+    draft.add("stop", [draft.future.note_stop(slot) for slot in outdated if slot not in in_use])
 
 
 def _route_ahead_of_export(draft: Draft, slots: Sequence[Slot]) -> None:
@@ -39,8 +39,8 @@ def _route_ahead_of_export(draft: Draft, slots: Sequence[Slot]) -> None:
     before the restart.
     """
     exporting = {slot.key: slot for slot in slots if slot.loads_exported}
-    draft.state.successors |= exporting
-    if exporting and len(draft.state.in_redis()) > 1:
+    draft.future.successors |= exporting
+    if exporting and len(draft.future.in_redis()) > 1:
         # Reload nginx, and wait for open requests to finish. Until this reload, round robin has
         # spread each session's requests over all servers. So another server may still be using a
         # session that is about to leave Redis.
@@ -49,28 +49,28 @@ def _route_ahead_of_export(draft: Draft, slots: Sequence[Slot]) -> None:
 
 def _hold(draft: Draft, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
     """Keep all requests away from slots that are about to restart."""
-    state, goal = draft.state, draft.state.goal
-    others = [slot for slot in state.serving() if slot not in slots]
-    is_routed = any(slot in state.in_use(slot.server) for slot in slots)
-    if leaving := [slot.server for slot in state.serving() if slot in slots]:
+    future, goal = draft.future, draft.future.goal
+    others = [slot for slot in future.serving() if slot not in slots]
+    is_routed = any(slot in future.in_use(slot.server) for slot in slots)
+    if leaving := [slot.server for slot in future.serving() if slot in slots]:
         draft.add("probe", others)
         if 0 < len(others) < goal.keep:
             draft.plan.refusal = (
                 f"{leaving[0]} needs a restart, which would leave fewer than {goal.keep} "
                 "app servers available. Start another one first, or lower rolling_keep."
             )
-    if others and any(slot not in slots for slot in state.in_redis()):
-        _leave_redis_to_others(state, slots, next_states)
+    if others and any(slot not in slots for slot in future.in_redis()):
+        _leave_redis_to_others(future, slots, next_states)
     served_elsewhere = {each.profile for each in others if not each.profile.pins_visitors}
     waiting = [
         slot
         for slot in slots
-        if slot in state.in_use(slot.server)
-        if slot.profile not in served_elsewhere or state.has_exclusive_redis_sessions(slot)
+        if slot in future.in_use(slot.server)
+        if slot.profile not in served_elsewhere or future.has_exclusive_redis_sessions(slot)
     ]
-    draft.plan.held += [slot for slot in waiting if slot.key not in state.paused]
+    draft.plan.held += [slot for slot in waiting if slot.key not in future.paused]
     for old, new in zip(slots, next_states, strict=True):
-        draft.count_loss(f"on {old}", 0 if new.takes_saved else state.loss_in_restart(old, new))
+        draft.count_loss(f"on {old}", 0 if new.takes_saved else future.loss_in_restart(old, new))
         if not new.profile.in_redis and not new.loads_exported:
             draft.count_exclusive_redis_loss(old)
     if goal.migrates == "compatible" and draft.plan.slots("accept") and not is_routed:
@@ -81,10 +81,10 @@ def _hold(draft: Draft, slots: Sequence[Slot], next_states: Sequence[Slot]) -> N
         return
     # Wait for open requests to finish only if no requests are held. During a hold, waiting for one
     # visitor's long download would delay all held requests.
-    draft.route(slots, drains=not (waiting or state.paused) and any(slot.runs for slot in slots))
+    draft.route(slots, drains=not (waiting or future.paused) and any(slot.runs for slot in slots))
 
 
-def _leave_redis_to_others(state: Projection, olds: Sequence[Slot], news: Sequence[Slot]) -> None:
+def _leave_redis_to_others(future: Projection, olds: Sequence[Slot], news: Sequence[Slot]) -> None:
     """Take slots out of rotation before they stop using Redis, which other slots still use.
 
     Holding a slot's requests during the restart would not be enough:
@@ -96,4 +96,4 @@ def _leave_redis_to_others(state: Projection, olds: Sequence[Slot], news: Sequen
     for old, new in zip(olds, news, strict=True):
         if old.profile.in_redis and not new.profile.in_redis and not new.loads_exported:
             out, gone = replace(old, answers=False), Slot(old.server, old.name)
-            state.note(out if old.state == "active" else gone)
+            future.note(out if old.state == "active" else gone)

@@ -24,8 +24,8 @@ def will_move_to_redis(goal: Goal, slot: Slot) -> bool:
 
 def assess(draft: Draft, targets: Sequence[Slot]) -> None:
     """Record which slots swap, and whether their sessions rule the swap out."""
-    state, goal, plan = draft.state, draft.state.goal, draft.plan
-    active = (s for new in targets if new.profile.in_redis for s in state.active(new.server))
+    future, goal, plan = draft.future, draft.future.goal, draft.plan
+    active = (s for new in targets if new.profile.in_redis for s in future.active(new.server))
     plan.swapping = [slot for slot in active if slot.profile in (Profile.STICKY, Profile.LOCAL)]
     if goal.draining == "keep":
         _refuse_unmovable_sessions(draft, targets)
@@ -56,9 +56,9 @@ def _refuse_unmovable_sessions(draft: Draft, targets: Sequence[Slot]) -> None:
 
     With a second JVM, sessions that can't move drain.
     """
-    givers = [slot for slot in draft.plan.swapping if will_move_to_redis(draft.state.goal, slot)]
+    givers = [slot for slot in draft.plan.swapping if will_move_to_redis(draft.future.goal, slot)]
     needed = sum(s.redis_fitness.kilobytes for s in givers if not s.redis_fitness.obstacle)
-    room = draft.state.site.redis_room_kb
+    room = draft.future.site.redis_room_kb
     if room is not None and needed * REDIS_OVERHEAD > room:
         draft.plan.refusal = (
             f"Redis has room for {room // 1024} MB, and the sessions need about "
@@ -66,31 +66,31 @@ def _refuse_unmovable_sessions(draft: Draft, targets: Sequence[Slot]) -> None:
             f"{advice.SWAP_WITHOUT_MOVE_ADVICE}"
         )
     for slot in givers:
-        if slot.redis_fitness.obstacle and slot.key in keys_of(targets) | draft.state.paused:
+        if slot.redis_fitness.obstacle and slot.key in keys_of(targets) | draft.future.paused:
             reason = f"{slot.redis_fitness.obstacle}. {advice.RELEASE_FIX_FIRST}"
             if slot.redis_fitness.fault:
                 reason += ". Only an app with its own serializer for Redis can skip that fix"
             draft.plan.refusal = advice.unfit_for_redis(slot, reason)
 
 
-def will_try_move(state: Projection, slot: Slot) -> bool:
+def will_try_move(future: Projection, slot: Slot) -> bool:
     """Return whether a deploy tests before the cutover that a slot's sessions can move into Redis.
 
     The test needs the new JVM, because only that JVM has the app's Redis serializer.
     """
-    is_movable = will_move_to_redis(state.goal, slot) and not slot.redis_fitness.obstacle
-    return state.goal.draining == "keep" and is_movable and slot.key not in state.paused
+    is_movable = will_move_to_redis(future.goal, slot) and not slot.redis_fitness.obstacle
+    return future.goal.draining == "keep" and is_movable and slot.key not in future.paused
 
 
-def serializer_trials(state: Projection, plan: Plan, batch: Sequence[Slot]) -> list[Slot]:
+def serializer_trials(future: Projection, plan: Plan, batch: Sequence[Slot]) -> list[Slot]:
     """Return the new slots that test the app's own serializer, unless the move includes a test."""
-    if not (state.goal.may_have_own_serializer and _sessions_predict_faults(state.goal)):
+    if not (future.goal.may_have_own_serializer and _sessions_predict_faults(future.goal)):
         return []
     untried = {
         slot.server
         for slot in plan.swapping
         if slot.sessions.count != 0
-        if slot.key in keys_of(batch) or not will_try_move(state, slot)
+        if slot.key in keys_of(batch) or not will_try_move(future, slot)
     }
     # Use the fault of any server, so that the swap fails before the first server has visitors.
     fault = plan.redis_fault
@@ -102,27 +102,29 @@ def serializer_trials(state: Projection, plan: Plan, batch: Sequence[Slot]) -> l
     ]
 
 
-def can_move(state: Projection, slot: Slot) -> bool:
+def can_move(future: Projection, slot: Slot) -> bool:
     """Return whether a draining slot's sessions are expected to be movable into Redis."""
     is_able = slot.abilities.can_give and not slot.redis_fitness.obstacle
-    if not (state.goal.moves_sessions_in_swap and is_able and state.can_send_to_active(slot)):
+    if not (future.goal.moves_sessions_in_swap and is_able and future.can_send_to_active(slot)):
         return False
     # This server's active JVM writes the sessions to Redis, and every active JVM must find them
     # there. Kit 0.4.0 and newer kits use different Redis keys for these sessions. So if the writer
     # was started by a newer kit, all active JVMs must be newer too. `can_export` serves as the
     # version check: only the newer JVMs have that flag.
-    has_old_keys = not state.other(slot).abilities.can_export
+    has_old_keys = not future.other(slot).abilities.can_export
     return all(
         s.profile.in_redis and s.abilities.can_take and (s.abilities.can_export or has_old_keys)
-        for s in state.active()
+        for s in future.active()
     )
 
 
 def move(draft: Draft, slots: Iterable[Slot]) -> list[Slot]:
     """Move sessions into Redis where possible; return the slots that are empty afterwards."""
-    state = draft.state
-    able = [slot for slot in slots if can_move(state, slot) and slot.key not in state.goal.staying]
+    future = draft.future
+    able = [
+        slot for slot in slots if can_move(future, slot) and slot.key not in future.goal.staying
+    ]
     draft.add("move", able)
     for slot in able:
-        state.note(replace(slot.with_session_count(0), is_vacant=True))
-    return [state.slots[slot.key] for slot in able]
+        future.note(replace(slot.with_session_count(0), is_vacant=True))
+    return [future.slots[slot.key] for slot in able]

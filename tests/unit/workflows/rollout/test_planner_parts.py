@@ -25,14 +25,14 @@ def state_of(*pairs, **goal):
 
 
 def test_server_that_does_not_answer_makes_the_batches_smaller():
-    state = state_of(*[(UP, EMPTY)] * 3, (DOWN, EMPTY), batch=3, keep=1)
-    assert list(map(len, batches(state, state.active()[:3]))) == [2, 1]
+    future = state_of(*[(UP, EMPTY)] * 3, (DOWN, EMPTY), batch=3, keep=1)
+    assert list(map(len, batches(future, future.active()[:3]))) == [2, 1]
 
 
 @pytest.mark.parametrize(("failing", "second"), [({"app2"}, "out"), ({"app1", "app2"}, "active")])
 def test_server_that_fails_the_journey_gets_no_new_visitors_unless_all_fail(failing, second):
-    state = state_of((UP, EMPTY), (UP, EMPTY), failing=failing)
-    backends = [each for server in state.site.servers for each in backends_of(state, server, ())]
+    future = state_of((UP, EMPTY), (UP, EMPTY), failing=failing)
+    backends = [each for server in future.site.servers for each in backends_of(future, server, ())]
     assert [backend.state for backend in backends] == ["active", second]
 
 
