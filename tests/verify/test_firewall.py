@@ -17,6 +17,8 @@ from tests.verify.evidence import Evidence, check
 # The functions with which a deploy reads a host's firewall.
 FACTS = "".join(f"{name}={quote(value)}\n" for name, value in Paths("").variables.items())
 FACTS += script_part("features/firewall/scripts/parts/loaded.sh")
+FACTS += script_part("system/scripts/parts/sockets.sh")
+FACTS += script_part("system/scripts/parts/network.sh")
 SHOW_RULES = "sudo nft list table inet session_cluster"
 
 
