@@ -4,14 +4,15 @@ The facts are the state that facts.sh reports about a host. pyinfra plans the st
 and executes them in a later stage. The facts are read afresh in each stage.
 """
 
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable
 from functools import cache
+from time import monotonic
 
 from gevent import Greenlet, spawn
 from pyinfra.api import Inventory
 from pyinfra.api.state import StateStage
 
-from roles.agent.facts import facts_in
+from roles.agent.facts import Found, facts_in
 from roles.agent.queries import inspect_slots
 from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
@@ -24,6 +25,10 @@ from session_cluster.shared.cluster.cluster import Cluster, build_cluster
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.run.gathering import FACTS_TIMEOUT, fact_variables, gather_facts
+
+# For this long, the inspection for the printed plan also serves the rollout. A second one would
+# delay a rollback, and make visitors wait again.
+INSPECTION_VALID_SECONDS = 3
 
 
 def refuse_missing_config() -> None:
@@ -67,6 +72,7 @@ class ClusterHosts(Hosts):
         # The Redis keys that may hold sessions of the kit's own test requests. These keys are
         # excluded when sessions are counted.
         self.test_sessions = set[str]()
+        self._inspections_for_plan: dict[Hashable, tuple[float, Found]] = {}
 
     @property
     def test_session_ids(self) -> list[str]:
@@ -118,9 +124,15 @@ class ClusterHosts(Hosts):
                 self._facts[self.stage][server.name] = spawn(self._inspect, server, facts, profile)
 
     def _inspect(self, server: Member, facts: HostFacts, profile: Profile) -> HostFacts:
-        call = call_of(inspect_slots.main, self.paths.layout, inspect_slots.TargetProfile(profile))
-        result = self.ask(server, *call, FACTS_TIMEOUT)
-        return facts.with_inspection(facts_in(result.lines))
+        subject = server, profile, *((slot.state, slot.process) for slot in facts.slots)
+        began, found = self._inspections_for_plan.pop(subject, (0.0, {}))
+        if not found or monotonic() - began > INSPECTION_VALID_SECONDS:
+            target = inspect_slots.TargetProfile(profile)
+            call, began = call_of(inspect_slots.main, self.paths.layout, target), monotonic()
+            found = facts_in(self.ask(server, *call, FACTS_TIMEOUT).lines)
+        if self.stage == StateStage.Prepare:
+            self._inspections_for_plan[subject] = began, found
+        return facts.with_inspection(found)
 
     def used_redis(self) -> set[str]:
         """Return the Redis hosts that running apps use for sessions directly, without Sentinel."""
