@@ -2,6 +2,7 @@
 
 import pytest
 
+from roles.agent.slots.reasons import Code
 from session_cluster.rollout.plan.model import Goal
 from tests.unit.workflows.rollout.model import LINGER, PORTS
 from tests.unit.workflows.rollout.test_planner import plan, site_after
@@ -119,7 +120,10 @@ def test_slot_with_open_requests_keeps_running_until_they_have_ended():
     release = site.deploy("sticky", watches=True)
     site.wait(2 * LINGER)
     assert old in jvms(site)
-    assert [slot.sessions.staying for slot in plan(site, "sticky").cut_off] == [1]
+    (busy,) = plan(site, "sticky").cut_off
+    host = site.hosts[busy.server]
+    assert busy.sessions.staying == 1 and not host.act("stop", busy, can_drain="yes")
+    assert f"code {Code.OPEN_REQUESTS.name}" in host.said
     old.busy_sessions = 0
     site.wait(5)
     assert_everybody_is_on(site, release, visitors)
