@@ -1,4 +1,4 @@
-"""Every shell script gets the variables that it uses."""
+"""Every shell script gets the variables and the functions that it uses."""
 
 import fnmatch
 import re
@@ -59,6 +59,10 @@ ASSIGNED_NAME = re.compile(r"\b([a-z][a-z0-9_]*)=|\bfor (\w+) in\b|\bread (?:-r 
 # awk has variables of its own.
 AWK = re.compile(r"awk '[^']*'")
 COMMENT = re.compile(r"(?:^| )# .*$", re.MULTILINE)
+CALL = re.compile(
+    r"(?:^|[;|&({!]|\b(?:if|then|else|do|while|until)) *(\w+)(?=[ ;)]|$)", re.MULTILINE
+)
+DEFINITION = re.compile(r"(\w+)\(\) [{(]")
 FUNCTION = re.compile(r"^(\w+)\(\) (?:\{ [^\n]* \}$|[{(]$.*?^[})]$)", re.MULTILINE | re.DOTALL)
 
 
@@ -181,6 +185,20 @@ def test_scripts_get_exactly_the_variables_that_they_use(
 ) -> None:
     assert_every_script_gets_its_variables(passed)
     assert_no_script_gets_unused_variables(passed)
+
+
+def test_scripts_include_the_functions_that_they_call():
+    texts = {script: AWK.sub("", shell_of(script)) for script in NAMES}
+    defined = {script: set(DEFINITION.findall(text)) for script, text in texts.items()}
+    # A function with a one-word name can't be told from a word in a message.
+    functions = {name for names in defined.values() for name in names if "_" in name}
+    missing = {
+        (script, name)
+        for script, text in texts.items()
+        for name in CALL.findall(without_unused_functions(text))
+        if name in functions - defined[script]
+    }
+    assert sorted(missing) == []
 
 
 def test_every_part_is_included_by_a_script() -> None:

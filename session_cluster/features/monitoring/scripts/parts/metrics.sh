@@ -1,5 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Removes the timer that writes metrics.
+# Finds and removes the timer that writes metrics.
+
+has_metrics() { [ -e "$metrics_script" ]; }
 
 remove_metrics() {
     systemctl disable --quiet --now "$metrics_unit.timer" 2>/dev/null || true

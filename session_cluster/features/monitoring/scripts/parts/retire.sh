@@ -3,6 +3,4 @@
 
 roles="metrics $roles"
 
-has_metrics() { [ -e "$metrics_script" ]; }
-
 print_metrics() { say "delete the timer that writes metrics"; }
