@@ -12,6 +12,8 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.slot import HostSlot
 
 MOST_BYTES = 2048
+# A JVM rewrites its report every second, so this is long enough to get a new one.
+REPORT_SECONDS = 2
 NUMBER = "(0|[1-9][0-9]{0,9})"
 # Matches the one-line report of a JVM started by a previous kit version. The first three fields
 # count the loaded, live and expired sessions. The JVM tests up to OLD_SAMPLE sessions, and the
@@ -81,6 +83,15 @@ def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
         can_give=found("gives") == 1,
     )
     return counts if counts.needs_inspection else _unchecked(counts)
+
+
+def count_remaining_sessions(machine: Machine, slot: HostSlot) -> Counts:
+    """Count the sessions that a stop would end.
+
+    The last report may still include sessions that have just moved into Redis.
+    """
+    machine.clock.wait_for(lambda: not count_sessions(machine, slot).real, REPORT_SECONDS)
+    return count_sessions(machine, slot)
 
 
 def _unchecked(counts: Counts) -> Counts:

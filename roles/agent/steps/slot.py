@@ -18,7 +18,7 @@ from roles.agent.slots.candidate import (
     write_migrations,
     write_new_revision,
 )
-from roles.agent.slots.counts import count_sessions
+from roles.agent.slots.counts import count_remaining_sessions
 from roles.agent.slots.description import broken_hooks, read_description, reported_cookie
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
@@ -255,12 +255,13 @@ class Actions:
 
     def stop(self) -> None:
         machine, slot = self._machine, self._slot
-        counts, is_shared = count_sessions(machine, slot), handover.is_shared(machine.files, slot)
+        is_shared = handover.is_shared(machine.files, slot)
+        ending = None if is_shared else count_remaining_sessions(machine, slot).real
         if is_shared and self._order.can_drain:
             self._let_go()
         moved = changes.empty(machine, slot)
-        if not is_shared and counts.live is not None:
-            machine.say(f"sessions 0 {counts.real}")
+        if ending is not None:
+            machine.say(f"sessions 0 {ending}")
         elif is_shared and moved:
             machine.say(f"sessions {moved.kept} {moved.lost}")
         elif is_shared:

@@ -50,6 +50,14 @@ def test_stop_and_facts_never_take_hidden_sessions_for_none(app, said):
     assert server.do("stop", "blue") and counts(server) == said
 
 
+def test_stop_reports_no_loss_for_sessions_that_have_left_since_the_last_report():
+    server = serving()
+    server.release("green", "new")
+    server.jvm("blue").sessions = set()
+    assert server.slot("blue").sessions == 2
+    assert server.do("stop", "blue") and counts(server) == ["sessions 0 0"]
+
+
 def test_start_fails_for_unloadable_sessions_if_the_slot_can_drain_instead():
     server = serving()
     sessions = server.jvm("blue").sessions
