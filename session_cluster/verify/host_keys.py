@@ -150,9 +150,12 @@ def compare(inventory: str, adds_keys: bool, is_quiet_if_known: bool = False) ->
 def main(inventory: str, adds_keys: bool) -> None:
     """Show the SSH keys of the hosts in INVENTORY, and offer to add new keys to known_hosts."""
     try:
-        sys.exit(not compare(inventory, adds_keys))
+        are_known = compare(inventory, adds_keys)
     except RefusedError as error:
         sys.exit(f"{error}")
+    if not are_known and not adds_keys:
+        click.echo("Not all SSH keys are known. To add new keys, run this again with --add.")
+    sys.exit(not are_known)
 
 
 if __name__ == "__main__":

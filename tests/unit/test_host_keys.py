@@ -75,6 +75,7 @@ def test_new_keys_are_shown_and_only_added_with_add_option(site: HostKeyServers)
         (row,) = (line for line in shown.stdout.splitlines() if name in line.split())
         assert key.fingerprint in row and "new" in row.split()
     assert "Compare each new fingerprint with the host's own" in shown.stdout
+    assert "run this again with --add" in shown.stdout
     site.known_hosts.write_text("# An open line")
     with site.started() as ports:
         added = site.run(ports, "--add")

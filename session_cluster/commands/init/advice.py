@@ -52,7 +52,8 @@ def explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
     for lines in missing_libraries(artifact, missing_session_starters(artifact)):
         click.echo(
             "The app has no Spring Session, so its sessions are in memory (sticky), and a crash "
-            f"ends them. To use clustered later:\n{lines}"
+            f"ends them. To use clustered later:\n{lines}\n"
+            'Then add a host to `redis` in the inventory, and set session_profile to "clustered".\n'
         )
     clustered = cluster.settings.model_copy(update={"session_profile": Profile.CLUSTERED})
     for warning in redis_warnings(artifact, clustered):
