@@ -22,7 +22,7 @@ PARALLEL = $(PYTEST) -q -n $(WORKERS) --dist loadscope --no-loadscope-reorder $(
 # The longest files come first, so that all workers end at about the same time.
 TESTS := tests/lab tests/apps tests/browser tests/unit
 
-.PHONY: history help demo test test-all test-rest core-tests rest-tests sweep-tests lint unit site full-site upgrade jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
+.PHONY: history help demo test test-all test-rest core-tests rest-tests sweep-tests lint unit site full-site upgrade jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence swap-picture sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
 
 help: ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 14
@@ -157,6 +157,9 @@ bench: set-up engine sample-app $(COUNTER_JARS) ## Run the benchmarks; BENCH="gr
 evidence: set-up engine sample-app ## Measure the session profiles and write the results as a page
 	@setup/packages.sh bench
 	@$(PYTHON) -m evidence lab
+
+swap-picture: set-up engine sample-app ## Measure a swap and draw the README's picture
+	@$(PYTHON) -m evidence swap
 
 set-up: packages python
 

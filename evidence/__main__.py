@@ -1,4 +1,4 @@
-"""Write the evidence as an HTML page: python -m evidence lab | report --inventory INVENTORY."""
+"""Write the evidence: python -m evidence lab | swap | report --inventory INVENTORY."""
 
 import shlex
 import signal
@@ -10,34 +10,46 @@ from rich.console import Console
 
 from bench.machine import machine_facts
 from evidence.access_logs import read_visits
+from evidence.charts.swap import swap_picture
 from evidence.findings import Findings
 from evidence.hosts import describe
 from evidence.measuring import measure
 from evidence.rendering import render
+from evidence.swapping import measure_swap
 from lab.command_line import run
 from lab.phases import Phases
+from lab.topology import PROJECT
 from roles.engine.errors import RefusedError
 from session_cluster.verify.report import read_verification
 from session_cluster.verify.target import open_target
 
 RESULTS = Path(__file__).parent / "results"
+SWAP_PICTURE = PROJECT / "docs/pictures/swap.svg"
 
 
 @click.group()
 def cli() -> None:
     """Write a report about session handling, as an HTML page and as JSON."""
+    # SIGTERM must also remove a lab.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
 
 
 @cli.command()
 def lab() -> None:
     """Measure every profile in a lab."""
-    # SIGTERM must also remove the lab.
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
     phases = Phases(Console(highlight=False))
     findings = measure(phases)
     phases.console.print(phases.table())
     RESULTS.mkdir(exist_ok=True)
     _write(findings, RESULTS / f"{datetime.now(UTC):%Y-%m-%dT%H%M%SZ}.json")
+
+
+@cli.command()
+def swap() -> None:
+    """Measure a swap in a lab, and draw the README's picture."""
+    measured = measure_swap(Phases(Console(highlight=False)))
+    SWAP_PICTURE.write_text(swap_picture(measured), encoding="utf-8")
+    click.echo(f"Picture: {SWAP_PICTURE}")
 
 
 @cli.command()

@@ -12,10 +12,10 @@ WIDTH, ROW = 840, 7
 SHAPES = {Verdict.FAILED: "cross", Verdict.WRONG: "diamond", Verdict.LOST: "triangle-up"}
 
 
-def timeline(visit: Visit, words: Words) -> Spec:
-    """Return the timeline of a visit."""
+def timeline(visit: Visit, words: Words, server: str | None = None) -> Spec:
+    """Return the timeline of a visit; with `server`, only its correct responses get a dot."""
     picture = _Picture(visit, words)
-    layers = [picture.phases(), picture.right(), picture.bad()]
+    layers = [picture.phases(), picture.right(server), picture.bad()]
     return {
         "width": WIDTH,
         "height": ROW * (len(picture.rows) + 1),
@@ -81,7 +81,7 @@ class _Picture:
             ],
         }
 
-    def right(self) -> Spec:
+    def right(self, server: str | None) -> Spec:
         """Return a path for each visitor, interrupted after every point so that only dots remain.
 
         Each dot takes only a few bytes, so a chart with thousands of them stays small.
@@ -89,7 +89,7 @@ class _Picture:
         values = [
             {"ended": round(entry.ended, 1), "visitor": entry.visitor, "row": row}
             for entry in self.visit.entries
-            if entry.verdict is Verdict.RIGHT
+            if entry.verdict is Verdict.RIGHT and server in (None, entry.server)
             for row in (self.rows[entry.visitor], None)
         ]
         return {
