@@ -87,9 +87,8 @@ adopt_nginx: list[str] = []
 # Lets the deployed app write to folders of the old, hand-installed app. The folders keep their
 # owner, and get an ACL for the app's user. For example, {"/home/ubuntu/shop/uploads": "uploads"}
 # also creates the symlink "uploads" in the app's working directory. With the value "", no symlink
-# is created. With ".", the folder becomes the working directory. Only sites that were taken over
-# with a previous kit version need this setting. For other sites, set app_user to the old app's
-# user.
+# is created. With ".", the folder becomes the working directory. Prefer setting app_user to the
+# old app's user; see docs/upgrading.md.
 adopt_folders: dict[str, str] = {}
 
 # A disposable database that the app uses during `session-cluster check`, and may migrate and fill:

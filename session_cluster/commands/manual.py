@@ -1,5 +1,7 @@
 """`session-cluster docs` and `session-cluster settings`."""
 
+import re
+
 import click
 
 from roles.engine.folders import KIT
@@ -34,8 +36,9 @@ def settings() -> None:
 
 @click.command()
 @click.argument("page", required=False)
-def docs(page: str | None) -> None:
-    """Show a page of the manual, or list its pages."""
+@click.argument("section", required=False)
+def docs(page: str | None, section: str | None) -> None:
+    """Show a page of the manual or one of its sections, or list the pages."""
     pages = {file.stem: file for file in sorted((KIT / "docs").glob("*.md"))}
     if page is None:
         click.echo("\n".join(name for name in pages if name not in CONTRIBUTOR_PAGES))
@@ -44,4 +47,21 @@ def docs(page: str | None) -> None:
     name = next((new for new, old in OLD_NAMES.items() if name in old), name)
     if name not in pages:
         raise click.ClickException(f"There is no page {page}: choose from {', '.join(pages)}.")
-    click.echo_via_pager(pages[name].read_text(encoding="utf-8"))
+    text = pages[name].read_text(encoding="utf-8")
+    found = sections(text)
+    if section and section not in found:
+        raise click.ClickException(
+            f"The page {name} has no section {section}: choose from {', '.join(found)}."
+        )
+    click.echo_via_pager(found[section] if section else text)
+
+
+def sections(page: str) -> dict[str, str]:
+    """Return a page's sections with their subsections, by the anchors that GitHub gives them."""
+    headings = list(re.finditer(r"^(##+) (.+)$", page, re.MULTILINE))
+    found = {}
+    for number, heading in enumerate(headings, 1):
+        ends = (later.start() for later in headings[number:] if len(later[1]) <= len(heading[1]))
+        anchor = re.sub(r"[^\w -]", "", heading[2]).lower().replace(" ", "-")
+        found[anchor] = page[heading.start() : next(ends, None)]
+    return found

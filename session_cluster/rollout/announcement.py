@@ -9,6 +9,7 @@ from roles.app.versions import with_version
 from roles.engine.member import Member
 from session_cluster.rollout.goals import reason_to_stay
 from session_cluster.rollout.load_balancers import longest_linger
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Goal, Method, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.visitor_plan import by_reason, redis_test, sessions, waits
 from session_cluster.shared.cluster.cluster import Cluster
@@ -179,7 +180,10 @@ class Announcer:
             return
         slots = (s for s in site.slots if s.redis_fitness.obstacle != s.sessions.reason_to_stay)
         for reason, group in by_reason(slots, lambda slot: slot.redis_fitness.obstacle).items():
-            yield f"Sessions like those on {listed(group)} fail in Redis: {reason}."
+            yield (
+                f"Sessions like those on {listed(group)} fail in Redis: {reason}. "
+                f"{Limit.DRAIN_AFTER_SWAP}"
+            )
 
     def _database(self, plan: Plan) -> Iterator[str]:
         if (artifact := self.decision.artifact) and plan.slots("start"):
@@ -223,7 +227,9 @@ def lost_on_skipped(site: Site) -> list[str]:
     routed = (backend for backends in site.loaded for backend in backends)
     hosts = {each.host for each in routed if each.profile and not each.profile.in_redis}
     servers = [each.name for each in site.servers if not each.slots and each.host in hosts]
-    return [f"Sessions in the memory of {_names(servers)} are lost."] if servers else []
+    if not servers:
+        return []
+    return [f"Sessions in the memory of {_names(servers)} are lost. {Limit.SERVERS_LEAVE}"]
 
 
 def _skipped_names(cluster: Cluster, members: tuple[Member, ...]) -> list[str]:

@@ -10,6 +10,7 @@ from gevent.pool import Group
 from roles.agent.slots.reasons import Code
 from session_cluster.rollout.extensions import AppAddress, RehearsalVerdict, extensions
 from session_cluster.rollout.plan.advice import unfit_for_redis
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_of
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.returning.visitors import returning_visitors_of
@@ -36,7 +37,8 @@ from session_cluster.shared.visits.walk import StepFailedError
 
 NOT_SHAREABLE = (
     "Round robin needs sessions that work on every server. Keep what only one JVM has, such as a "
-    "proxy or a local file, out of the session, or use `--data session_profile=sticky`."
+    "proxy or a local file, out of the session, or use `--data session_profile=sticky`. "
+    f"{Limit.CANNOT_MOVE}"
 )
 
 

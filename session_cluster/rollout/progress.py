@@ -10,6 +10,7 @@ from roles.agent.facts import Found
 from roles.app.facts import SlotFacts
 from roles.engine.steps.run import FAILED, PHASE
 from session_cluster.rollout.migration_log import outcomes
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Plan, Slot, Step, listed
 from session_cluster.shared.reports.record import HealthCheckResult, RunRecord, record_of
 from session_cluster.shared.run.run import Run
@@ -178,7 +179,7 @@ class Progress:
             kept, lost = counts.split()
             text = f"{slot.name}: sessions kept: {kept}, lost: {lost}"
             if lost != "0":
-                self.warn(slot.server, [text])
+                self.warn(slot.server, [f"{text}. {Limit.END}"])
             # Skip the line if a stopped JVM neither kept nor lost sessions. "kept: 0" would look
             # like a loss, although the sessions may all have moved into Redis before the stop.
             elif kept != "0" or action != "stop":

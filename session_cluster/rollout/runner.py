@@ -36,6 +36,7 @@ from session_cluster.rollout.plan.id_prefixes import (
     depends_on_cookie_deletion,
     reason_against_routing,
 )
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import (
     Goal,
     Plan,
@@ -64,11 +65,13 @@ OLD_APP_HAS_VISITORS = (
 )
 WOULD_END_SESSIONS = (
     "the draining slot can't hand its sessions over, because {}. The run stops, since going on "
-    "would end them. Wait until that slot has stopped, or stop it with its sessions: {drain}."
+    "would end them. Wait until that slot has stopped, or stop it with its sessions: {drain}. "
+    f"{Limit.END_AT_STOP}"
 )
 NO_SLOT_IS_FREE = (
     "it can't load the active slot's sessions, and the other slot is still draining. Wait until "
-    "that has stopped, or stop it with its sessions: {drain}."
+    "that has stopped, or stop it with its sessions: {drain}. "
+    f"{Limit.STAY}"
 )
 
 
@@ -394,10 +397,13 @@ class Runner:
             if step.is_optional:
                 logger.warning(
                     f"    {slot} keeps running for {count} of the sessions, because {reason}. "
-                    "The host stops it when it has none left."
+                    f"The host stops it when it has none left. {Limit.LONG_DRAINING}"
                 )
             elif problem.code is Code.OPEN_REQUESTS or self.is_recovery:
-                logger.warning(f"    {slot} is needed, so {count} visitors wait for its stop.")
+                logger.warning(
+                    f"    {slot} is needed, so {count} visitors wait for its stop. "
+                    f"{Limit.LONG_DRAINING}"
+                )
                 must_stop.append(slot)
             else:
                 raise _would_end_sessions(step, problem, self.site)
@@ -485,7 +491,8 @@ class Runner:
         announced_losses, self.plan = self.plan.losses, plan
         self.checks.returning.follow(self.site, plan)
         for where in self.plan.losses.keys() - announced_losses.keys():
-            logger.warning(f"    Sessions that end {where}: {self.plan.losses[where] or 'all'}.")
+            count = self.plan.losses[where] or "all"
+            logger.warning(f"    Sessions that end {where}: {count}. {Limit.END}")
 
     def _replan_after_refusal(self, step: Step, problems: list[Problem]) -> None:
         """Plan again after some hosts have refused to move sessions; raises StepError.
@@ -503,13 +510,14 @@ class Runner:
             raise _would_end_sessions(step, problems[0], self.site)
         reasons = {each.host: each.reason for each in problems}
         draining = keys_of(plan.lingering + plan.unmoved)
-        for slot in step.slots:
-            if slot.server in reasons and step.action == "assign":
-                because = reasons[slot.server]
-                logger.warning(f"    The sessions drain in Redis, because on {slot} {because}.")
-            elif slot.server in reasons:
+        limit = Limit.STAY if step.action == "share" else Limit.DRAIN_AFTER_SWAP
+        for slot in (each for each in step.slots if each.server in reasons):
+            because = f"{reasons[slot.server]}. {limit}"
+            if step.action == "assign":
+                logger.warning(f"    The sessions drain in Redis, because on {slot} {because}")
+            else:
                 verb = "drains instead" if slot.key in draining else "keeps its sessions"
-                logger.warning(f"    {slot} {verb}, because {reasons[slot.server]}.")
+                logger.warning(f"    {slot} {verb}, because {because}")
         if held := [slot for slot in plan.held if slot.key not in keys_of(self.plan.held)]:
             logger.warning(f"    So requests for {listed(held)} wait for a restart.")
             if not may_end_sessions:
@@ -547,7 +555,7 @@ class Runner:
         for each in problems:
             logger.warning(
                 f"    The draining slot of {each.host} keeps its release, because the active "
-                "one can't load its sessions."
+                f"one can't load its sessions. {Limit.STAY}"
             )
 
     def _record_refusal(self, step: Step, problems: list[Problem]) -> None:
@@ -574,7 +582,9 @@ class Runner:
             if obstacle:
                 logger.info(f"{name} restarts in place: {obstacle}.")
             else:
-                logger.info(f"{name} drains its sessions instead: the release can't load them.")
+                logger.info(
+                    f"{name} drains its sessions instead: the release can't load them. {Limit.STAY}"
+                )
         return True
 
     # Queries about the plan, for callers.

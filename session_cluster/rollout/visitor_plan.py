@@ -9,6 +9,7 @@ from roles.engine.command import Command
 from session_cluster.rollout.goals import sessions_to_rehearse
 from session_cluster.rollout.load_balancers import longest_linger
 from session_cluster.rollout.plan.advice import stop_draining_command
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import IN_REDIS, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.runner import rehearsed_slots
 from session_cluster.shared.catalog import DRAIN
@@ -28,7 +29,7 @@ def waits(plan: Plan) -> Iterator[str]:
         because = f", because {slot.sessions.reason_to_stay}" if slot.sessions.unmovable else ""
         yield (
             f"Stops {slot}, and {slot.sessions.staying} visitors wait for that. Their sessions "
-            f"are still there{because}."
+            f"are still there{because}. {Limit.LONG_DRAINING}"
         )
 
 
@@ -44,11 +45,14 @@ def sessions(
     if is_forced and (plan.slots("share") or plan.emptied):
         risks.append("Those that don't move will end, because of allow_session_loss.")
     if command.rolls_back and any(slot.loads_exported for slot in plan.slots("start")):
-        risks.append("Any that can't leave Redis, or that the release can't load, will end.")
+        risks.append(
+            "Any that can't leave Redis, or that the release can't load, will end. "
+            f"{Limit.CANNOT_MOVE}"
+        )
     if command.installs_jar and (slots := _leaving_redis_in_place(site, plan)):
         risks.append(
             f"If the run has to roll back, the sessions on {listed(slots)} end unless all of them "
-            "can be stored in Redis."
+            f"can be stored in Redis. {Limit.END_IN_RESTART}"
         )
     lines = [
         *_in_redis(settings, command, site, plan),
@@ -63,7 +67,7 @@ def sessions(
         lines.append(f"To end them now, run {stop_draining_command(settings.session_profile)}.")
     if plan.losses:
         counts = (f"{count or 'an unknown number'} {where}" for where, count in plan.losses.items())
-        return [*lines, f"Sessions that end: {', '.join(counts)}."]
+        return [*lines, f"Sessions that end: {', '.join(counts)}. {Limit.END}"]
     if any(slot.sessions.unchecked for slot in plan.held):
         return lines
     if risks:
@@ -81,18 +85,18 @@ def redis_test(plan: Plan) -> Iterator[str]:
             else "New visitors will fail if the restored release has this fault too."
         )
         yield f"Java's serialization can't store the sessions in Redis: {plan.redis_fault}."
-        yield outcome
+        yield f"{outcome} {Limit.NEW_VISITORS_FAIL}"
     if plan.accepted_loss:
         yield f"Every request in `clustered` will lose a value: {plan.accepted_loss}."
-        yield "New visitors will fail unless the app refills that value."
+        yield f"New visitors will fail unless the app refills that value. {Limit.NEW_VISITORS_FAIL}"
     untested = [s for s in plan.swapping if s.sessions.count != 0 and not s.redis_fitness.is_tested]
     if untested:
         yield (
             f"The sessions on {listed(untested)} could not be tested for Redis, so new visitors "
-            f"may fail. {USE_CHECK}"
+            f"may fail. {USE_CHECK} {Limit.UNTESTED}"
         )
     elif plan.swapping and not any(slot.redis_fitness.is_tested for slot in plan.swapping):
-        yield f"The active JVMs have no session to test for Redis. {USE_CHECK}"
+        yield f"The active JVMs have no session to test for Redis. {USE_CHECK} {Limit.UNTESTED}"
 
 
 def by_reason(slots: Iterable[Slot], reason_of: Callable[[Slot], str]) -> dict[str, list[Slot]]:
@@ -195,19 +199,22 @@ def _when_leaving_redis(site: Site, plan: Plan) -> Iterator[str]:
         yield (
             "nginx can't delete the session cookie of `clustered`, because of its name, path or "
             "domain. If the site has swapped to `sticky` before, visitors who still have their "
-            "cookie from before that swap may lose their session."
+            f"cookie from before that swap may lose their session. {Limit.OUTDATED_COOKIE}"
         )
     backends = (each for step in plan.steps for each in step.backends)
     if removed := sorted({each.host for each in backends if each.state == "removed"}):
         yield (
             f"nginx still sends visitors to {', '.join(removed)}, outside the inventory. Any "
-            "sessions that have moved from there into Redis will end."
+            f"sessions that have moved from there into Redis will end. {Limit.SERVERS_LEAVE}"
         )
 
 
 def _reasons_to_stay_in_redis(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:
     if site.reason_to_stay_in_redis:
-        yield f"The sessions can't move out of Redis, because {site.reason_to_stay_in_redis}."
+        yield (
+            f"The sessions can't move out of Redis, because {site.reason_to_stay_in_redis}. "
+            f"{Limit.DRAIN_AFTER_SWAP}"
+        )
     outdated = [s for s in site.slots if s.abilities.can_take and not s.abilities.can_export]
     if not (outdated and settings.handover):
         return
@@ -223,15 +230,21 @@ def _reasons_to_stay_in_redis(settings: Settings, site: Site, plan: Plan) -> Ite
 def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
     held = {slot.key: slot for slot in plan.held}.values()
     for reason, group in by_reason(held, lambda slot: slot.sessions.reason_to_stay).items():
-        yield f"Sessions on {listed(group)} may not survive the restart, because {reason}."
+        yield (
+            f"Sessions on {listed(group)} may not survive the restart, because {reason}. "
+            f"{Limit.END_IN_RESTART}"
+        )
     for slot in held:
         if slot.sessions.unchecked:
             yield (
                 f"{slot.sessions.unchecked} of the sessions on {slot} could not be inspected. "
-                "They may lose attributes in the restart."
+                f"They may lose attributes in the restart. {Limit.END_IN_RESTART}"
             )
     if slots := _may_fail_to_load(site, plan):
-        yield f"If the release can't load the sessions on {listed(slots)}, they end."
+        yield (
+            f"If the release can't load the sessions on {listed(slots)}, they end. "
+            f"{Limit.END_IN_RESTART}"
+        )
 
 
 def _may_fail_to_load(site: Site, plan: Plan) -> list[Slot]:
@@ -275,4 +288,13 @@ def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
             "then wait for one restart with the active one."
         )
     if unsaved:
-        yield f"Sessions on {listed(unsaved)} can't move, and keep their release until they end."
+        yield (
+            f"Sessions on {listed(unsaved)} can't move, and keep their release until they end. "
+            f"{_limit_that_keeps(unsaved, plan)}"
+        )
+
+
+def _limit_that_keeps(slots: Collection[Slot], plan: Plan) -> Limit:
+    if plan.swapping or any(slot.profile.in_redis for slot in slots):
+        return Limit.DRAIN_AFTER_SWAP
+    return Limit.UNKNOWN if all(slot.sessions.unsaveable is None for slot in slots) else Limit.STAY

@@ -1,7 +1,7 @@
 """A reader follows the README: `make demo` on bare hosts, then its daily routine.
 
 Afterwards the site has visitors, a release doesn't start, and a JVM is killed. test_guides.py
-follows the README's section about the installed command.
+deploys the README's complete example.
 """
 
 import re

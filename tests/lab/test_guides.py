@@ -2,7 +2,8 @@
 
 The first site is on a bare VM of 1 GB behind NAT, which differs from Debian as Ubuntu does. Its
 owner installs the kit, deploys without editing a file, releases, undoes the release, gets through
-an outage and adds HTTPS. The second site has PostgreSQL, and releases with migrations.
+an outage and adds HTTPS. The second site is the manual's complete example, which swaps and
+releases. The third site has PostgreSQL, and releases with migrations.
 sweep/test_further_guides.py follows the guides to more VMs, the recipes and the pipeline.
 """
 
@@ -10,21 +11,23 @@ import os
 import re
 import shutil
 from dataclasses import replace
+from zipfile import ZipFile
 
 import httpx
 import pytest
 
 from lab.certificates import issue
 from lab.commands import BIN
-from lab.topology import Topology
+from lab.topology import PROJECT, Topology
 from roles.engine.version import VERSION
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.visits.walk import new_picture
 from tests.apps.library_releases import JOURNEY, library
+from tests.lab import guestbook
 from tests.lab.authority import DIRECTORY
 from tests.lab.cloud_image import assert_cloud_network_works, give_cloud_listeners
-from tests.lab.guides import Reader, blocks, missing_lines, session
-from tests.lab.installed import InstalledKit, folder_of_lab, install
+from tests.lab.guides import Reader
+from tests.lab.installed import InstalledKit, add_lab_settings, folder_of_lab, install
 from tests.lab.readers_project import (
     DOMAIN,
     SETTINGS,
@@ -86,10 +89,8 @@ class TestFirstSite:
         build(reader, "1.1")
         reader.add(SETTINGS, "watch_seconds = 15")
         with visitors_of(rig, reader), releases_stay_unreadable_for_others(rig):
-            output = reader.follow("releases#")
+            reader.follow("releases#")
         assert running_build(rig) == "shop-1.1.jar"
-        ((_, shown_in_readme),) = session(blocks("../README#Your own app")[1][1])
-        assert missing_lines(shown_in_readme, output) == []
 
     def test_maintenance_lasts_until_the_next_deploy(self, rig, reader):
         reader.add(SETTINGS, "watch_seconds = 0")
@@ -151,6 +152,41 @@ class TestFirstSite:
         output = rig.run("app1", "apt-get install -qy --reinstall libc6")
         assert rig.run("app1", processes) == before
         assert "shop@" in output.partition("deferred")[2]
+
+
+class TestCompleteExample:
+    @pytest.fixture(scope="class")
+    @classmethod
+    def rig(cls):
+        vms = Topology("story-guides-example", "bookworm", {"app": 2}, cloud=CLOUD, memory_gb=2)
+        with Rig(vms).running() as rig:
+            yield rig
+
+    @pytest.fixture
+    def reader(self, rig, tmp_path_factory, monkeypatch):
+        folder = folder_of_lab(rig, tmp_path_factory)
+        reader = Reader.on(rig, InstalledKit(BIN / "session-cluster", folder))
+        reader.names['"ubuntu"'] = '"admin"'
+        # The guide's `export` lasts for the reader's later commands, and for the visitors' target.
+        reader.variables["GUESTBOOK_PASSWORD"] = "…"
+        monkeypatch.setenv("GUESTBOOK_PASSWORD", "…")
+        return reader
+
+    def test_files_of_the_guide_deploy_a_site_whose_upload_is_in_redis(self, rig, reader):
+        (reader.kit.folder / "target").mkdir()
+        shutil.copy(PROJECT / guestbook.JAR, reader.kit.folder / "target")
+        reader.add(SETTINGS, f'ssh_key = "{rig.topology.state}/id_ed25519"')
+        add_lab_settings(reader.kit, 'firewall = "auto"')
+        reader.follow("getting-started#4. Add a journey")
+        reader.follow("sessions#")
+
+    def test_visitors_keep_their_pictures_through_both_swaps_and_a_release(self, rig, reader):
+        with visitors_of(rig, reader):
+            reader.follow("swap#")
+            with ZipFile(reader.kit.folder / "target/guestbook.jar", "a") as jar:
+                jar.writestr("BOOT-INF/classes/release.txt", "next")
+            reader.follow("handover#")
+            reader.follow("swap#The other direction")
 
 
 class TestSiteWithPostgresql:

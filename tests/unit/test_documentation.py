@@ -5,10 +5,12 @@ from pathlib import Path
 
 import pytest
 import yaml
+from click.testing import CliRunner
 
 from lab.topology import PROJECT
 from session_cluster.command import cli
-from session_cluster.commands.manual import CONTRIBUTOR_PAGES
+from session_cluster.commands.manual import CONTRIBUTOR_PAGES, sections
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.shared.cluster.settings import Settings
 
 SETTINGS = (PROJECT / "docs/settings.md").read_text(encoding="utf-8")
@@ -32,7 +34,7 @@ def test_make_targets_and_linked_headings_exist(document: str) -> None:
     for link, anchor in re.findall(r"\]\((?!http)([^)#]*)#?([^)]*)\)", text):
         page = (PROJECT / document).parent / link if link else PROJECT / document
         assert page.exists(), link
-        assert not anchor or anchor in anchors(page), f"{link}#{anchor}"
+        assert not anchor or anchor in sections(page.read_text("utf-8")), f"{link}#{anchor}"
 
 
 @pytest.mark.parametrize("document", DOCUMENTS)
@@ -62,7 +64,15 @@ def test_pipelines_deploy_only_the_main_branch() -> None:
     assert gitlab["deploy"]["rules"] == [{"if": "$CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH"}]
 
 
-def anchors(page: Path) -> set[str]:
-    """Return the anchors of a page's headings."""
-    titles = re.findall("^#+ (.+)$", page.read_text(encoding="utf-8"), re.MULTILINE)
-    return {re.sub(r"[^\w -]", "", title).lower().replace(" ", "-") for title in titles}
+@pytest.mark.parametrize("limit", Limit)
+def test_command_in_a_message_prints_only_the_section_of_its_limit(limit):
+    (arguments,) = re.findall("`session-cluster (.+)`", str(limit))
+    result = CliRunner().invoke(cli, arguments)
+    assert result.exit_code == 0
+    heading, *subsections = sections(result.output)
+    assert heading == limit.value and bool(subsections) == (limit is Limit.END)
+
+
+def test_unknown_section_is_refused_with_a_list_of_sections():
+    result = CliRunner().invoke(cli, "docs limits nothing")
+    assert result.exit_code == 1 and Limit.END_IN_RESTART.value in result.output

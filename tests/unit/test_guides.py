@@ -42,8 +42,17 @@ def test_command_is_accepted(line):
 def test_settings_are_valid(block):
     for statement in ast.parse(block).body:
         (target,) = getattr(statement, "targets", None) or [statement.target]
-        if target.id not in GROUPS:
+        # pyinfra itself reads the last two.
+        if target.id not in (*GROUPS, "ssh_user", "_sudo"):
             adapter_of(target.id).validate_python(ast.literal_eval(statement.value))
+
+
+def test_readme_shows_the_files_of_the_first_guide():
+    in_readme, in_guide = (
+        [text for language, text in blocks(place) if language == "python"]
+        for place in ("../README#Your own app", "getting-started#4. Add a journey")
+    )
+    assert in_readme == in_guide != []
 
 
 def test_every_guides_command_is_followed_by_a_test():

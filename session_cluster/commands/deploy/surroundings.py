@@ -6,6 +6,7 @@ from roles.agent.facts import facts_in
 from roles.app.steps import FOLDER_SECONDS
 from roles.engine.member import Member
 from roles.engine.steps.once import once
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
 
@@ -61,7 +62,10 @@ def announced_surroundings(run: Run) -> Iterator[str]:
             f"each start, and the supplementary group {settings.app_name}."
         )
     if any(old_users):
-        yield "The app's user changes, so running slots can't hand sessions over to the new ones."
+        yield (
+            "The app's user changes, so running slots can't hand sessions over to the new ones. "
+            f"{Limit.STAY}"
+        )
     if settings.user == "root":
         yield ToDo(
             "The app runs as root (app_user), so a flaw in it gives away the whole host. Choose "

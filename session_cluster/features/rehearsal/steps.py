@@ -17,6 +17,7 @@ from session_cluster.features.rehearsal.declarations import rehearsal_settings
 from session_cluster.features.rehearsal.pages import PageRequester
 from session_cluster.features.rehearsal.plan import ReadabilityResult, verdict, without_veto
 from session_cluster.rollout.extensions import AppAddress, RehearsalVerdict
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.followed_session import unreadable
@@ -92,7 +93,7 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVe
         # On an external Redis, the app's account may lack permission for the commands that copy
         # sessions. So if the copying has failed, skip the rehearsal instead of failing the deploy.
         if run.settings.redis_address and not copies:
-            return RehearsalVerdict((f"No rehearsal (docs/sessions.md): {error}",))
+            return RehearsalVerdict((f"No rehearsal: {error}. {Limit.REHEARSAL}",))
         return RehearsalVerdict(
             error=f"{error}.", advice="To skip it, set rehearsal_sessions to 0."
         )
@@ -102,14 +103,16 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVe
         except RehearsalError as error:
             notes.append(f"The hosts delete the copies within {COPY_SECONDS} s ({error}).")
     if not copies:
-        reason = "too little free memory for copies" if live else "no live sessions"
-        return RehearsalVerdict((f"No rehearsal: Redis has {reason}.",))
+        no_room = f"too little free memory for copies. {Limit.REHEARSAL}"
+        reason = no_room if live else "no live sessions."
+        return RehearsalVerdict((f"No rehearsal: Redis has {reason}",))
     if used == 0 and not forward.unreadable:
         reason = "the page doesn't use the session. Set rehearsal_path, or session_cookie"
         return RehearsalVerdict((f"No rehearsal: {reason}.",))
     if partial_copies := sum(copy.is_partial for copy in copies):
         notes.append(
-            f"Not rehearsed: attributes with a refresh token, in {partial_copies} of the copies."
+            f"Not rehearsed: attributes with a refresh token, in {partial_copies} of the copies. "
+            f"{Limit.REHEARSAL}"
         )
     if back.unreadable:
         notes.append(f"{ROLLBACK_BREAKS_SESSIONS} that the new release has saved: {back.sentence}.")

@@ -1,6 +1,7 @@
 """The advice in the rollout's error messages. Suggested commands have all required options."""
 
 from roles.profile import Profile
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Slot
 
 
@@ -23,7 +24,7 @@ def stop_draining_command(active: Profile) -> str:
 
 SWAP_WITHOUT_MOVE_ADVICE = (
     "To swap without moving them, add `--data handover=false`: they then drain, or end if the "
-    "server restarts in place."
+    f"server restarts in place. {Limit.CANNOT_MOVE}"
 )
 RELEASE_FIX_FIRST = (
     "These sessions hold the running release's objects, so release a fix before the swap: run "
@@ -35,9 +36,13 @@ def breaks_new_visitors(reason: str, is_doubtful: bool) -> str:
     if is_doubtful:
         return (
             f"The sessions show that new visitors may fail in `clustered`, because {reason}. If "
-            "the app refills that value whenever it is missing, add `--data handover=false`."
+            "the app refills that value whenever it is missing, add `--data handover=false`. "
+            f"{Limit.NEW_VISITORS_FAIL}"
         )
-    return f"The sessions show that new visitors would fail in `clustered`, because {reason}."
+    return (
+        f"The sessions show that new visitors would fail in `clustered`, because {reason}. "
+        f"{Limit.NEW_VISITORS_FAIL}"
+    )
 
 
 def unfit_for_redis(slot: Slot, reason: str) -> str:

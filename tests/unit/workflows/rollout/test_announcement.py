@@ -8,6 +8,7 @@ from roles.app.jobs import Job
 from session_cluster.rollout import announcement
 from session_cluster.rollout.announcement import Announcer
 from session_cluster.rollout.goals import goal_of
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import SessionList
 from session_cluster.rollout.runner import runner_of
 from session_cluster.rollout.visitor_plan import NONE_ENDS
@@ -88,6 +89,18 @@ def test_visitors_of_a_draining_slot_keep_their_release(plan, profiles, data, li
     said = plan(*profiles, **data)
     assert f"{KEEP} {linger}," in said and f"until at most {linger} after the cutover" in said
     assert MOVE not in said
+
+
+@pytest.mark.parametrize(
+    ("after", "facts", "limit"),
+    [
+        ("sticky", ["blue_unsaveable 2", "blue_reason_to_stay a class"], Limit.STAY),
+        ("sticky", ["blue_unsaveable unknown"], Limit.UNKNOWN),
+        ("clustered", ["blue_unsaveable unknown"], Limit.DRAIN_AFTER_SWAP),
+    ],
+)
+def test_plan_names_the_limit_that_keeps_sessions_on_the_old_jvm(plan, after, facts, limit):
+    assert f"until they end. {limit}" in plan("sticky", after, facts)
 
 
 def test_maintenance_mode_starts_before_a_release_and_ends_after_it(plan, hosts):

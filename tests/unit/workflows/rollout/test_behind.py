@@ -3,6 +3,7 @@
 import pytest
 
 from session_cluster.rollout.announcement import announced_skipped_hosts, lost_on_skipped
+from session_cluster.rollout.plan.limits import Limit
 from tests.unit.doubles.examples import site_of
 from tests.unit.workflows.rollout.test_planner import site_after
 
@@ -29,7 +30,8 @@ def test_plan_reports_that_skipped_servers_get_no_requests() -> None:
 def test_plan_reports_lost_sessions_by_what_a_skipped_server_has_run(profile, is_lost) -> None:
     site = site_after(profile, servers=2)
     site.remove_server("app2", is_skipped=True)
-    assert lost_on_skipped(site.site()) == ["Sessions in the memory of app2 are lost."] * is_lost
+    line = f"Sessions in the memory of app2 are lost. {Limit.SERVERS_LEAVE}"
+    assert lost_on_skipped(site.site()) == [line] * is_lost
     site.deploy(profile)
     assert lost_on_skipped(site.site()) == []
 

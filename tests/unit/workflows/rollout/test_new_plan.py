@@ -13,6 +13,7 @@ from roles.engine.steps import locking
 from roles.engine.steps.lock import new_lock
 from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.deploy.rollout import announce, print_new_plan, roll_out
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.runner import Runner
 from session_cluster.shared.run.run import Run
 from tests.phrases import UNLOADABLE_SESSIONS
@@ -88,7 +89,7 @@ def test_new_plan_matches_the_current_state_of_the_hosts(
         f"Release   {app} {release} starts on app2",
         f"{app} 0ld → {release}, in place on app1",
         "Visitors  Requests for app1 (blue) wait for one restart, or two if it fails.",
-        f"Sessions  {UNLOADABLE_SESSIONS} app1 (blue), they end.",
+        f"Sessions  {UNLOADABLE_SESSIONS} app1 (blue), they end. {Limit.END_IN_RESTART}",
         "No others will end.",
     ]
     assert lines[-1].startswith("Watch ")

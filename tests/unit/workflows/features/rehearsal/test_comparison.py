@@ -6,6 +6,7 @@ import pytest
 
 from session_cluster.features.rehearsal.plan import without_veto
 from session_cluster.rollout.goals import sessions_to_rehearse
+from session_cluster.rollout.plan.limits import Limit
 from session_cluster.shared.catalog import DEPLOY
 from tests.advice import settings_in
 from tests.unit.doubles.examples import cluster
@@ -168,7 +169,8 @@ def test_no_release_gets_a_refresh_token_but_the_rest_is_tested(site, field, val
     before = site.content()
     verdict = site.rehearse(site.release(page), site.release(page))
     assert verdict.error.startswith("1 of 2 ")
-    assert verdict.lines == ("Not rehearsed: attributes with a refresh token, in 1 of the copies.",)
+    skipped = "Not rehearsed: attributes with a refresh token, in 1 of the copies."
+    assert verdict.lines == (f"{skipped} {Limit.REHEARSAL}",)
     assert len(seen) > 3 and "sesame" not in "".join(seen)
     assert site.content() == before
 
