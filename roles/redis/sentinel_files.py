@@ -18,10 +18,11 @@ REDIS_RIGHTS = (
     "+client|unpause +config|get +config|set +script|kill +publish +subscribe"
 )
 # The same user's ACL rules in Sentinel. They allow the commands that a Sentinel receives from other
-# Sentinels and from the failover scripts.
+# Sentinels and from the failover scripts. Sentinels announce a failover to each other with PUBLISH.
+# A Sentinel that knows no replica, as after a reset, has no other way to learn of it.
 SENTINEL_RIGHTS = (
-    "resetkeys resetchannels nocommands +auth +hello +ping +client|setname "
-    "+sentinel|is-master-down-by-addr +sentinel|get-master-addr-by-name +sentinel|master "
+    "resetkeys resetchannels &__sentinel__:hello nocommands +auth +hello +ping +client|setname "
+    "+publish +sentinel|is-master-down-by-addr +sentinel|get-master-addr-by-name +sentinel|master "
     "+sentinel|replicas +sentinel|failover +sentinel|ckquorum +acl|users +acl|setuser +client|kill"
 )
 # The ACL rules in Sentinel for an app's user, which only needs to look up the primary.

@@ -108,6 +108,14 @@ def test_app_can_query_sentinel_but_not_control_it(rig):
     assert "NOAUTH" in rig.run("redis1", f"{sentinel} sentinel masters")
 
 
+def test_sentinels_accept_each_others_announcements(rig):
+    redis = RedisHosts(rig)
+    assert redis.well()
+    for host in rig.members("redis"):
+        refusals = redis.ask_sentinel(host, "acl log 128").splitlines()
+        assert not {"publish", "__sentinel__:hello"} & set(refusals), refusals
+
+
 def test_no_session_is_lost_when_the_redis_primary_is_killed(rig, shop):
     totals = visit_while_primary_fails(rig, shop, redis_faults.kill)
     assert (totals.wrong, totals.lost) == (0, 0), str(totals)
