@@ -34,6 +34,8 @@ INOTIFY_INSTANCES = 7
 INOTIFY_LIMIT = Path("/proc/sys/fs/inotify/max_user_instances")
 # The minimum that systemd needs to run as on a VM, including the hardening of its units.
 CAPABILITIES = ["SYS_ADMIN", "NET_ADMIN", "SYS_PTRACE"]
+# Docker's AppArmor profile forbids mounts, so units with a sandbox would fail with 226/NAMESPACE.
+SECURITY_OPTIONS = ["apparmor=unconfined"]
 IPV6_SYSCTLS = {f"net.ipv6.conf.{links}.disable_ipv6": "0" for links in ("all", "default")}
 # Keeps a host from making class archives: the JVM that would make one is not started, and the kit
 # continues without. The options apply to all units that systemd-run names.
@@ -110,6 +112,7 @@ def _create(topology: Topology, host: LabHost, network: Network, image: str) -> 
         },
         host_config=api.create_host_config(
             cap_add=CAPABILITIES,
+            security_opt=SECURITY_OPTIONS,
             cgroupns="host",
             # In Docker's own group, all hosts together would get the CPU share of one program.
             cgroup_parent="/" if api.info()["CgroupDriver"] == "cgroupfs" else None,
