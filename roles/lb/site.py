@@ -32,6 +32,17 @@ STREAM_SECONDS = 3600
 BUFFER_LIMIT = 128 * 2**20
 # A name, an IPv4 address, or an IPv6 address in brackets.
 ANY_HOST = r"[\w.-]+|\[[0-9A-Fa-f:.]+\]"
+# The parts of a raw path that nginx and the app may resolve differently.
+AMBIGUOUS_PARTS = (
+    # A dot segment. nginx resolves it, but Spring matches the path as it was sent.
+    r"(/|%2f)(\.|%2e){1,2}([/;?]|%2f|%3b|$)",
+    # An encoded slash in a path parameter. nginx ends the parameter there, but Tomcat doesn't.
+    r";[^/?;]*%2f",
+    # A backslash, which some servers take for a slash.
+    r"\x5c|%5c",
+    # A number sign, at which nginx ends the path.
+    r"\x23",
+)
 
 
 def listens(
@@ -200,6 +211,7 @@ def _values(
         body_limit_mb=settings.upload_limit_mb + 2 * FORM_ALLOWANCE_MB,
         retry_after=RETRY_AFTER_SECONDS,
         actuators=_actuator_pattern(state.actuators, settings.public_endpoints),
+        disguised_actuators=_disguised_actuator_pattern(state.actuators),
     )
     return values | _inner_values(own) if own else values
 
@@ -223,3 +235,17 @@ def _actuator_pattern(actuators: Collection[str], public: Collection[str]) -> st
     exact = [re.escape(f"{path}/{name}") for path in sorted(actuators) for name in public]
     unless = rf"(?!({'|'.join(exact)})\z)" if exact else ""
     return rf"^{unless}(/{parameters})+({'|'.join(paths)})([;/]|$)|/\.\.?;" if paths else ""
+
+
+def _disguised_actuator_pattern(actuators: Collection[str]) -> str:
+    """Return a regular expression for raw request URIs that may be Actuator's only for the app.
+
+    nginx matches locations against the decoded and resolved path, but sends the app the raw one.
+    For example, /actuator;%2f..%2fx/env is /x/env for nginx, and /actuator/env for Tomcat.
+
+    Instead of imitating each server's parser, the expression matches every ambiguous path that
+    contains the last segment of Actuator's path. Other ambiguous paths still reach the app.
+    """
+    names = sorted({path.rpartition("/")[2] for path in actuators})
+    spellings = ("".join(f"({re.escape(c)}|%{ord(c):02x})" for c in name) for name in names)
+    return rf"^(?=[^?]*?({'|'.join(spellings)}))[^?]*?({'|'.join(AMBIGUOUS_PARTS)})"

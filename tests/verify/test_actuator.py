@@ -22,6 +22,9 @@ def test_visitors_do_not_reach_actuator(
     if own:
         # Check only paths proxied to the app. A single-page app's location may serve any path.
         paths = [public for path in paths if (public := visitors_path(own, path))]
+    else:
+        # nginx resolves this path to /x/health, and Tomcat to Actuator's health endpoint.
+        paths.append(f"{actuator.base};%2f..%2fx/health")
     if not paths:
         evidence.skip(lb.name, f"{actuator.base} was not requested: no location passes it on")
     address, certificate = target.visible_address(lb), target.certificate(lb)

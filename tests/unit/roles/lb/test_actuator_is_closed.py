@@ -49,6 +49,11 @@ def spellings(base: str) -> list[str]:
     # If nginx passed these on, Tomcat would treat them like the plain path.
     paths += [f"/;x{base}/env", f"/x/..;{base}/env", f"/x/..;a=b{base}/env", f"/x/.;{base}/env"]
     paths += [base.replace("/", "//") + "/env", base.replace("/man", ";x/man") + "/env"]
+    # nginx resolves these to other paths, but passes them on as they are.
+    up = "%2f.." * 2
+    paths += [f"{base}/env;{up}%2fx", f"{base};%2F%2e%2E%2Fx/env", f"{base}/env;%2f..%2finfo"]
+    paths += [f"{base}/health/../../x", f"/;%2fx{base}/env", f"/x#/..{base}/env"]
+    paths += [f"/x\\..{base}/env", base.replace("a", "%61") + ";%2f..%2fx/env"]
     return [*paths, base.replace("a", "%61") + "/env", f"/x/..{base}/env"]
 
 
@@ -67,6 +72,10 @@ def test_similar_paths_reach_the_app(visitor: HTTPConnection, actuators: list[st
         "/a;b/c",
         "/shop/manXage",
         "/a?b=/actuator/env;x",
+        "/a;b=c%2fd/../e?f=actuator",
+        "/files/spring%2factuator",
+        "/docs/actuator?next=/../a;%2f",
+        "/docs/actuator...html",
     ]
     for base in actuators:
         paths += [f"{base}s", f"{base}s/env", f"{base}-x", f"/x{base}/env", f"{base}/info"]
