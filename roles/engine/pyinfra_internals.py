@@ -15,7 +15,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Any, NoReturn
 
-from paramiko import AgentKey, HostKeys, PKey, SSHClient, SSHException, Transport
+from paramiko import AgentKey, PKey, SSHClient, SSHException, Transport
 from paramiko.agent import AgentSSH
 from pyinfra.api import Host, Inventory
 from pyinfra.api.command import PyinfraCommand
@@ -184,14 +184,13 @@ def replace_ssh(
     _module("pyinfra_cli.inventory")._get_ssh_alias = alias
 
 
-def client_with_host_keys(keys: HostKeys, file_for_new_keys: str) -> SSHClient:
-    """Return an SSH client that trusts the already parsed host keys `keys`.
+def client_that_saves_keys_in(file: str) -> SSHClient:
+    """Return an SSH client without host keys, for which pyinfra's policies add new keys to `file`.
 
-    The private attributes are set directly, because `load_host_keys` would use paramiko's parser,
-    which fails on some valid known_hosts lines.
+    The private attribute is set directly, because `load_host_keys` would also parse the file.
     """
     client = SSHClient()
-    vars(client).update(_host_keys=keys, _host_keys_filename=file_for_new_keys)
+    vars(client).update(_host_keys_filename=file)
     return client
 
 

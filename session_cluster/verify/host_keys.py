@@ -22,7 +22,7 @@ from roles.engine.folders import BASE
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import InventoryHost
 from roles.engine.ssh.connecting import changed_key_advice
-from roles.engine.ssh.known_hosts import KeysOfHost, known_hosts
+from roles.engine.ssh.known_hosts import KnownHost
 from roles.engine.ssh.login import write_login
 from roles.engine.ssh.prompts import ssh_folder
 from roles.engine.ssh.route import SshRoute
@@ -64,23 +64,22 @@ class HostKey:
     error: str = ""
 
     @property
-    def files(self) -> list[Path]:
-        """Return the known_hosts files; new keys are added to the first."""
-        return [BASE / Path(file).expanduser() for file in self.route.known_hosts]
+    def file(self) -> Path:
+        """Return the known_hosts file to which a new key is added."""
+        return BASE / Path(self.route.known_hosts[0]).expanduser()
 
     @property
     def status(self) -> KeyStatus:
         if self.key is None:
             return KeyStatus.UNREACHABLE
-        files = [*map(str, self.files), *self.route.system_known_hosts]
-        trusted = known_hosts(files, self.route.paths("revokedhostkeys"))
-        if trusted.revocation(self.key):
+        known = KnownHost(self.route)
+        if known.revocation(self.key):
             return KeyStatus.REVOKED
-        keys = trusted.lookup(self.route.known_name) or KeysOfHost()
-        known = keys.get(self.key.get_name())
-        if known is None:
-            return KeyStatus.NEW
-        return KeyStatus.KNOWN if known == self.key else KeyStatus.CHANGED
+        if known.lists(self.key):
+            return KeyStatus.KNOWN
+        # The operator may confirm a key of another type, or the successor of a revoked key.
+        same_type = (key for key in known.keys if key.get_name() == self.key.get_name())
+        return KeyStatus.NEW if all(map(known.revocation, same_type)) else KeyStatus.CHANGED
 
     @property
     def line(self) -> str:
@@ -111,7 +110,7 @@ def _table(found: Sequence[HostKey]) -> Table:
 def add(found: Sequence[HostKey]) -> None:
     """Add each key to the first known_hosts file of its host."""
     for host in found:
-        first = host.files[0]
+        first = host.file
         first.parent.mkdir(parents=True, exist_ok=True)
         known = first.read_bytes() if first.exists() else b""
         with first.open("a", encoding="utf-8") as file:

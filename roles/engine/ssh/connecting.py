@@ -6,8 +6,9 @@ session.
 
 import shlex
 import socket
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
+from functools import partial
 from os.path import expanduser, isfile
 from typing import Any
 
@@ -17,6 +18,7 @@ from paramiko import (
     PasswordRequiredException,
     SSHClient,
     SSHException,
+    Transport,
 )
 from paramiko.agent import AgentRequestHandler
 from pyinfra.api import BaseStateCallback, Host, Inventory, State
@@ -25,11 +27,11 @@ from pyinfra.connectors.ssh import SSHConnector
 from pyinfra.connectors.sshuserclient.client import get_missing_host_key_policy
 
 from roles.engine.errors import RefusedError
-from roles.engine.pyinfra_internals import client_with_host_keys
+from roles.engine.pyinfra_internals import client_that_saves_keys_in
 from roles.engine.ssh.authentication import Authentication, inventory_key, read_key
-from roles.engine.ssh.known_hosts import RevocationError, UnlessRevoked, known_hosts
+from roles.engine.ssh.known_hosts import HostKeyPolicy, KnownHost, RevocationError
 from roles.engine.ssh.prompts import PROMPTS
-from roles.engine.ssh.route import SSH_PORT, SshRoute, read_route, unsupported_connector
+from roles.engine.ssh.route import SshRoute, read_route, unsupported_connector
 from roles.engine.ssh.transport import ProxyError, open_socket
 
 # The keys under which `host.connector_data` stores connection error messages. `LAST_ADVICE` is set
@@ -75,9 +77,8 @@ def connect(host: Host, data: Mapping[str, Any]) -> SSHClient:
 
 
 def _connect(host: Host, route: SshRoute, data: Mapping[str, Any]) -> SSHClient:
-    keys = known_hosts(route.known_hosts + route.system_known_hosts, route.paths("revokedhostkeys"))
-    authentication = Authentication(route, data)
-    client = client_with_host_keys(keys, expanduser(route.known_hosts[0]))
+    known, authentication = KnownHost(route), Authentication(route, data)
+    client = client_that_saves_keys_in(expanduser(route.known_hosts[0]))
     options: dict[str, Any] = {
         "hostname": route.address,
         "port": route.port,
@@ -87,13 +88,11 @@ def _connect(host: Host, route: SshRoute, data: Mapping[str, Any]) -> SSHClient:
     }
     if not any(map(options.get, CREDENTIAL_OPTIONS)):
         options.setdefault("auth_strategy", authentication)
-    if route.option("hostkeyalias") and keys.lookup(route.known_name):
-        # Make paramiko look up the host key under the HostKeyAlias. This doesn't change where the
-        # connection goes, because paramiko is given an already connected socket.
-        options |= {"hostname": route.known_name, "port": SSH_PORT}
+    factory = options.get("transport_factory") or Transport
+    options["transport_factory"] = partial(_transport_for, known, factory)
     try:
-        policy = get_missing_host_key_policy(data["ssh_strict_host_key_checking"])
-        client.set_missing_host_key_policy(UnlessRevoked(policy, keys))
+        for_new = get_missing_host_key_policy(data["ssh_strict_host_key_checking"])
+        client.set_missing_host_key_policy(HostKeyPolicy(known, for_new))
         options["sock"] = options.get("sock") or open_socket(route, options["timeout"])
         client.connect(**options)
     except (OSError, SSHException, EOFError) as error:
@@ -108,6 +107,16 @@ def _connect(host: Host, route: SshRoute, data: Mapping[str, Any]) -> SSHClient:
     if data["ssh_forward_agent"]:
         AgentRequestHandler(transport.open_session())
     return client
+
+
+def _transport_for(
+    known: KnownHost, factory: Callable[..., Transport], connection: socket.socket, **options: Any
+) -> Transport:
+    """Return a transport that asks the host for the same type of key as ssh would."""
+    transport = factory(connection, **options)
+    security = transport.get_security_options()
+    security.key_types = known.algorithms(security.key_types)
+    return transport
 
 
 def _advice(name: str, route: SshRoute, error: Exception, authentication: Authentication) -> str:

@@ -1,97 +1,131 @@
-"""Parses known_hosts files as OpenSSH does.
+"""Decides whether a host's SSH key is trusted, as OpenSSH's client does.
 
-pyinfra's parser stops at the first line that it can't read, and doesn't support host patterns.
+The files are parsed here, because a deploy also works on a machine without OpenSSH, and pyinfra's
+parser stops at the first line that it can't read. docs/hosts.md lists what differs from ssh.
 """
 
 import re
 import subprocess
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from os.path import expanduser, isfile
 from pathlib import Path
 
-from paramiko import HostKeys, MissingHostKeyPolicy, PKey, SSHClient, SSHException
+from paramiko import (
+    BadHostKeyException,
+    HostKeys,
+    MissingHostKeyPolicy,
+    PKey,
+    SSHClient,
+    SSHException,
+)
 from paramiko.hostkeys import HostKeyEntry, InvalidHostKey
+from paramiko.pkey import PublicBlob
 
+from roles.engine.ssh.route import SshRoute
 from roles.engine.text_files import read_text
 
 # How a binary key revocation list (KRL) begins.
 KRL_MAGIC = b"SSHKRL\n\0"
-# The signature algorithm to request for an RSA host key. By default, paramiko would request ssh-rsa
-# (SHA-1), which current servers disable. The server would then present a key of another type, which
-# may not be in known_hosts.
-SIGNATURES = {"ssh-rsa": "rsa-sha2-512"}
+# The type of key for each algorithm that is not named after its key.
+KEY_TYPES = {"rsa-sha2-512": "ssh-rsa", "rsa-sha2-256": "ssh-rsa"}
+REVOKED = "@revoked"
+# A salt and a hash of 20 bytes each, in base64.
+HASHED_NAME = re.compile(r"\|1(\|[A-Za-z0-9+/]{27}=){2}")
 
 
 class RevocationError(SSHException):
     """A host's key is revoked, or the list of revoked keys can't be read."""
 
 
-class KeysOfHost(dict[str, PKey]):
-    """The keys of a host by their type."""
+@dataclass(frozen=True)
+class Entry:
+    """A line of a known_hosts file."""
 
-    def keys(self) -> list[str]:  # type: ignore[override]
-        """Return the host key algorithms that paramiko should request from the server."""
-        return [SIGNATURES.get(name, name) for name in self]
+    file: str
+    key: PKey
+    is_revoked: bool
 
 
-class KnownHosts(HostKeys):
-    """The lines of known_hosts files.
+class KnownHost:
+    """What the known_hosts files and the revocation lists say about one host."""
 
-    `revoked` maps each key that is marked @revoked, in base64, to the file that says so.
-    `revocation_lists` are the files of ssh's option RevokedHostKeys.
-    """
+    def __init__(self, route: SshRoute) -> None:
+        self.route = route
+        self._entries = _entries(route, route.known_name)
 
-    def __init__(
-        self,
-        entries: Sequence[HostKeyEntry],
-        revoked: Mapping[str, str],
-        revocation_lists: Sequence[str],
-    ) -> None:
-        super().__init__()
-        self.entries, self.revoked, self.revocation_lists = entries, revoked, revocation_lists
+    @property
+    def keys(self) -> list[PKey]:
+        """Return the keys that are listed for the host. Some may be revoked elsewhere."""
+        return [entry.key for entry in self._entries if not entry.is_revoked]
 
-    def lookup(self, hostname: str) -> KeysOfHost | None:  # type: ignore[override]
-        """Return the keys of a host that aren't revoked; None if there are none."""
-        keys = [entry.key for entry in self.entries if _is_for(hostname, entry.hostnames)]
-        valid = [key for key in keys if not self.revocation(key)]
-        return KeysOfHost((key.get_name(), key) for key in valid[::-1]) or None
+    def lists(self, key: PKey) -> bool:
+        """Return whether `key` is known as the host's. Ask `revocation` before trusting it."""
+        if self.keys or self.route.option("hostkeyalias"):
+            return key in self.keys
+        # If nothing is known about [address]:port, ssh tries the address without the port.
+        same = [entry for entry in _entries(self.route, self.route.address) if entry.key == key]
+        return bool(same) and not any(entry.is_revoked for entry in same)
 
     def revocation(self, key: PKey) -> str | None:
         """Return why a key counts as revoked, with advice; None if it doesn't."""
-        source = self.revoked.get(key.get_base64())
-        for file in self.revocation_lists:
+        sources = [entry.file for entry in self._entries if entry.is_revoked and entry.key == key]
+        for file in self.route.revocation_lists:
             try:
-                source = file if _is_listed(key, file) else source
+                sources += [file] if _is_listed(key, file) else []
             except OSError as error:
                 # ssh, too, refuses every host in this case.
                 return (
                     f"{file} can't be read ({error.strerror or error}). Repair that file, or "
                     "correct RevokedHostKeys in ssh's configuration."
                 )
-        return source and (
-            f"{key.fingerprint} is revoked in {source}. Give the host a new key, and add that one "
-            "(session-cluster host-keys INVENTORY)."
+        if not sources:
+            return None
+        return (
+            f"{key.fingerprint} is revoked in {sources[0]}. Give the host a new key, and add that "
+            "one (session-cluster host-keys INVENTORY)."
         )
 
+    def algorithms(self, supported: Sequence[str]) -> list[str]:
+        """Return the host key algorithms to ask for: ssh's, with those of known keys first.
 
-class UnlessRevoked(MissingHostKeyPolicy):
-    """Refuses a revoked key, which a `policy` such as accept-new would take for a new one."""
+        A host has keys of several types, and presents the first one that the client asks for.
+        """
+        configured = self.route.option("hostkeyalgorithms").split(",")
+        usable = [name for name in configured if name in supported] or supported
+        known = {key.get_name() for key in self.keys}
+        return sorted(usable, key=lambda name: KEY_TYPES.get(name, name) not in known)
 
-    def __init__(self, policy: MissingHostKeyPolicy, keys: KnownHosts) -> None:
-        self._policy, self._keys = policy, keys
+
+class HostKeyPolicy(MissingHostKeyPolicy):
+    """Checks the key that a host presents, and leaves an unknown host to the policy `for_new`.
+
+    paramiko calls this for every host, because its client is given no keys. Its own check knows
+    only one key of each type.
+    """
+
+    def __init__(self, known: KnownHost, for_new: MissingHostKeyPolicy) -> None:
+        self._known, self._for_new = known, for_new
 
     def missing_host_key(self, client: SSHClient, hostname: str, key: PKey) -> None:
-        if reason := self._keys.revocation(key):
+        known = self._known
+        if reason := known.revocation(key):
             raise RevocationError(reason)
-        self._policy.missing_host_key(client, hostname, key)
+        if known.lists(key):
+            return
+        if known.keys:
+            raise BadHostKeyException(hostname, key, known.keys[0])
+        self._for_new.missing_host_key(client, known.route.known_name, key)
 
 
 def _is_listed(key: PKey, file: str) -> bool:
     """Return whether a KRL or a text file of public keys contains a key; raises OSError."""
-    content = Path(file).read_bytes()
-    if not content.startswith(KRL_MAGIC):
-        lines = (line for line in content.splitlines() if not line.lstrip().startswith(b"#"))
-        return any(key.get_base64().encode() in line.split() for line in lines)
+    if not Path(file).read_bytes().startswith(KRL_MAGIC):
+        try:
+            blobs = [PublicBlob.from_string(line).key_blob for line in _lines(file)]
+        except ValueError:
+            raise OSError("it has a line that is not a public key") from None
+        return key.asbytes() in blobs
     result = subprocess.run(
         ["ssh-keygen", "-Q", "-f", file, "/dev/stdin"],
         input=f"{key.get_name()} {key.get_base64()}\n".encode(),
@@ -103,40 +137,42 @@ def _is_listed(key: PKey, file: str) -> bool:
     return result.returncode == 1
 
 
-def _is_for(hostname: str, patterns: Sequence[str]) -> bool:
-    """Return whether a line's patterns match the host. * and ? are wildcards, and ! negates."""
-    matching = [pattern for pattern in patterns if _matches(hostname, pattern.removeprefix("!"))]
-    return bool(matching) and not any(pattern.startswith("!") for pattern in matching)
+def _entries(route: SshRoute, name: str) -> list[Entry]:
+    """Return the usable lines for a name. Those with @cert-authority never match."""
+    entries = []
+    for file in filter(isfile, map(expanduser, route.known_hosts + route.system_known_hosts)):
+        for words in map(str.split, _lines(file)):
+            is_revoked = words[0] == REVOKED
+            hosts, *key_fields = words[1:] if is_revoked and words[1:] else words
+            if _is_for(name, hosts) and (key := _key(key_fields)):
+                entries.append(Entry(file, key, is_revoked))
+    return entries
 
 
-def _matches(hostname: str, pattern: str) -> bool:
-    if pattern.startswith("|1|"):
-        return HostKeys.hash_host(hostname, pattern) == pattern
+def _key(fields: Sequence[str]) -> PKey | None:
+    """Return the key of a type and its base64 text; None if it is damaged or of an unknown type."""
+    try:
+        parsed = HostKeyEntry.from_line(" ".join(["host", *fields]))
+    except (ValueError, SSHException, InvalidHostKey):
+        return None
+    # paramiko fills up a truncated key with zeros.
+    return parsed.key if parsed and parsed.key.get_base64() == fields[1] else None
+
+
+def _is_for(name: str, hosts: str) -> bool:
+    """Return whether a line's hosts include `name`. * and ? are wildcards, and ! negates."""
+    if HASHED_NAME.fullmatch(hosts):
+        return HostKeys.hash_host(name, hosts) == hosts
+    matching = [each for each in hosts.split(",") if _matches(name, each.removeprefix("!"))]
+    return bool(matching) and not any(each.startswith("!") for each in matching)
+
+
+def _matches(name: str, pattern: str) -> bool:
     wanted = re.escape(pattern.lower()).replace(r"\*", ".*").replace(r"\?", ".")
-    return re.fullmatch(wanted, hostname.lower()) is not None
-
-
-def known_hosts(files: Sequence[str], revocation_lists: Sequence[str] = ()) -> KnownHosts:
-    """Parse the given known_hosts files."""
-    lines = [(file, line.split()) for file in files for line in _lines(file)]
-    revoked = {line[3]: file for file, line in lines if line[0] == "@revoked" and len(line) > 3}
-    # This also drops @cert-authority lines, because pyinfra doesn't support host certificates.
-    entries = [entry for _, line in lines if not line[0].startswith("@") for entry in _entry(line)]
-    return KnownHosts(entries, revoked, revocation_lists)
+    return re.fullmatch(wanted, name.lower()) is not None
 
 
 def _lines(file: str) -> Iterator[str]:
-    path = Path(expanduser(file))
-    if not isfile(path):
-        return
-    for line in read_text(path).splitlines():
-        if line.strip() and not line.lstrip().startswith("#"):
+    for line in map(str.strip, read_text(Path(file)).splitlines()):
+        if line and not line.startswith("#"):
             yield line
-
-
-def _entry(line: Sequence[str]) -> list[HostKeyEntry]:
-    try:
-        entry = HostKeyEntry.from_line(" ".join(line))
-    except (SSHException, InvalidHostKey):
-        return []
-    return [entry] if entry else []

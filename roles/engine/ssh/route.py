@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache
 from getpass import getuser
+from os import devnull
 from os.path import expanduser, expandvars, isfile
 from pathlib import Path
 from typing import Any
@@ -22,6 +23,8 @@ SSH_PORT = 22
 USER_CONFIGURATION = "~/.ssh/config"
 KNOWN_HOSTS = "~/.ssh/known_hosts"
 SYSTEM_KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts /etc/ssh/ssh_known_hosts2"
+# The value of an option that names no file.
+NO_FILE = "none"
 # The tokens whose values only ssh knows for certain; %C differs between its versions. `ssh -G`
 # expands them in ControlPath, which a route doesn't need otherwise.
 LOCAL_TOKENS = ("%C", "%i", "%L", "%l", "%u")
@@ -66,11 +69,16 @@ class SshRoute:
     def known_hosts(self) -> tuple[str, ...]:
         if self.known_hosts_file:
             return (self.known_hosts_file,)
-        return tuple(_files_in(self.option("userknownhostsfile", KNOWN_HOSTS)))
+        # New keys go into the first file, so there must be one.
+        return tuple(_files_in(self.option("userknownhostsfile", KNOWN_HOSTS))) or (devnull,)
 
     @property
     def system_known_hosts(self) -> tuple[str, ...]:
         return tuple(_files_in(self.option("globalknownhostsfile", SYSTEM_KNOWN_HOSTS)))
+
+    @property
+    def revocation_lists(self) -> tuple[str, ...]:
+        return tuple(_files_in(self.option("revokedhostkeys", NO_FILE)))
 
     @property
     def known_name(self) -> str:
@@ -116,6 +124,8 @@ def _files_in(option: str) -> Iterator[str]:
 
     A space belongs to a path, unless an absolute path follows or the words name existing files.
     """
+    if option.lower() == NO_FILE:
+        return
     for part in re.split(" (?=[/~])", option):
         words = part.split()
         is_list = not isfile(expanduser(part)) and any(isfile(expanduser(w)) for w in words)

@@ -3,7 +3,7 @@
 import os
 import socket
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 
 from paramiko import Channel, PKey, ServerInterface, SSHException, Transport
@@ -77,14 +77,19 @@ def answering(answer: Callable[[socket.socket], None]) -> Iterator[int]:
 
 
 @contextmanager
-def ssh_server(key: PKey, door: Callable[[], ServerInterface] = RejectsLogins) -> Iterator[int]:
-    """Run a server with this host key for one connection; yield its port."""
+def ssh_server(
+    key: PKey,
+    door: Callable[[], ServerInterface] = RejectsLogins,
+    other_keys: Iterable[PKey] = (),
+) -> Iterator[int]:
+    """Run a server with these host keys for one connection; yield its port."""
     transports: list[Transport] = []
 
     def answer(connection: socket.socket) -> None:
         transport = Transport(connection)
         transports.append(transport)
-        transport.add_server_key(key)
+        for each in (key, *other_keys):
+            transport.add_server_key(each)
         try:
             transport.start_server(server=door())
         except (SSHException, EOFError, ConnectionError):

@@ -130,6 +130,13 @@ def test_known_hosts_files_may_have_spaces_or_relative_paths(tmp_path, monkeypat
     assert route(tmp_path, "app1", f"UserKnownHostsFile {quoted}").known_hosts == files
 
 
+@pytest.mark.parametrize(
+    ("printed", "files"), [("none", ()), ("/keys/a /keys/b c", ("/keys/a", "/keys/b c"))]
+)
+def test_revocation_lists_are_read_as_openssh_10_3_prints_them(printed, files):
+    assert SshRoute("app1", {"revokedhostkeys": [printed]}).revocation_lists == files
+
+
 @pytest.mark.parametrize("option", ["identityfile", "certificatefile"])
 def test_tokens_in_paths_are_expanded_as_by_ssh(tmp_path, option):
     # `ssh -G` expands UserKnownHostsFile itself.
