@@ -26,7 +26,8 @@ LEAN = (
 # As after a deploy's own installation, no service runs before it is configured.
 OF_GROUP = {
     "lb": (("nginx", "keepalived"), True),
-    "app": ((DEFAULT_PACKAGE,), False),
+    # Java's recommended packages include the libraries that a deploy would add.
+    "app": (("--install-recommends", DEFAULT_PACKAGE), False),
     "redis": ((RedisPaths.redis_server, RedisPaths.sentinel_service), True),
 }
 

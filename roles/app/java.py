@@ -17,6 +17,12 @@ VERSIONS = {
     ("ubuntu", "24.04"): (21, 25),
 }
 OPENJDK = "openjdk-{}-jre-headless"
+# The libraries with which Java draws text, prints and plays sound. Newer OpenJDK packages only
+# recommend them, and the kit installs no recommended packages.
+FONT_LIBRARIES = ("libfontconfig1", "libfreetype6", "libharfbuzz0b")
+DEVICE_LIBRARIES = ("libcups2", "libasound2")
+# In later distributions, the names of DEVICE_LIBRARIES end in t64.
+WITHOUT_T64 = {("debian", "12"), ("ubuntu", "22.04")}
 # The fallback path, if the Java package is not installed yet or has its files in an unusual place.
 FALLBACK_JAVA = "/usr/bin/java"
 NUMBERED = re.compile(r"[a-z]+-([0-9]+)-(?:jre|jdk)\b")
@@ -50,6 +56,15 @@ def choose_java(settings: AppSettings, facts: AppFacts, artifact: Artifact | Non
 
 def java_path(settings: AppSettings, facts: AppFacts, artifact: Artifact | None) -> str:
     return settings.java_command or choose_java(settings, facts, artifact).path or FALLBACK_JAVA
+
+
+def missing_libraries(settings: AppSettings, facts: AppFacts) -> list[str]:
+    """Return what a plain `apt install` of the distribution's Java brings, and the host lacks."""
+    if settings.java_command or not settings.java_package.startswith(("default-j", "openjdk-")):
+        return []
+    suffix = "" if (facts.system, facts.system_version) in WITHOUT_T64 else "t64"
+    needed = [*FONT_LIBRARIES, *(name + suffix for name in DEVICE_LIBRARIES)]
+    return [name for name in needed if name not in facts.packages]
 
 
 def java_error(settings: AppSettings, facts: AppFacts, artifact: Artifact) -> str | None:

@@ -11,6 +11,7 @@ import os
 import re
 import shutil
 from dataclasses import replace
+from shlex import quote
 from zipfile import ZipFile
 
 import httpx
@@ -45,6 +46,12 @@ from tests.lab.updates import TOOLS, without_debians_updates
 
 pytestmark = pytest.mark.thorough
 
+DRAW = """class Draw {
+    public static void main(String[] arguments) {
+        new java.awt.image.BufferedImage(50, 20, 1).createGraphics().drawString("captcha", 0, 15);
+    }
+}"""
+
 
 class TestFirstSite:
     @pytest.fixture(scope="class")
@@ -70,6 +77,18 @@ class TestFirstSite:
         assert running_build(rig) == "shop-1.0.jar"
         assert "policy drop" in rig.run("app1", "nft list table inet session_cluster")
         assert f'"kit_version": "{VERSION}"' in reader.kit.run("status", "--json", SITE)
+
+    def test_java_has_what_its_package_recommends_also_on_an_older_host(self, rig, reader):
+        query = "dpkg-query -W -f '${Recommends}' 'openjdk-*-jre-headless'"
+        recommended = " ".join(each.split()[0] for each in rig.run("app1", query).split(","))
+        started = rig.started()
+        # dpkg fails for a package that is not installed.
+        rig.run("app1", f"dpkg -s {recommended} && dpkg --purge --force-depends {recommended}")
+        output = reader.kit.run("deploy", "-y", SITE)
+        assert all(name in output for name in recommended.split()) and "release_label" in output
+        assert rig.started() == started
+        rig.run("app1", f"dpkg -s {recommended} && echo {quote(DRAW)} >/tmp/Draw.java")
+        rig.run("app1", "java /tmp/Draw.java")
 
     def test_owners_own_checks_pass_and_fail(self, reader):
         assert "2 passed" in reader.follow("verification#Your own checks")

@@ -1,10 +1,12 @@
 """The steps for hosts of every role: preflight checks and packages."""
 
+from collections.abc import Iterator
+
 from pyinfra import host, logger
 from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
 
-from roles.app.java import choose_java, java_error
+from roles.app.java import choose_java, java_error, missing_libraries
 from roles.app.steps import login_shell_error
 from roles.engine.agent import PYTHON_PACKAGE
 from roles.engine.errors import RefusedError
@@ -129,10 +131,30 @@ def check(run: Run, member: Member) -> None:
     check_host(run, member)
 
 
+def announced_libraries(run: Run) -> Iterator[str]:
+    """Yield the plan's messages about libraries that a running app's Java has lacked so far."""
+    if not (run.command.installs_jar or run.command.rolls_back):
+        return
+    for server in run.cluster.app:
+        facts = run.facts(server)
+        if not facts.running_java or not (missing := missing_libraries(run.settings, facts)):
+            continue
+        yield (
+            f"{server.name} gets {', '.join(missing)}, with which Java draws text, prints and "
+            "plays sound."
+        )
+        if not run.needs_update(server):
+            yield (
+                "This run doesn't restart the app. A JVM that has already missed such a library "
+                "keeps failing until the next release: a new release_label is enough."
+            )
+
+
 @step("Install the packages of each host's role")
 def install_packages(run: Run, member: Member) -> Commands:
     facts, paths = run.facts(member), run.paths
     more = [name for each in extensions() for name in each.packages(run, member)]
+    more += missing_libraries(run.settings, facts) if member in run.cluster.app else []
     java = choose_java(run.settings, facts, run.decision.artifact)
     if missing := packages(run.cluster, member, facts.packages, more, java.package):
         yield from system.install(

@@ -24,7 +24,7 @@ from roles.redis.password_rotation import rotation_messages
 from roles.redis.steps import announced_restart, mixed_version_warnings
 from roles.system.steps import mark_format
 from session_cluster.commands.deploy.differences import show_differences
-from session_cluster.commands.deploy.hosts import preflight_refusal
+from session_cluster.commands.deploy.hosts import announced_libraries, preflight_refusal
 from session_cluster.commands.deploy.redis_moves import full_replacement_warnings
 from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.deploy.surroundings import announced_surroundings
@@ -70,6 +70,7 @@ def _other_sections(run: Run) -> list[Section]:
     ]
     hosts = [
         *announced_surroundings(run),
+        *announced_libraries(run),
         *(announced_restart(run.redis) if is_deploy else []),
         *mixed_version_warnings(run.redis),
         *rotation_messages(run.redis),

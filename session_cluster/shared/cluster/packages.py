@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable
 from itertools import chain
 
-from roles.app.java import OPENJDK, VERSIONS
+from roles.app.java import DEVICE_LIBRARIES, FONT_LIBRARIES, OPENJDK, VERSIONS
 from roles.engine.agent import PYTHON_PACKAGE
 from roles.engine.member import Member
 from roles.redis.paths import RedisPaths
@@ -21,7 +21,8 @@ APP_PACKAGES = ("curl", "dbus", PYTHON_PACKAGE)
 # folders (the setting adopt_folders).
 ACL_PACKAGES = ("acl",)
 # App servers need redis-cli to query an external Redis, or to get the primary from Sentinel.
-REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools,)
+# redis-cli checks an external Redis's certificate against the system's CAs.
+REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools, "ca-certificates")
 BASE_PACKAGES = ("iproute2", "procps", "logrotate")
 # The packages that can synchronize the clock. A host needs only one of them. The app servers'
 # clocks must agree, because each server uses its own clock to decide when a session expires.
@@ -69,5 +70,7 @@ def known_packages(cluster: Cluster) -> list[str]:
         *(name for each in declarations() for name in each.known_packages),
         *(APP_PACKAGES + ACL_PACKAGES + REDIS_CLIENT_PACKAGES),
         *(settings.paths.redis_server, settings.paths.sentinel_service, settings.java_package),
+        *FONT_LIBRARIES,
+        *(name + suffix for name in DEVICE_LIBRARIES for suffix in ("", "t64")),
         *(OPENJDK.format(version) for version in sorted({*chain(*VERSIONS.values())})),
     ]

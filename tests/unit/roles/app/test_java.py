@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from roles.app.facts import AppFacts
-from roles.app.java import choose_java, java_error, packaged_java
+from roles.app.java import choose_java, java_error, missing_libraries, packaged_java
 from tests.unit.doubles.environments import app_settings
 from tests.unit.doubles.role import ARTIFACT, role_facts
 
@@ -82,3 +82,20 @@ def test_oldest_java_that_runs_the_jar_is_chosen_and_kept_by_rollbacks(version, 
     java = choose_java(settings, host, replace(ARTIFACT, java=needed))
     assert java.package == f"{package}-jre-headless"
     assert choose_java(settings, replace(host, running_java_version=java.version), None) == java
+
+
+@pytest.mark.parametrize(
+    ("system", "version", "changes", "sound"),
+    [
+        ("debian", "12", {}, ["libasound2"]),
+        ("ubuntu", "22.04", {}, ["libasound2"]),
+        ("debian", "13", {}, ["libasound2t64"]),
+        ("ubuntu", "24.04", {"java_package": "openjdk-25-jre-headless"}, ["libasound2t64"]),
+        ("debian", "13", {"java_package": "temurin-21-jre"}, []),
+        ("debian", "13", {"java_command": VENDOR_JAVA}, []),
+    ],
+)
+def test_only_the_distributions_java_gets_libraries(system, version, changes, sound):
+    facts = role_facts(AppFacts, system=system, system_version=version)
+    missing = missing_libraries(app_settings(**changes), facts)
+    assert missing[-1:] == sound and ("libfontconfig1" in missing) == bool(sound)

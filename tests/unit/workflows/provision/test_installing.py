@@ -5,6 +5,7 @@ from types import SimpleNamespace
 import pytest
 from pyinfra.api.command import PyinfraCommand
 
+from roles.app.java import DEVICE_LIBRARIES, FONT_LIBRARIES
 from session_cluster.commands.deploy.hosts import install_packages, install_python
 from session_cluster.shared.cluster.packages import packages
 from session_cluster.shared.run.run import Run
@@ -42,7 +43,7 @@ def test_facts_of_host_with_all_packages_are_read_only_once(
     hosts: AnsweringHosts, run: Run, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     server = run.cluster.app[0]
-    needed = packages(run.cluster, server, (), ["nftables"])
+    needed = packages(run.cluster, server, (), ["nftables", *FONT_LIBRARIES, *DEVICE_LIBRARIES])
     installed = [f"package {name} installed" for name in needed]
     hosts.all_facts[server.name] = [*FRESH_HOST.splitlines(), *installed]
     found = run.facts(server)

@@ -65,3 +65,17 @@ def test_java_is_checked_only_on_app_servers(
     run = hosts.run(app_jar=str(jar), java_command=command)
     assert base._java_error(run, run.cluster.app[0])
     assert base._java_error(run, run.cluster.redis[0]) is None
+
+
+FONTS = "libfontconfig1, libfreetype6, libharfbuzz0b"
+DEBIAN_13 = FRESH_HOST.replace("version 12", "version 13").splitlines()
+
+
+@pytest.mark.parametrize("restarts", [True, False])
+def test_plan_names_the_libraries_that_a_running_java_lacks(hosts, monkeypatch, restarts):
+    hosts.all_facts["app1"] = [*DEBIAN_13, "running_java /java", "package libcups2t64 installed"]
+    run = hosts.run()
+    monkeypatch.setattr(run, "needs_update", lambda server: restarts)
+    gets, *advice = base.announced_libraries(run)
+    assert gets.startswith(f"app1 gets {FONTS}, libasound2t64, with")
+    assert ["release_label" in line for line in advice] == ([] if restarts else [True])
