@@ -15,7 +15,7 @@ from tests.lab.rig import APP, STICKY
 
 pytestmark = pytest.mark.thorough
 
-LAST_RELEASE = "e99301da"
+LAST_RELEASE = "228ce051"
 FIRST_WITH_BACKUPS = "7b47fce"
 
 

@@ -12,7 +12,7 @@ from lab.light import JAVA, JOURNEY, light_jar
 from lab.topology import Topology
 from lab.versions import export
 from session_cluster.shared.cluster.paths import Paths
-from tests.lab import moving
+from tests.lab import moving, test_upgrade
 from tests.lab.by_hand import HOME, put, start_app, start_nginx
 from tests.lab.earlier_kits import (
     CLUSTERED,
@@ -205,6 +205,14 @@ class TestSwapOfVersion040:
 
             site.run("rollback.py", f"release={first['app1']}", CLUSTERED)
         assert rig.releases() == first
+
+
+class TestStickySiteOfVersion050(test_upgrade.TestStickySite):
+    commit = "e99301da"
+
+
+class TestClusteredSiteOfVersion050(test_upgrade.TestClusteredSite):
+    commit = "e99301da"
 
 
 class TestAdoptedSite:
