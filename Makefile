@@ -22,28 +22,32 @@ PARALLEL = $(PYTEST) -q -n $(WORKERS) --dist loadscope --no-loadscope-reorder $(
 # The longest files come first, so that all workers end at about the same time.
 TESTS := tests/lab tests/apps tests/browser tests/unit
 
-.PHONY: history help demo test test-all test-rest core-tests rest-tests sweep-tests lint unit site full-site upgrade jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence swap-picture sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
+.PHONY: machine history help demo test test-all test-rest core-tests rest-tests sweep-tests lint unit site full-site upgrade jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence swap-picture sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
 
 help: ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 14
 
-demo: ## Start a cluster on this machine and verify it
+demo: machine ## Start a cluster on this machine and verify it
 	@setup/demo.sh
 
-CORE := packages python -- engine core-jars -- lint core-tests
+# `packages` runs alone, because it may ask for sudo's password.
+CORE := packages -- python engine core-jars -- lint core-tests
 REST := engine browser jars -- rest-tests
 
-test: history ## Lint, the quick tests, and the main job on a lab
+test: machine history ## Lint, the quick tests, and the main job on a lab
 	@PART=core setup/timed.sh $(CORE)
 
-test-all: history ## Everything that CI runs: test and test-rest
+test-all: machine history ## Everything that CI runs: test and test-rest
 	@PART=core setup/timed.sh $(CORE) -- $(REST)
 
-test-rest: history ## What test-all adds to test: the other stories, local JVMs and slower unit tests
-	@PART=core setup/timed.sh packages python -- $(REST)
+test-rest: machine history ## What test-all adds to test: the other stories, local JVMs and slower unit tests
+	@PART=core setup/timed.sh packages -- python -- $(REST)
 
-sweep: history ## Rare environments and faults, and older upgrades
-	@PART=core setup/timed.sh packages python -- engine browser jars -- sweep-tests
+sweep: machine history ## Rare environments and faults, and older upgrades
+	@PART=core setup/timed.sh packages -- python -- engine browser jars -- sweep-tests
+
+machine:
+	@setup/machine.sh
 
 # The tests of upgrades run released versions of the kit, back to this commit.
 history:
@@ -97,19 +101,19 @@ app-tests: browser jars ## The tests with local JVMs, and those of the error pag
 unit: browser ## The tests that need no hosts
 	@$(PARALLEL) -m "not sweep" tests/unit
 
-site: set-up engine core-jars ## The story of the main job: deploy, both swaps, verify
+site: machine set-up engine core-jars ## The story of the main job: deploy, both swaps, verify
 	@$(PYTEST) -q $(REPORT) tests/lab/test_main_job.py
 
-full-site: set-up engine core-jars ## The story of a site with TLS, a firewall and several hosts of each kind
+full-site: machine set-up engine core-jars ## The story of a site with TLS, a firewall and several hosts of each kind
 	@$(PYTEST) -q $(REPORT) tests/lab/test_high_availability.py
 
-upgrade: history set-up engine jars ## The story of the upgrade from the last release, with visitors
+upgrade: machine history set-up engine jars ## The story of the upgrade from the last release, with visitors
 	@$(PYTEST) -q $(REPORT) tests/lab/test_upgrade.py
 
-lab-images: set-up engine ## Build the images of the lab's hosts
+lab-images: machine set-up engine ## Build the images of the lab's hosts
 	@$(PYTHON) -m lab images
 
-lab-tests: history browser engine jars ## All stories of test-all
+lab-tests: machine history browser engine jars ## All stories of test-all
 	@$(PARALLEL) -m "not sweep" tests/lab
 
 define app-jar
@@ -143,29 +147,29 @@ jars: $(SAMPLE_JARS) $(APP_JARS) $(OLD_BOOT_JARS) $(COUNTER_JARS) $(HABITS_JARS)
 
 core-jars: $(SAMPLE_JAR) tests/apps/shop/target/shop.jar $(lastword $(COUNTER_JARS))
 
-lab-up: set-up engine ## Start bare hosts
+lab-up: machine set-up engine ## Start bare hosts
 	@$(PYTHON) -m lab up
 
 lab-down: set-up ## Remove the lab's hosts
 	@$(PYTHON) -m lab down
 
-bench: set-up engine sample-app $(COUNTER_JARS) ## Run the benchmarks; BENCH="growth batches" selects parts
+bench: machine set-up engine sample-app $(COUNTER_JARS) ## Run the benchmarks; BENCH="growth batches" selects parts
 	@setup/packages.sh bench
 	@setup/venv.sh $(ANSIBLE) setup/requirements/ansible.txt
 	@$(PYTHON) -m bench $(BENCH)
 
-evidence: set-up engine sample-app ## Measure the session profiles and write the results as a page
+evidence: machine set-up engine sample-app ## Measure the session profiles and write the results as a page
 	@setup/packages.sh bench
 	@$(PYTHON) -m evidence lab
 
-swap-picture: set-up engine sample-app ## Measure a swap and draw the README's picture
+swap-picture: machine set-up engine sample-app ## Measure a swap and draw the README's picture
 	@$(PYTHON) -m evidence swap
 
 set-up: packages python
 
 # One call for all packages, because apt is slow to start.
 packages:
-	@setup/packages.sh lab checks $(PART:core=build engine mmdebstrap)
+	@setup/packages.sh python lab checks $(PART:core=build engine mmdebstrap)
 
 python:
 	@setup/venv.sh

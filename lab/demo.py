@@ -8,6 +8,7 @@ from rich.panel import Panel
 
 from lab.commands import BIN, LAB_INVENTORY, lab_environment, run_process
 from lab.errors import LabError
+from lab.image import ensure_image
 from lab.lab import Lab
 from lab.lifecycle import bring_up
 from lab.phases import Phases
@@ -35,6 +36,10 @@ def main() -> None:
 def _demo(topology: Topology, phases: Phases) -> None:
     console, environment = phases.console, lab_environment(topology)
     phases.run("Build the sample app", ["setup/sample-app.sh", "package", "boot4"], environment)
+    # Without a spinner, which would overwrite sudo's question for a password.
+    started = monotonic()
+    ensure_image(topology.suite)
+    phases.done("Get the image of a bare host", monotonic() - started)
     with phases.phase(f"Start the lab of {len(topology.hosts)} bare hosts"):
         bring_up(topology)
     lab = Lab(topology)

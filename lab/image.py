@@ -40,6 +40,8 @@ FINISH = (
     f" && printf '%s\\n' '{HOSTS}' >/etc/tmpfiles.d/hosts.conf"
     " && printf 'PasswordAuthentication no\\nUseDNS no\\n' >/etc/ssh/sshd_config.d/lab.conf"
 )
+# Docker's image of Debian starts no service when a package is installed, as a VM would.
+LIKE_A_VM = "rm -f /usr/sbin/policy-rc.d"
 # Ansible needs Python on its hosts. Like cloud images, these have no package lists.
 PYTHON = (
     "apt-get update -qq && apt-get install -qq --no-install-recommends python3 python3-apt"
@@ -71,7 +73,7 @@ def ensure_image(suite: str) -> str:
         if not _is_there(tag):
             print(f"Building the image of a bare Debian {suite} host …", flush=True)
             if base := _pulled(suite):
-                _make(tag, base, f"{installing(*PACKAGES)} && {FINISH}")
+                _make(tag, base, f"{installing(*PACKAGES)} && {FINISH} && {LIKE_A_VM}")
             else:
                 _make(tag, _bootstrapped(suite, tag), FINISH)
     return tag

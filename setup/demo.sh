@@ -3,7 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 SECONDS=0
-setup/packages.sh build lab
+setup/packages.sh python build lab
 setup/engine.sh start
 setup/venv.sh
 exec .venv/bin/python -m lab.demo "$SECONDS"

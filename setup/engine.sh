@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Starts the lab's Docker engine: Debian's package, unless an engine is already running.
+# Starts the lab's Docker engine: the distribution's package, unless an engine is already running.
 # usage: engine.sh start | stop     (stop only ends an engine that this script has started without systemd)
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -39,16 +39,16 @@ start() {
     echo "Starting the Docker engine …"
     if [ -d /run/systemd/system ]; then
         as_root systemctl enable --quiet --now docker
-        wait_until_it_answers
-        # The new group only applies after the next login, so open the socket until then.
-        if ! answers; then
-            as_root usermod -aG docker "$(id -un)"
-            as_root chgrp "$(id -g)" /run/docker.sock
-        fi
     else
         mkdir -p "$folder"
-        as_root sh -c "setsid nohup dockerd --group $(id -g) >'$log' 2>&1 </dev/null & echo \$! >'$pid_file'"
-        wait_until_it_answers
+        as_root sh -c "setsid nohup dockerd >'$log' 2>&1 </dev/null & echo \$! >'$pid_file'"
+    fi
+    wait_until_it_answers
+    if ! answers; then
+        echo "Adding $(id -un) to the group docker, whose members can do all that root can …"
+        as_root usermod -aG docker "$(id -un)"
+        # The new group only applies after the next login, so give this user the socket until then.
+        as_root chown "$(id -u)" /run/docker.sock
     fi
 }
 

@@ -10,26 +10,60 @@ cd "$(dirname "$0")"
 lock_timeout=300
 missing=()
 
+has() { PATH="$PATH:/usr/sbin:/sbin" command -v "$1" >/dev/null; }
+
 need() { # need COMMAND PACKAGE...: adds the packages if the command is missing
-    PATH="$PATH:/usr/sbin:/sbin" command -v "$1" >/dev/null || missing+=("${@:2}")
+    has "$1" || missing+=("${@:2}")
+}
+
+is_missing() { [[ " ${missing[*]} " == *" $1 "* ]]; }
+
+need_python() {
+    if has python3 && ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
+        echo "Python 3.11 or newer is required, but python3 is $(python3 --version 2>&1). Put a newer python3 first" \
+            "on PATH, or use Debian 12, Ubuntu 24.04 or later." >&2
+        exit 1
+    fi
+    python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3 python3-venv)
+}
+
+need_browser() {
+    if grep -qsx ID=ubuntu /etc/os-release; then
+        has google-chrome || has chromium-headless-shell || {
+            echo "The browser tests need Google Chrome on Ubuntu, whose Chromium is a snap that they can't start." \
+                "Install it from google.com/chrome, then repeat this command. make test needs no browser." >&2
+            exit 1
+        }
+    else
+        need chromium-headless-shell chromium-headless-shell
+    fi
+    # A bare system has no font for Korean.
+    [ -n "$(fc-list :lang=ko 2>/dev/null)" ] || missing+=(fonts-nanum fontconfig)
+    /usr/bin/python3 -c 'import seccomp' 2>/dev/null || missing+=(python3-seccomp)
 }
 
 for task in "$@"; do
     case "$task" in
     engine)
-        need dockerd docker.io
+        has dockerd && has docker || missing+=(docker.io)
         need iptables iptables
+        # On a kernel with AppArmor, Docker starts no container unless it can load its profile.
+        ! grep -qs Y /sys/module/apparmor/parameters/enabled || need apparmor_parser apparmor
         ;;
     build)
         need javac default-jdk-headless
         need mvn maven
         ;;
-    python) python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3 python3-venv) ;;
+    python) need_python ;;
     lab)
         need ssh openssh-client
         need age age
         ;;
-    mmdebstrap) need mmdebstrap mmdebstrap ;;
+    mmdebstrap)
+        need mmdebstrap mmdebstrap
+        # Ubuntu lacks the keys of Debian's archive.
+        ! has apt-get || [ -e /usr/share/keyrings/debian-archive-keyring.gpg ] || missing+=(debian-archive-keyring)
+        ;;
     checks)
         need nginx nginx-light
         need redis-server redis-server
@@ -39,11 +73,7 @@ for task in "$@"; do
         # The tests run the agent as hosts do.
         need /usr/bin/pydoc3 python3
         ;;
-    browser)
-        # A bare Debian has no font for Korean.
-        need chromium-headless-shell chromium-headless-shell fonts-nanum
-        /usr/bin/python3 -c 'import seccomp' 2>/dev/null || missing+=(python3-seccomp)
-        ;;
+    browser) need_browser ;;
     bench) need wrk wrk ;;
     *)
         echo "packages.sh: unknown task $task" >&2
@@ -87,6 +117,10 @@ if held "$status"; then
         exit 1
     fi
 fi
+# Debian 13's docker.io only recommends the client.
+if is_missing docker.io && [[ $(LC_ALL=C apt-cache depends docker.io) == *"Recommends: docker-cli"* ]]; then
+    has docker || missing+=(docker-cli)
+fi
 if ! as_root env DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends \
     -o DPkg::Lock::Timeout="$lock_timeout" "${missing[@]}" >>"$log" 2>&1; then
     tail -n 15 "$log" >&2
@@ -95,3 +129,6 @@ if ! as_root env DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install
     exit 1
 fi
 rm -f "$log"
+# The tests start their own nginx and Redis. The packages' services would listen on this machine after the next boot.
+! is_missing nginx-light || as_root systemctl disable --quiet nginx 2>/dev/null
+! is_missing redis-server || as_root systemctl disable --quiet redis-server 2>/dev/null

@@ -7,10 +7,6 @@ cd "$(dirname "$0")/.."
 folder=${1:-.venv}
 requirements=${2:-requirements.txt}
 
-if ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
-    echo "Python 3.11 or newer is required, but python3 is $(python3 --version 2>&1 || true)." >&2
-    exit 1
-fi
 wanted=$(sha256sum "$requirements")
 if [ "$(cat "$folder/requirements.sum" 2>/dev/null)" = "$wanted" ] &&
     "$folder/bin/python" -c '' 2>/dev/null; then

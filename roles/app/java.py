@@ -15,6 +15,8 @@ VERSIONS = {
     ("debian", "13"): (21, 25),
     ("ubuntu", "22.04"): (11, 17, 21, 25),
     ("ubuntu", "24.04"): (21, 25),
+    # Java 26 is left out, because Ubuntu removes it at the end of its support.
+    ("ubuntu", "26.04"): (25,),
 }
 OPENJDK = "openjdk-{}-jre-headless"
 # The libraries with which Java draws text, prints and plays sound. Newer OpenJDK packages only

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs Chromium so that it can't watch this machine's addresses.
+"""Runs the browser in $BROWSER so that it can't watch this machine's addresses.
 
 Each lab adds and removes addresses, and Chromium then aborts its requests with ERR_NETWORK_CHANGED.
 No flag turns that off. Without a netlink socket, it assumes that the network stays as it is.
@@ -14,7 +14,7 @@ import sys
 
 import seccomp
 
-PROGRAM = "chromium-headless-shell"
+PROGRAM = os.environ.pop("BROWSER")
 
 rules = seccomp.SyscallFilter(seccomp.ALLOW)
 rules.add_rule(

@@ -11,7 +11,7 @@ from tests.verify.evidence import Evidence, check
 
 def test_sshd_follows_the_baseline(target: Target, member: Member, evidence: Evidence) -> None:
     lines = target.host(member).check_output("sshd -T").splitlines()
-    found = dict(line.split(" ", 1) for line in lines if " " in line)
+    found = {name.lower(): value for name, _, value in (line.partition(" ") for line in lines)}
     expected = sshd_options()
     check(
         member.name,

@@ -33,7 +33,7 @@ def baseline_files() -> dict[str, str]:
 
 
 def sshd_options() -> dict[str, str]:
-    """Return the baseline's sshd options as `sshd -T` prints them."""
+    """Return the baseline's sshd options with their names in lower case."""
     options = (line.split(" ", 1) for line in _lines(BaselinePaths.sshd_baseline))
     return {name.lower(): value for name, value in options}
 

@@ -15,8 +15,10 @@ from tests.unit.doubles.role import PROJECT
 
 
 def test_stand_in_prints_a_version_like_java() -> None:
-    script = f". {PROJECT / 'roles/app/scripts/parts/java.sh'}; version_of_java {STAND_IN}"
-    result = subprocess.run(["sh", "-c", script], capture_output=True, text=True, check=True)
+    # Only root can become `nobody`, and that user may have no access to the checkout.
+    script = '. "$1"; as_nobody() { "$@"; }; version_of_java "$2"'
+    command = ["sh", "-c", script, "-", PROJECT / "roles/app/scripts/parts/java.sh", STAND_IN]
+    result = subprocess.run(command, capture_output=True, text=True, check=True)
     assert result.stdout.strip() == "21"
 
 

@@ -19,7 +19,7 @@ kernel_now() {
 # sshd_config doesn't include the baseline's file.
 ineffective_options() {
     sshd -T >"$work/options"
-    printf '%s' "$sshd_text" | sed -n '/^[A-Z]/s/^[^ ]*/\L&/p' | grep -vxFf "$work/options" || true
+    printf '%s' "$sshd_text" | sed -n '/^[A-Z]/s/^[^ ]*/\L&/p' | grep -vixFf "$work/options" || true
 }
 
 # Prints the sshd configuration files that have changed since sshd last read them. Installing the baseline reloads sshd,

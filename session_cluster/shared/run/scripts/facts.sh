@@ -59,7 +59,9 @@ print_system() {
     awk '/^MemAvailable:/ { print "available_mb", int($2 / 1024) }' /proc/meminfo
     # Read the host's maximum number of open files from PID 1, which has raised its own limit to that maximum.
     sed -n 's/^Max open files *[0-9]* *\([0-9]*\) .*/open_files_limit \1/p' /proc/1/limits
+    # The options' names are in lower case only before OpenSSH 10.5.
     sshd -T 2>/dev/null | awk '
+        { $1 = tolower($1) }
         $1 == "maxsessions" { print "max_sessions", $2 }
         /^subsystem sftp/ { has_sftp = 1 }
         END { if (NR && !has_sftp) print "lacks_sftp yes" }'

@@ -1,7 +1,6 @@
 """The kit reads a command line as Java does; the last test asks Java itself."""
 
 import os
-import shutil
 import subprocess
 from zipfile import ZipFile
 
@@ -53,7 +52,6 @@ java.base/java.lang=ALL-UNNAMED "-Dg=open quote
 """
 
 
-@pytest.mark.skipif(not shutil.which("javac"), reason="it needs a JDK")
 @pytest.mark.thorough
 def test_java_agrees(tmp_path):
     (tmp_path / "Show.java").write_text(SHOW)

@@ -1,16 +1,24 @@
 """The baseline settings of sshd and the kernel: deploy and documentation."""
 
+import re
+
 import pytest
 
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from session_cluster.features.baseline import steps as baseline
-from session_cluster.features.baseline.declarations import BaselineFacts, BaselineSettings
+from session_cluster.features.baseline.declarations import (
+    BaselineFacts,
+    BaselinePaths,
+    BaselineSettings,
+)
 from session_cluster.features.baseline.files import baseline_files, kernel_settings, sshd_options
 from tests.unit.doubles.executed_steps import executed
+from tests.unit.doubles.own_network import run_in_own_network
 from tests.unit.doubles.role import PROJECT, OneRole, role_facts, role_settings
 
 DOCUMENT = (PROJECT / "docs/firewall.md").read_text(encoding="utf-8")
+NAMED_INTERFACE = r"\.(all|default)\."
 
 
 @pytest.mark.parametrize(
@@ -37,4 +45,14 @@ def test_documentation_lists_every_baseline_setting() -> None:
         DOCUMENT[: DOCUMENT.index("### Rules that are not applied")].replace(" = ", " ").lower()
     )
     for name, value in {**sshd_options(), **kernel_settings()}.items():
-        assert f"`{name} {value}`".lower() in documented
+        assert f"`{re.sub(NAMED_INTERFACE, '.*.', name)} {value}`".lower() in documented
+
+
+def test_baseline_wins_over_an_earlier_file_that_names_a_key(tmp_path):
+    keys = [f"net/ipv4/conf/{interface}/secure_redirects" for interface in ("all", "default")]
+    (tmp_path / "10-image.conf").write_text("".join(f"{key} = 1\n" for key in keys))
+    (tmp_path / "60-kit.conf").write_text(baseline_files()[BaselinePaths.kernel_baseline])
+    # The prefix leaves out the settings that a network namespace shares with the machine.
+    boot = f"/usr/lib/systemd/systemd-sysctl --prefix=/net/ipv4/conf {tmp_path}/*.conf"
+    ended = run_in_own_network(f"{boot} && cd /proc/sys && cat {' '.join(keys)}")
+    assert ended.stdout.split() == ["0", "0"], ended.stderr

@@ -1,16 +1,16 @@
 """Datagrams that the general rules let in from a neighbour, between two network namespaces."""
 
-import subprocess
 import sys
 
 import pytest
 
 from session_cluster.features.firewall.files import shared_firewall_files
 from session_cluster.features.firewall.paths import FirewallPaths
+from tests.unit.doubles.own_network import run_in_own_network
 
 # Arguments: the table, and the neighbour's command. Each end of the link has its own namespace.
 LINK = """set -e
-printf %s "$1" | /usr/sbin/nft -f -
+printf %s "$1" | nft -f -
 shift
 ip link add host up type veth peer name neighbour
 for address in 10.76.0.1/24 fd76::1/64 fe80::1/64; do ip address add $address dev host nodad; done
@@ -47,7 +47,5 @@ def test_only_dhcp_gets_in() -> None:
     # The address and the port. DHCPv6 comes from a global address and any port here.
     wanted = {"fe80::1%neighbour 546"}
     others = {"fd76::1 546", "10.76.0.1 53", "10.76.0.1 5353", "fd76::1 5355"}
-    host = ["unshare", "--map-root-user", "--net", "sh", "-c", LINK, "-", table]
-    command = [*host, sys.executable, "-c", SEND, *wanted, *others]
-    ended = subprocess.run(command, capture_output=True, text=True, timeout=60)
+    ended = run_in_own_network(LINK, table, sys.executable, "-c", SEND, *wanted, *others)
     assert set(ended.stdout.splitlines()) == wanted, ended.stderr

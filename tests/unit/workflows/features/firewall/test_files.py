@@ -7,6 +7,7 @@ from session_cluster.features.firewall.files import render_rules, shared_firewal
 from session_cluster.features.firewall.paths import FirewallPaths
 from session_cluster.features.firewall.plan import Service
 from session_cluster.features.firewall.settings import FirewallSettings
+from tests.unit.doubles.own_network import run_in_own_network
 from tests.unit.doubles.role import role_settings
 
 LBS = ["192.0.2.1", "192.0.2.2"]
@@ -44,10 +45,8 @@ def nft(folder: Path, *apps: list[str]) -> subprocess.CompletedProcess[str]:
             FirewallPaths.firewall_folder, str(folder)
         )
     )
-    load = f"/usr/sbin/nft -f {table}"
-    script = f"{load} && {load} && /usr/sbin/nft list table inet session_cluster"
-    command = ["unshare", "--map-root-user", "--net", "sh", "-c", script]
-    return subprocess.run(command, capture_output=True, text=True, timeout=20)
+    load = f"nft -f {table}"
+    return run_in_own_network(f"{load} && {load} && nft list table inet session_cluster")
 
 
 def test_nftables_accepts_rules_of_several_apps(tmp_path: Path) -> None:

@@ -1,0 +1,23 @@
+"""Run a script as root of a network namespace of its own, which needs no rights on the machine."""
+
+import os
+import subprocess
+
+import pytest
+
+UNSHARE = ["unshare", "--map-root-user", "--net"]
+# Ubuntu's AppArmor lets an ordinary user make the namespace, but not act as its root.
+PROBE = "ip link set lo up"
+
+
+def run_in_own_network(script, *arguments):
+    """Return the ended process; skip the test if this user may not have such a namespace."""
+
+    def run(*words):
+        environment = os.environ | {"PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin"}
+        command = [*UNSHARE, "sh", "-c", *words]
+        return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60)
+
+    if refusal := run(PROBE).stderr.strip():
+        pytest.skip(f"this user may not have a network namespace: {refusal}")
+    return run(script, "-", *arguments)
