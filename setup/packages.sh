@@ -65,7 +65,7 @@ for task in "$@"; do
         ! has apt-get || [ -e /usr/share/keyrings/debian-archive-keyring.gpg ] || missing+=(debian-archive-keyring)
         ;;
     checks)
-        need nginx nginx-light
+        need nginx nginx
         need redis-server redis-server
         need shellcheck shellcheck
         need systemd-analyze systemd
@@ -130,5 +130,6 @@ if ! as_root env DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install
 fi
 rm -f "$log"
 # The tests start their own nginx and Redis. The packages' services would listen on this machine after the next boot.
-! is_missing nginx-light || as_root systemctl disable --quiet nginx 2>/dev/null
-! is_missing redis-server || as_root systemctl disable --quiet redis-server 2>/dev/null
+for service in nginx redis-server; do
+    ! is_missing "$service" || as_root systemctl disable --quiet "$service"
+done

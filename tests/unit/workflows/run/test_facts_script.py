@@ -7,6 +7,8 @@ import time
 from hashlib import sha256
 from pathlib import Path
 
+import pytest
+
 from roles.app.facts import Revision
 from roles.engine.steps.lock import new_lock
 from roles.redis.facts import RedisUser
@@ -128,3 +130,12 @@ def test_configuration_of_keepalived_is_reported(host: FolderHost) -> None:
     assert found.conf == sha256(conf.read_bytes()).hexdigest()
     assert found.files == (sha256(b"    virtual_router_id 9\n").hexdigest(),)
     assert found.addresses == (VirtualAddress("192.0.2.9", 9, ("blog",)),)
+
+
+@pytest.mark.parametrize("spelling", [str.lower, str], ids=["OpenSSH 9", "OpenSSH 10.5"])
+@pytest.mark.parametrize("subsystem", ["", "Subsystem sftp internal-sftp"])
+def test_options_of_sshd_are_read_in_any_case(host, spelling, subsystem):
+    options = spelling(f"MaxSessions 3\n{subsystem}")
+    host.write("bin/sshd", f"#!/bin/sh\necho '{options}'").chmod(0o755)
+    found = host.facts()
+    assert (found.max_sessions, found.lacks_sftp) == (3, not subsystem)
