@@ -8,9 +8,9 @@ from contextlib import contextmanager
 
 from bench.measure import MeasurementError
 from lab.counting import counter_jar
-from setup.library import COMMITTED
+from setup.library import LOADER
 
-WITH_LIBRARY = {"JDK_JAVA_OPTIONS": f"-javaagent:{COMMITTED}/loader.jar"}
+WITH_LIBRARY = {"JDK_JAVA_OPTIONS": LOADER}
 
 
 @contextmanager

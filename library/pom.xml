@@ -52,7 +52,6 @@
           <showWarnings>true</showWarnings>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-classfile</arg>
-            <arg>-Werror</arg>
           </compilerArgs>
         </configuration>
       </plugin>
@@ -102,4 +101,17 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The committed JARs are built with JDK 17. Each later JDK adds warnings, which must not fail its tests. -->
+    <profile>
+      <id>strict</id>
+      <activation>
+        <jdk>17</jdk>
+      </activation>
+      <properties>
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
+      </properties>
+    </profile>
+  </profiles>
 </project>

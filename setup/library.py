@@ -8,6 +8,8 @@ from pathlib import Path
 PROJECT = Path(__file__).resolve().parent.parent
 SOURCES = PROJECT / "library"
 COMMITTED = PROJECT / "roles/app/library"
+# Loads the library if it is in JDK_JAVA_OPTIONS. The quotes are for a checkout with spaces.
+LOADER = f'-javaagent:"{COMMITTED}/loader.jar"'
 BUILT_AS = {"library.jar": "library.jar", "loader.jar": "library-loader.jar"}
 # The library's tests mostly wait for its timers, so several JVMs share the test classes. In
 # alphabetical order, the two slowest classes are among the first to start.

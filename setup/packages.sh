@@ -70,6 +70,11 @@ for task in "$@"; do
         need shellcheck shellcheck
         need systemd-analyze systemd
         need nft nftables
+        # The tests run the hosts' scripts on this machine.
+        need curl curl
+        need ip iproute2
+        need ps procps
+        need openssl openssl
         # The tests run the agent as hosts do.
         need /usr/bin/pydoc3 python3
         ;;

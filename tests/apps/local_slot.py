@@ -12,13 +12,12 @@ from roles.app.artifact import read_artifact
 from roles.app.files import render_environment, render_properties
 from roles.engine.member import Member
 from roles.engine.templates import render
-from setup.library import COMMITTED
+from setup.library import LOADER
 from tests.apps.local_app import local_app
 from tests.unit.doubles.environments import PEERS, app_settings, variables_in
 
 SLOT_ID = "0123456789"
 HERE = Member("app1", "127.0.0.1")
-LOADER = f"-javaagent:{COMMITTED}/loader.jar"
 
 
 class LocalSlot:

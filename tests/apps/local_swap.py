@@ -13,8 +13,9 @@ from roles.profile import Profile
 from session_cluster.commands.check.redis import local_redis
 from session_cluster.commands.check.settings import local_cluster
 from session_cluster.shared.cluster.peers import app_peers
+from setup.library import LOADER
 from tests.apps.local_app import local_app
-from tests.apps.local_slot import HERE, LOADER
+from tests.apps.local_slot import HERE
 from tests.unit.doubles.environments import variables_in
 from tests.unit.doubles.examples import cluster
 

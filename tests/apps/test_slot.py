@@ -8,8 +8,9 @@ import httpx
 import pytest
 
 from lab.topology import PROJECT
+from setup.library import COMMITTED, LOADER
 from tests.apps.local_app import local_app
-from tests.apps.local_slot import LOADER, SLOT_ID, LocalSlot
+from tests.apps.local_slot import SLOT_ID, LocalSlot
 from tests.apps.old_boot import notes
 from tests.lab.mirror import JAR as MIRROR
 from tests.lab.releases import as_war
@@ -150,7 +151,7 @@ def test_idle_event_stream_does_not_delay_the_shutdown_in_any_profile(tmp_path):
 
 
 def test_app_starts_if_the_loader_finds_no_library(tmp_path):
-    loader = copy(LOADER.split(":")[1], tmp_path)
+    loader = copy(COMMITTED / "loader.jar", tmp_path)
     variables = {"JDK_JAVA_OPTIONS": f"-javaagent:{loader}"}
     with local_app(tmp_path, notes(tmp_path, "2.7"), environment=variables):
         assert "session-cluster: cannot load library.jar" in (tmp_path / "app.log").read_text()

@@ -140,9 +140,20 @@ def _machine() -> str:
 
 def _is_running(process: int) -> bool:
     # Check the command line too, because another program may have reused the process ID.
-    command = ["ps", "-o", "args=", "-p", str(process)]
-    found = subprocess.run(command, capture_output=True, text=True, check=False).stdout
+    found = _command_line(process)
     return any(name in found for name in ("pyinfra", "session-cluster", "session_cluster"))
+
+
+def _command_line(process: int) -> str:
+    """Return the command line of a process on this machine; "" if there is no such process."""
+    # macOS has no /proc, and a minimal Linux has no ps.
+    if not Path("/proc/self/cmdline").exists():
+        command = ["ps", "-o", "args=", "-p", str(process)]
+        return subprocess.run(command, capture_output=True, errors="replace", check=False).stdout
+    try:
+        return Path(f"/proc/{process}/cmdline").read_text("utf-8", errors="replace")
+    except OSError:
+        return ""
 
 
 class Lease:

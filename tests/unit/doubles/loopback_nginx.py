@@ -16,7 +16,7 @@ from roles.engine.scripts import script_file
 
 # What lb.sh does before a reload. The file `loaded` is a copy of the previous upstream file.
 REPLACE_ROUTING = f"""
-. {script_file("lb.sh").parent}/parts/routings.sh
+. "{script_file("lb.sh").parent}/parts/routings.sh"
 keep() {{ :; }}
 outdated_routings=outdated
 replace_routing "$(routing_id loaded)" "$(routing_id upstream.conf)"

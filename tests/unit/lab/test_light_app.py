@@ -10,9 +10,9 @@ import pytest
 from tenacity import Retrying, stop_after_delay, wait_fixed
 
 from lab.light import STAND_IN, write_light_jar
-from setup.library import COMMITTED
+from setup.library import LOADER
 
-LIBRARY = {"JDK_JAVA_OPTIONS": f"-javaagent:{COMMITTED}/loader.jar"}
+LIBRARY = {"JDK_JAVA_OPTIONS": LOADER}
 PATIENTLY = Retrying(stop=stop_after_delay(30), wait=wait_fixed(0.02), reraise=True)
 
 

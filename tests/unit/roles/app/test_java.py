@@ -61,8 +61,9 @@ def test_missing_java_command_is_refused(needed: int | None) -> None:
         ("default-jre", ("ubuntu", "22.04"), 11),
         ("openjdk-25-jre-headless", ("debian", "13"), 25),
         ("temurin-21-jdk", ("ubuntu", "26.04"), 21),
+        ("default-jre", ("ubuntu", "26.04"), 25),
         # Unknown until they are installed.
-        ("default-jre", ("ubuntu", "26.04"), None),
+        ("default-jre", ("ubuntu", "28.04"), None),
         ("java-runtime", ("debian", "12"), None),
     ],
 )

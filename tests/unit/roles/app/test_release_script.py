@@ -164,7 +164,7 @@ def test_class_archive_is_renewed_for_another_java(server: UnpackingServer) -> N
     library = server.folder / "lib/server/libjvm.so"
     library.parent.mkdir(parents=True)
     library.touch()
-    script = f'. {PROJECT / "roles/app/scripts/parts/java.sh"}; wants_archive "$0" "$1"'
+    script = f'. "{PROJECT}/roles/app/scripts/parts/java.sh"; wants_archive "$0" "$1"'
     is_outdated = ["sh", "-c", script, f"{server.folder}/bin/java", str(server.release)]
     for moment in (1, 2):
         os.utime(library, (moment, moment))

@@ -25,7 +25,7 @@ def check(tmp_path):
     def sentences(redis, minute, edit=""):
         """`edit` is a sed command for Redis's answer."""
         script = f"""
-        . {PARTS}/health.sh
+        . "{PARTS}/health.sh"
         date() {{ echo {1_800_000_000 + 60 * minute}; }}
         query_redis_with_password() {{
             REDISCLI_AUTH={redis.admin_password} redis-cli -p {redis.port} "$2" | sed '{edit}'
