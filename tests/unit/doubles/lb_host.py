@@ -194,4 +194,7 @@ class LbHost:
 def _wait_for_end(process: int) -> bool:
     status = Path(f"/proc/{process}/stat")
     # It stays a zombie if its parent doesn't wait for it.
-    return status.exists() and status.read_text().rpartition(")")[2].split()[0] != "Z"
+    try:
+        return status.read_text().rpartition(")")[2].split()[0] != "Z"
+    except (FileNotFoundError, ProcessLookupError):
+        return False
