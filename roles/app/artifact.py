@@ -1,6 +1,7 @@
 """Reads and checks the app's JAR or WAR."""
 
 import re
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cache
 from hashlib import file_digest
@@ -70,6 +71,9 @@ def read_artifact(path: Path) -> Artifact:
                 "`mvn clean package` or `gradle clean bootJar`, or name one."
             )
         if not path.is_file():
+            # Raise errors such as a forbidden folder, which is_file hides since Python 3.14.
+            with suppress(FileNotFoundError, NotADirectoryError, ValueError):
+                path.stat()
             raise RefusedError(
                 f"app_jar is {str(path)!r}: there is no such file. Build it, or set another path."
             )

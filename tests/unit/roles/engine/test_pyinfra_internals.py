@@ -5,6 +5,7 @@ import inspect
 import json
 import subprocess
 import sys
+from getpass import getpass
 from importlib.metadata import version
 from pathlib import Path
 
@@ -37,7 +38,8 @@ INTERNALS = {
     "pyinfra_cli.inventory:_get_ssh_alias": ("maybe_host",),
     "pyinfra.connectors.ssh:SSHConnector._connect": ("self",),
     "paramiko.agent:AgentSSH._connect": ("self", "conn"),
-    "pyinfra.connectors.util:getpass": ("prompt", "stream"),
+    # Python's own function, whose parameters depend on its version.
+    "pyinfra.connectors.util:getpass": tuple(inspect.signature(getpass).parameters),
     "pyinfra.api.util:stack": ("context",),
     "pyinfra.api.util:getframeinfo": ("frame", "context"),
     "pyinfra.api.arguments:all_global_arguments": (),
