@@ -20,7 +20,7 @@ from lab.engine import (
     lab_containers,
 )
 from lab.errors import LabError
-from lab.memory import SHOW_LIMIT, memory_options
+from lab.memory import memory_options, showing_limit
 from lab.network import host_addresses, machine_has_ipv6
 from lab.topology import LabHost, Topology
 
@@ -36,6 +36,11 @@ INOTIFY_LIMIT = Path("/proc/sys/fs/inotify/max_user_instances")
 CAPABILITIES = ["SYS_ADMIN", "NET_ADMIN", "SYS_PTRACE"]
 # Docker's AppArmor profile forbids mounts, so units with a sandbox would fail with 226/NAMESPACE.
 SECURITY_OPTIONS = ["apparmor=unconfined"]
+# Docker mounts the container's cgroups read-only, but systemd manages them.
+BOOT = (
+    "for each in $(findmnt -nlo TARGET -t cgroup,cgroup2); do mount -o remount,bind,rw $each; done"
+    " && exec /sbin/init"
+)
 IPV6_SYSCTLS = {f"net.ipv6.conf.{links}.disable_ipv6": "0" for links in ("all", "default")}
 # Keeps a host from making class archives: the JVM that would make one is not started, and the kit
 # continues without. The options apply to all units that systemd-run names.
@@ -101,7 +106,7 @@ def _create(topology: Topology, host: LabHost, network: Network, image: str) -> 
     )
     created = api.create_container(
         image,
-        command=["/sbin/init"],
+        command=["sh", "-c", BOOT],
         name=topology.container(host),
         hostname=host.name,
         labels={
@@ -113,10 +118,11 @@ def _create(topology: Topology, host: LabHost, network: Network, image: str) -> 
         host_config=api.create_host_config(
             cap_add=CAPABILITIES,
             security_opt=SECURITY_OPTIONS,
-            cgroupns="host",
+            # As on a VM, a service's cgroup must not name a container. With the machine's own
+            # namespace, the kit would take nginx and the app for programs in containers.
+            cgroupns="private",
             # In Docker's own group, all hosts together would get the CPU share of one program.
             cgroup_parent="/" if api.info()["CgroupDriver"] == "cgroupfs" else None,
-            binds=["/sys/fs/cgroup:/sys/fs/cgroup:rw"],
             tmpfs={"/run": "", "/run/lock": "", "/tmp": "exec"},
             restart_policy={"Name": "unless-stopped"},
             sysctls=IPV6_SYSCTLS if machine_has_ipv6() else {},
@@ -154,7 +160,7 @@ def _prepare(topology: Topology, container: Container) -> None:
         f" && systemctl enable --now --quiet {sshd}"
     )
     if topology.memory_gb:
-        script += f" && {SHOW_LIMIT}"
+        script += f" && {showing_limit(topology.memory_gb)}"
     if os.environ.get("ARCHIVES") == "no":
         script = f"{NO_ARCHIVES} && {script}"
     ended = execute(str(container.name), script)

@@ -16,11 +16,19 @@ ExecStartPost=/bin/mount --bind /run/meminfo /proc/meminfo
 [Install]
 WantedBy=multi-user.target
 """
-SHOW_LIMIT = (
-    f"printf %s {quote(PROGRAM)} >/usr/local/lib/meminfo.pl"
-    f" && printf %s {quote(UNIT)} >/etc/systemd/system/meminfo.service"
-    " && systemctl enable --now --quiet meminfo"
-)
+# With cgroup v2, a JVM reads only the limit of its own service, and not the container's.
+ALL_SERVICES = "/etc/systemd/system/service.d"
+
+
+def showing_limit(gigabytes: int) -> str:
+    """Return the command that makes a new host's programs see its memory limit."""
+    return (
+        f"mkdir -p {ALL_SERVICES}"
+        f" && printf '[Service]\\nMemoryMax={gigabytes}G\\n' >{ALL_SERVICES}/memory.conf"
+        f" && printf %s {quote(PROGRAM)} >/usr/local/lib/meminfo.pl"
+        f" && printf %s {quote(UNIT)} >/etc/systemd/system/meminfo.service"
+        " && systemctl enable --now --quiet meminfo"
+    )
 
 
 def memory_options(gigabytes: int | None) -> dict[str, str]:
