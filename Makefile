@@ -150,7 +150,7 @@ core-jars: $(SAMPLE_JAR) tests/apps/shop/target/shop.jar $(lastword $(COUNTER_JA
 lab-up: machine set-up engine ## Start bare hosts
 	@$(PYTHON) -m lab up
 
-lab-down: set-up ## Remove the lab's hosts
+lab-down: python ## Remove the lab's hosts
 	@$(PYTHON) -m lab down
 
 bench: machine set-up engine sample-app $(COUNTER_JARS) ## Run the benchmarks; BENCH="growth batches" selects parts
