@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from os.path import expanduser
 from pathlib import Path
-from tempfile import TemporaryFile
+from tempfile import TemporaryFile, mkstemp
 from typing import Any
 
 from roles.engine.folders import BASE
@@ -81,10 +81,24 @@ def _render_config(host: InventoryHost, route: SshRoute, folder: Path) -> str:
         # Set ConnectTimeout only for direct connections. With a jump host, the timeout could expire
         # while the user is still typing the password for the jump host.
         *([] if route.proxy_command else ["    ConnectTimeout 5"]),
-        f'    Include "{_ssh_safe_path(route.configuration, folder)}"',
+        f'    Include "{_ssh_safe_path(_includable(route, folder), folder)}"',
         *([] if host.data.get("ssh_config_file") else ["    Include /etc/ssh/ssh_config"]),
     ]
     return "\n".join(lines) + "\n"
+
+
+def _includable(route: SshRoute, folder: Path) -> Path:
+    """Return the user's configuration, or a private copy of it if it is an ssh_config_file.
+
+    `ssh -F` reads a file that others may write to, as in a checkout made with umask 002. Include
+    refuses such a file.
+    """
+    if not route.config_file:
+        return route.configuration
+    descriptor, copy = mkstemp(prefix="included-", dir=folder)
+    with open(descriptor, "wb") as file:
+        file.write(route.configuration.read_bytes())
+    return Path(copy)
 
 
 def _options(data: Mapping[str, Any], folder: Path) -> list[str]:

@@ -33,6 +33,8 @@ def login(folder: Path, hostname: str, **data: object) -> SshLogin:
     """Return the login for a host of an inventory."""
     user_config = folder / "own"
     user_config.write_text(CONFIGURATION)
+    # As in some pipelines' checkouts. `ssh -F` accepts that.
+    user_config.chmod(0o666)
     host_data = {**DATA, "ssh_hostname": hostname, "ssh_config_file": str(user_config), **data}
     return write_login(InventoryHost("app1", ("app",), host_data), folder / "config")
 

@@ -104,6 +104,9 @@ def test_configuration_is_interpreted_as_by_ssh(tmp_path: Path) -> None:
     # Several files in one Include, options after it, Match exec, ProxyJump none, and port 22.
     (tmp_path / "own file").write_text("Host app1\nProxyJump gate\nHost gate\nPort 22\n")
     (tmp_path / "other").write_text("Host other\nProxyJump none\n")
+    for name in ("own file", "other"):
+        # ssh refuses an included file that the umask has left writable for the group.
+        (tmp_path / name).chmod(0o600)
     configuration = f"""Include "{tmp_path}/own file" {tmp_path}/other
     Match host app1 exec "test %h = app1"
         HostName=192.0.2.11
