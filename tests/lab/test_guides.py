@@ -88,7 +88,7 @@ class TestFirstSite:
         assert all(name in output for name in recommended.split()) and "release_label" in output
         assert rig.started() == started
         rig.run("app1", f"dpkg -s {recommended} && echo {quote(DRAW)} >/tmp/Draw.java")
-        rig.run("app1", "java /tmp/Draw.java")
+        rig.run("app1", "java /tmp/Draw.java && rm /tmp/Draw.java")
 
     def test_owners_own_checks_pass_and_fail(self, reader):
         assert "2 passed" in reader.follow("verification#Your own checks")
