@@ -57,7 +57,8 @@ stop() {
     local pid limit=$((SECONDS + seconds))
     pid=$(cat "$pid_file")
     if [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = dockerd ]; then
-        as_root kill "$pid"
+        # The shell's own kill, because a bare Debian lacks the program.
+        as_root sh -c "kill $pid"
         while [ -e "/proc/$pid" ] && [ "$SECONDS" -lt "$limit" ]; do
             read -rt 0.2 <> <(:) || true
         done
