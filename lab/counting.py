@@ -1,7 +1,7 @@
 """Visitors of tests/apps/counter, who log in and count up with parallel requests."""
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
@@ -43,10 +43,14 @@ class User:
     counts: list[int] = field(default_factory=list)
     edition: str = ""
     lost_at: float = 0
+    # The address to connect from; "" leaves the choice to the kernel.
+    source: str = ""
 
     def ask(self, method: str, path: str, form: str = "") -> str:
         """Return a page; raises OSError or HTTPException. httpx would need too much CPU time."""
-        connection = HTTPConnection(self.address, timeout=PATIENCE_SECONDS)
+        connection = HTTPConnection(
+            self.address, None, PATIENCE_SECONDS, (self.source, 0) if self.source else None
+        )
         headers = {"Cookie": self.cookie, "Content-Type": "application/x-www-form-urlencoded"}
         try:
             connection.request(method, path, form, headers)
@@ -108,9 +112,9 @@ class Counting:
         """After a lost update, a user gets a value for the second time."""
         return sum(len(each) - len(set(each)) for each in (u.counts[:] for u in self.users))
 
-    def join(self, users: int, parallel: int) -> None:
+    def join(self, users: int, parallel: int, sources: Sequence[str] = ("",)) -> None:
         for number in range(users):
-            user = User(self.address).log_in()
+            user = User(self.address, source=sources[number % len(sources)]).log_in()
             self.users.append(user)
             pause = partial(_until_next_turn, PAUSE_SECONDS * number / users)
             for _ in range(parallel):
@@ -132,8 +136,10 @@ def _until_next_turn(offset: float) -> float:
 
 
 @contextmanager
-def counting(address: str, users: int, parallel: int = 2) -> Iterator[Counting]:
+def counting(
+    address: str, users: int, parallel: int = 2, sources: Sequence[str] = ("",)
+) -> Iterator[Counting]:
     with VisitorThreads() as threads:
         visitors = Counting(address, threads)
-        visitors.join(users, parallel)
+        visitors.join(users, parallel, sources)
         yield visitors

@@ -10,6 +10,7 @@ from roles.engine.member import Member
 from roles.engine.ssh.connecting import refuse_other_connectors
 from roles.engine.steps.failures import stop_at_failures
 from session_cluster.shared.hooks.steps import after_deploy
+from session_cluster.shared.reports.redis_history import redis_history_of
 from session_cluster.shared.reports.steps import write_report
 from session_cluster.shared.run.hosts import refuse_missing_config
 from session_cluster.shared.run.run import Run
@@ -21,6 +22,7 @@ def run_of(hosts: Inventory, command: Command) -> Run:
     """Return the `Run` that all hosts of the inventory share, creating it on the first call."""
     stop_at_failures(hosts.state)
     run = Run(hosts, command)
+    run.at_begin.append(redis_history_of(run).follow_running_slots)
     run.at_end += [partial(write_report, run), partial(after_deploy, run)]
     return run
 

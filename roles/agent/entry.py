@@ -4,6 +4,9 @@ An entry point is a module with a function `main(machine, ...)`, whose remaining
 named tuples. The control machine sends the inputs as a flat mapping of variable names to strings.
 Each field of a tuple gets the variable of the same name, converted to the field's type (`str`,
 `int`, `bool` or `Profile`).
+
+If the control machine needs a result, `main` returns it as a named tuple, the reply. The queries
+that scripts/parts/facts.sh calls print facts instead, like the rest of that script.
 """
 
 import os
@@ -17,11 +20,13 @@ from roles.agent.machine.commands import Commands
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine, machine_of
+from roles.agent.replies import reply_line
 
 
-def inputs_of(main: Callable[..., None]) -> list[Any]:
+def inputs_of(main: Callable[..., object]) -> list[Any]:
     """Return the named tuple classes of an entry point's parameters."""
-    return [kind for kind in main.__annotations__.values() if kind not in (Machine, None)]
+    annotations = main.__annotations__.items()
+    return [kind for name, kind in annotations if name != "return" and kind is not Machine]
 
 
 def filled(kind: Any, variables: Mapping[str, str]) -> Any:
@@ -32,10 +37,12 @@ def call(entry: str, machine: Machine, variables: Mapping[str, str]) -> int:
     """Run an entry point, such as "steps.slot"; return its exit code."""
     main = import_module(f"roles.agent.{entry}").main
     try:
-        main(machine, *(filled(kind, variables) for kind in inputs_of(main)))
+        reply = main(machine, *(filled(kind, variables) for kind in inputs_of(main)))
     except (FailedError, OSError) as error:
         machine.say(str(error))
         return 1
+    if reply is not None:
+        machine.say(reply_line(reply))
     return 0
 
 

@@ -22,8 +22,6 @@ class ReportedFacts:
         self._values = {name: found for name, found in values.items() if found}
 
     def __eq__(self, other: object) -> bool:
-        # Compare by value. A host that couldn't be read has empty facts, and callers test for that
-        # case by comparing with a new, empty instance.
         return isinstance(other, ReportedFacts) and self._values == other._values
 
     def __getitem__(self, name: str) -> str:

@@ -8,6 +8,8 @@ from dataclasses import dataclass, replace
 from typing import Self
 
 from roles.agent.facts import Found
+from roles.agent.queries.inspect_slots import Inspections, SlotInspection
+from roles.agent.slots.accounts import Account, parse_account
 from roles.agent.slots.names import SLOTS, State
 from roles.agent.slots.session_store import SessionStore, parse_session_store
 from roles.engine.facts import all_of, by_name, fact, facts, flag, number, read_facts, text
@@ -76,6 +78,8 @@ class SlotFacts:
     # The release that runs in the slot, but has not yet passed the health checks.
     candidate: str | None = text()
     process: int = number(0)
+    # A unique name of the JVM that has the slot's sessions, or during a restart has saved them.
+    jvm: str = text("")
     listens: bool = flag()
     fingerprint: str = text("")
     # Whether the JVM was started from the files that are installed now.
@@ -140,21 +144,14 @@ def _slots(found: Found) -> tuple[SlotFacts, ...]:
     return tuple(map(read, SLOTS))
 
 
-def _inspected(slot: SlotFacts, result: SlotFacts) -> SlotFacts:
-    slot = replace(
-        slot,
-        redis_fault=result.redis_fault,
-        is_fault_doubtful=result.is_fault_doubtful,
-        redis_obstacle=result.redis_obstacle,
-        is_tested_for_redis=result.is_tested_for_redis,
-        kilobytes=result.kilobytes,
-    )
+def _inspected(slot: SlotFacts, result: SlotInspection) -> SlotFacts:
+    slot = replace(slot, **result.redis_fit._asdict())
     if not slot.needs_inspection:
         return slot
     if result.unsaveable is None:
         # The JVM did not respond to the inspection. Count its sessions as unchecked rather than as
         # lost, because a restart would still save as many as possible.
-        result = replace(slot, unsaveable=0, unchecked=slot.sessions or 0)
+        return replace(slot, needs_inspection=False, unsaveable=0, unchecked=slot.sessions or 0)
     return replace(
         slot,
         needs_inspection=False,
@@ -232,6 +229,9 @@ class AppFacts(SystemFacts):
     rolled_back: tuple[str, ...] = all_of("rolled-back")
 
     slots: tuple[SlotFacts, ...] = facts(_slots)
+    accounts: tuple[Account, ...] = all_of("account", parse_account)
+    # Whether the last attempt to start a second JVM next to the first has succeeded.
+    runs_side_by_side: bool = flag()
     # The checksum of the files that both slots use.
     shared_by_slots: str | None = text()
 
@@ -258,9 +258,9 @@ class AppFacts(SystemFacts):
         """Return the slot that is in the given state; an empty SlotFacts if there is none."""
         return next((each for each in self.slots if each.state == state), SlotFacts())
 
-    def with_inspection(self, found: Found) -> Self:
+    def with_inspection(self, inspections: Inspections) -> Self:
         """Return a copy of the facts, updated with the results of inspecting the sessions."""
-        return replace(self, slots=tuple(map(_inspected, self.slots, _slots(found))))
+        return replace(self, slots=tuple(map(_inspected, self.slots, inspections)))
 
     def is_intact(self, slot: SlotFacts) -> bool:
         """Return whether a slot runs from the files that passed its health checks."""

@@ -33,7 +33,9 @@ class AgentCall(NamedTuple):
 
 
 def call_of(
-    main: Callable[Concatenate[Machine, Inputs], None], *inputs: Inputs.args, **named: Inputs.kwargs
+    main: Callable[Concatenate[Machine, Inputs], object],
+    *inputs: Inputs.args,
+    **named: Inputs.kwargs,
 ) -> AgentCall:
     """Return the `AgentCall` that runs the entry point `main` with these inputs.
 

@@ -21,5 +21,9 @@ class RefusedError(PyinfraError):
         pass
 
 
-class UnreachableError(RefusedError):
+class UnreadableError(RefusedError):
+    """The kit could not read a host's facts. Where a run goes on, this error stands for them."""
+
+
+class UnreachableError(UnreadableError):
     """The kit could not connect to a host. The message explains what to do."""

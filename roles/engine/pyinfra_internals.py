@@ -161,6 +161,12 @@ def transport_of(host: Host) -> Transport:
     return transport
 
 
+def is_disconnected(host: Host) -> bool:
+    """Return whether a host's connection has been lost. pyinfra reports only a failed command."""
+    client = getattr(host.connector, "client", None)
+    return client is not None and not (client.get_transport() and transport_of(host).is_active())
+
+
 def send_files_by_scp(host: Host) -> None:
     """Switch a host without SFTP to scp.
 

@@ -18,7 +18,9 @@ from pyinfra.api import Host, StringCommand
 from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, ConnectorArguments, pop_global_arguments
 
 from roles.engine.agent import PYTHON, module_file, program
+from roles.engine.facts import lines_after
 from roles.engine.folders import PACKAGES
+from roles.engine.pyinfra_internals import is_disconnected
 from roles.engine.without_python import with_query_results
 
 # The maximum number of concurrent scripts per SSH connection. Each script uses one SSH session. By
@@ -40,6 +42,8 @@ call_agent steps.{}""",
 }
 # The shell reads the script from standard input, so that process lists don't show its variables.
 SHELL = StringCommand("sh", "-s")
+# Follows every script, and prints lines that begin with FULL_DISK.
+FULL_DISK_CHECK, FULL_DISK = ". engine/scripts/parts/full_disks.sh", "full_disk "
 
 
 class SudoPasswordRequiredError(EOFError):
@@ -133,6 +137,18 @@ def _sessions(host: Host) -> BoundedSemaphore:
     return BoundedSemaphore(MAX_SSH_SESSIONS)
 
 
+@cache
+def _full_disk_check() -> str:
+    return _with_parts(FULL_DISK_CHECK)
+
+
+def full_disk_message(host: str, folder: str) -> str:
+    return (
+        f"The disk of {folder} on {host} is full: `du -xh {folder} | sort -h | tail` shows what "
+        "fills it"
+    )
+
+
 def run_script(
     host: Host, script: str, variables: Mapping[str, str], timeout: int | None = None
 ) -> ScriptResult:
@@ -141,7 +157,8 @@ def run_script(
     `timeout` is in seconds, and excludes the wait for a free SSH session. The output is never
     logged, because it may contain secrets.
     """
-    result = _run_text(host, script_text(script, variables), timeout)
+    text = f"(\n{script_text(script, variables)})\n{_full_disk_check()}"
+    result = _run_text(host, text, timeout)
     try:
         lines = with_query_results(
             result.lines, variables, lambda text: _run_text(host, text, timeout).lines
@@ -173,4 +190,10 @@ def _run_text(host: Host, text: str, timeout: int | None) -> ScriptResult:
         return ScriptResult(False, [f"{error}: set MaxSessions of its sshd to 10, the default"])
     except (OSError, SSHException) as error:
         return ScriptResult(False, [f"the connection to {host.name} was lost: {error}"])
-    return ScriptResult(succeeded, [line.line for line in output])
+    if not succeeded and is_disconnected(host):
+        return ScriptResult(False, [f"the connection to {host.name} was lost"])
+    lines = [line.line for line in output]
+    if succeeded:
+        return ScriptResult(True, lines)
+    full = (full_disk_message(host.name, folder) for folder in lines_after(FULL_DISK, lines))
+    return ScriptResult(False, [*(each for each in lines if not each.startswith(FULL_DISK)), *full])

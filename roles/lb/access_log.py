@@ -4,16 +4,14 @@ The data comes from queries, which are small programs that the kit runs on the l
 """
 
 from collections.abc import Iterable
-from dataclasses import dataclass
-from datetime import datetime
 from time import time
 
 from roles.agent.access_log.pages import RequestGroup
-from roles.agent.facts import facts_in
 from roles.agent.queries import open_requests, read_log
+from roles.agent.queries.open_requests import OpenRequests
 from roles.engine.agent import call_of
-from roles.engine.facts import all_of, number, read_facts
 from roles.engine.member import Member
+from roles.engine.replies import NoReply, reply_in
 from roles.engine.steps.run import Hosts
 from roles.lb.paths import LbPaths
 
@@ -26,38 +24,12 @@ BASELINE_BYTES = 2 * 2**20
 UNKNOWN_PAGE = "GET /_errors/502.html"
 
 
-@dataclass(frozen=True)
-class OpenRequests:
-    """The output of the query `open_requests`: requests in progress, which aren't logged yet."""
-
-    # How long each request has waited for an app server, in seconds.
-    waits: tuple[float, ...] = all_of(read=float)
-    # The number of requests that nginx is delaying during a restart.
-    held: int = number(0, "held_requests")
-    # nginx's uptime.
-    nginx_seconds: int | None = number()
-
-
-def parse_log(lines: list[str], now: float) -> tuple[list[RequestGroup], str]:
-    """Return the requests and the next log position from the output of the query `read_log`.
-
-    Each `requests` line sums up a group of similar requests. The group's timestamp is converted
-    from the host's clock to the control machine's clock.
-    """
-    found = facts_in(lines)
-    # A clock skew of up to 3 s is ignored, because it may be a measuring error: the host prints
-    # whole seconds, and its output arrives with a delay.
-    skew = now - int(found["now"][0])
-
-    def read(value: str) -> RequestGroup:
-        when, upstream, status, client, method, path, example, count, *seconds = value.split()
-        longest, wait = map(float, seconds)
-        moment = datetime.fromisoformat(when).timestamp() + (skew if abs(skew) > 3 else 0)
-        return RequestGroup(
-            moment, upstream, int(status), client, method, path, example, int(count), longest, wait
-        )
-
-    return list(map(read, found["requests"])), found["position"][0]
+def requests_in(part: read_log.LogPart, now: float) -> list[RequestGroup]:
+    """Return the requests of a reply, with times by the control machine's clock."""
+    # A clock skew of up to 3 s is ignored, because it may be a measuring error: the host reports
+    # whole seconds, and its reply arrives with a delay.
+    skew = now - part.now if abs(now - part.now) > 3 else 0
+    return [RequestGroup(*each._replace(time=each.time + skew)) for each in part.groups]
 
 
 class AccessLog:
@@ -66,8 +38,8 @@ class AccessLog:
     def __init__(self, hosts: Hosts, lb: Member, position: str) -> None:
         self.hosts, self.lb, self.position = hosts, lb, position
 
-    def read(self, back: int = 0, since: int = 0, until: int = 0) -> list[RequestGroup] | None:
-        """Return the requests in a part of the log, or None if the log could not be read.
+    def read(self, back: int = 0, since: int = 0, until: int = 0) -> list[RequestGroup] | NoReply:
+        """Return the requests in a part of the log.
 
         The arguments select the part:
 
@@ -80,19 +52,19 @@ class AccessLog:
         """
         part = read_log.Part(self.paths.access_log, self.position, back, since, until)
         result = self.hosts.ask(self.lb, *call_of(read_log.main, part), READ_LOG_TIMEOUT)
-        if not result.succeeded or not result.lines:
-            return None
-        requests, position = parse_log(result.lines, time())
-        self.position = self.position if back else position
-        return requests
+        reply = reply_in(read_log.LogPart, result)
+        if isinstance(reply, NoReply):
+            return reply
+        self.position = self.position if back else reply.position
+        return requests_in(reply, time())
 
     @property
     def paths(self) -> LbPaths:
         return LbPaths(self.hosts.paths.app_name)
 
-    def open_requests(self, ports: Iterable[int], patience: int = 0) -> OpenRequests:
+    def open_requests(self, ports: Iterable[int], patience: int = 0) -> OpenRequests | NoReply:
         """Give the open requests `patience` seconds to finish, and return the unfinished ones."""
         asked = open_requests.AppPorts(" ".join(map(str, ports)), patience, self.paths.hold_socket)
         call = call_of(open_requests.main, asked)
         result = self.hosts.ask(self.lb, *call, READ_LOG_TIMEOUT + 2 * patience)
-        return read_facts(OpenRequests, facts_in(result.lines))
+        return reply_in(OpenRequests, result)

@@ -11,6 +11,8 @@ DEFAULT_PERCENT, SPARE_PERCENT, LEAST_PERCENT = 60, 10, 10
 # The minimum memory of a Redis host. With less, Redis isn't useful. The minimum also keeps the
 # computed limit from being rounded down to 0 MB, which Redis would treat as unlimited.
 REDIS_MEMORY_MB = 100
+# The library moves no session into a Redis that has used this percentage of its limit.
+FULL_PERCENT = 95
 
 
 def _share_mb(memory_mb: int, percent: int) -> int:
@@ -55,11 +57,12 @@ def redis_share_mb(
 
 
 def planned_room_kb(group: RedisGroup, member: Member, facts: RedisFacts) -> int | None:
-    """Return Redis's free memory under the limit that the deploy will set; None if unknown."""
+    """Return the room for sessions under the limit that the deploy will set; None if unknown."""
     if facts.redis_room_kb is None or facts.redis_memory_mb is None:
         return facts.redis_room_kb
     limit_mb = redis_share_mb(group, member, facts.memory_mb, facts.redis_memory_mb)
-    return max(0, facts.redis_room_kb + (limit_mb - facts.redis_memory_mb) * 1024)
+    used_kb = facts.redis_memory_mb * 1024 - facts.redis_room_kb
+    return max(0, limit_mb * 1024 * FULL_PERCENT // 100 - used_kb)
 
 
 def memory_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:

@@ -76,6 +76,8 @@ class SystemFacts:
     system: str = text("unknown")
     system_version: str = text("")
     init: str = text("unknown")
+    # Changes with every reboot.
+    boot: str = text("")
     user: str = text("unknown")
     processors: int = number(1)
     memory_mb: int = number(0)

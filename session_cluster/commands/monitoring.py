@@ -20,7 +20,9 @@ def summary(rows: Sequence[Mapping[str, Any]]) -> tuple[str, str]:
     """Return the worst state among the status rows, and all their problems in one line."""
     worst_first = sorted(rows, key=lambda row: -STATES.index(row["state"]))
     problems = (f"{row['host']}: {each}" for row in worst_first for each in row["problems"])
-    return worst_first[0]["state"], "; ".join(dict.fromkeys(problems)) or "all hosts are healthy"
+    text = "; ".join(dict.fromkeys(problems)) or "all hosts are healthy"
+    remedy = next((row["remedy"] for row in worst_first if row["remedy"]), None)
+    return worst_first[0]["state"], f"{text}. What to do: {remedy}" if remedy else text
 
 
 def show_status(arguments: Sequence[str]) -> None:

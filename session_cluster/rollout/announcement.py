@@ -11,6 +11,7 @@ from session_cluster.rollout.goals import reason_to_stay
 from session_cluster.rollout.load_balancers import longest_linger
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Goal, Method, Plan, Site, Slot, keys_of, listed
+from session_cluster.rollout.possible_waits import possible_waits
 from session_cluster.rollout.visitor_plan import by_reason, redis_test, sessions, waits
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import ddl_warnings
@@ -30,12 +31,13 @@ def _names(servers: list[str]) -> str:
 def _watch(settings: Settings, goal: Goal, plan: Plan) -> Iterator[str]:
     if not (watched := plan.slots("watch")):
         return
-    standby = ", while the previous release keeps running" if plan.standby else ""
+    is_kept = plan.standby or plan.slots("watch_moved")
+    standby = ", while the previous release keeps running" if is_kept else ""
     result = "If the new release is worse, the run rolls it back."
     if reason := reason_to_stay(settings, goal):
         result = f"If the new release is worse, the run fails, but the release stays: {reason}."
     yield f"{settings.watch_seconds} s{standby}. {result}"
-    if plan.emptied:
+    if plan.slots("watch_moved"):
         yield "Again after the sessions have moved."
     if any(slot.unwatched_since for slot in watched):
         yield "The last deploy of this release was interrupted."
@@ -55,6 +57,8 @@ def _end_of_overlap(settings: Settings, plan: Plan) -> str:
             f"at most {linger} after the cutover. Then they run twice in the new release, until "
             "the last session of the draining slot ends"
         )
+    if previous - restarted and plan.slots("watch_moved"):
+        return f"{settings.watch_seconds} s after the sessions have moved"
     if previous - restarted and plan.slots("watch"):
         return f"{settings.watch_seconds} s after the cutover"
     return "the last cutover" if previous - restarted or len(previous) > 1 else ""
@@ -87,7 +91,7 @@ class Announcer:
             (Topic.RELEASE, self._release(site, plan)),
             (Topic.SETTINGS, self._settings(plan)),
             (Topic.DATABASE, self._database(plan)),
-            (Topic.VISITORS, waits(plan)),
+            (Topic.VISITORS, waits(plan, possible_waits(site, goal, plan))),
             (Topic.SESSIONS, self._sessions(site, plan, other_losses)),
             (Topic.SESSIONS, redis_test(plan)),
             (Topic.WATCH, _watch(settings, goal, plan)),

@@ -1,7 +1,8 @@
 """Checks the health of slots from the control machine."""
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from math import ceil
 from time import monotonic
 
@@ -15,7 +16,8 @@ from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.returning.visitors import returning_visitors_of
 from session_cluster.rollout.slots import SlotController
-from session_cluster.rollout.watch.watching import Watch
+from session_cluster.rollout.watch.old_releases import OldReleases
+from session_cluster.rollout.watch.watching import Move, Watch
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.run.run import Run
@@ -49,6 +51,7 @@ class Checks:
         self.run, self.cluster, self.progress = run, run.cluster, Progress(run)
         self.visitors, self.returning = Visitors(run), returning_visitors_of(run)
         self.log = SlotController(run).log
+        self._old_releases = OldReleases(run)
         self._verdict: RehearsalVerdict | None = None
 
     def check(
@@ -159,19 +162,47 @@ class Checks:
         """
         return Problem(slot.server, reason, self.log(slot, _seconds_since(began))[-1:])
 
+    def _watched(self, slots: Iterable[Slot]) -> list[Watched]:
+        return [watched_slot(self.cluster, slot) for slot in slots]
+
+    def look_at_old_releases(self, slots: Sequence[Slot]) -> None:
+        """Call this before the new release starts."""
+        self._old_releases.look_before(self._watched(slots))
+
+    def check_old_releases(self, new: Slot, slots: Sequence[Slot]) -> list[Problem]:
+        harm = self._old_releases.harm(watched_slot(self.cluster, new), self._watched(slots))
+        return [Problem(new.server, harm)] if harm else []
+
     def watch(
-        self, slots: Sequence[Slot], replaced: Sequence[Slot], old: Sequence[Watched] = ()
+        self,
+        slots: Sequence[Slot],
+        replaced: Sequence[Slot] = (),
+        with_visitors: Sequence[Slot] = (),
+        old: Sequence[Watched] = (),
     ) -> list[Problem]:
-        """Monitor slots after the cutover; return a problem if their release is faulty."""
-        began = monotonic()
-        new = {watched_slot(self.cluster, slot): slot for slot in slots}
-        previous = [
-            watched_slot(self.cluster, slot)
-            for slot in replaced
-            if slot.runs and slot.key not in keys_of(slots)
-        ]
-        cutover = min((slot.unwatched_since for slot in slots if slot.unwatched_since), default=0)
-        watch = Watch(self.run, list(new), [*previous, *old], cutover)
+        """Monitor slots after the cutover; return a problem if their release is faulty.
+
+        The slots in `with_visitors` go on serving visitors with the previous release. `old` are
+        apps that the kit didn't start.
+        """
+        new = self._watched(slots)
+        running = (slot for slot in replaced if slot.runs and slot.key not in keys_of(slots))
+        watch = Watch(self.run, new, [*self._watched(running), *old], _cutover_of(slots))
+        if with_visitors:
+            serving = self._watched(with_visitors)
+            watch.find_harm = partial(self._old_releases.harm, new[0], serving)
+        return self._outcome_of(watch, slots)
+
+    def watch_moved(
+        self, slots: Sequence[Slot], emptied: Sequence[Slot], began: float
+    ) -> list[Problem]:
+        """Monitor slots after the sessions of `emptied` have begun to move at the time `began`."""
+        move = Move(began, self._watched(emptied))
+        watch = Watch(self.run, self._watched(slots), [], _cutover_of(slots), move)
+        return self._outcome_of(watch, slots)
+
+    def _outcome_of(self, watch: Watch, slots: Sequence[Slot]) -> list[Problem]:
+        began, new = monotonic(), dict(zip(watch.new, slots, strict=True))
         verdict = watch.verdict(self.cluster.settings.watch_seconds)
         suspect = new[watch.suspect]
         self.progress.record.note_check(suspect.server, "watch", began, not verdict)
@@ -339,6 +370,11 @@ class Visitors:
     def unreadable(self, slot: Slot, visitor: Visitor) -> str | None:
         with self._visits(slot) as visits:
             return unreadable(visitor, visits)
+
+
+def _cutover_of(slots: Iterable[Slot]) -> int:
+    """Return when an interrupted deploy made the slots active; 0 if this run has done so."""
+    return min((slot.unwatched_since for slot in slots if slot.unwatched_since), default=0)
 
 
 def _seconds_since(began: float) -> int:

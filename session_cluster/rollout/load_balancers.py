@@ -38,23 +38,22 @@ REACH_TIMEOUT = 30
 Timed = TypeVar("Timed", Slot, Backend)
 
 
-def linger_after(route: Step, settings: Settings, watches: bool) -> int:
+def linger_after(route: Step, settings: Settings, plan: Plan) -> int:
     """Return the seconds from a change of the routing until the end of `linger`."""
     least = LEAST_LINGER
     if route.drains:
         least += settings.drain_timeout
-    if watches:
-        # The new release is monitored for errors for `watch_seconds` after the cutover. Keep the
-        # previous release running well beyond that time, so that it is available for a rollback.
-        least += 2 * settings.watch_seconds
+    # Keep the previous release running well beyond the watches, so that it is available for a
+    # rollback.
+    watches = sum(step.action in ("watch", "watch_moved") for step in plan.steps)
+    least += 2 * watches * settings.watch_seconds
     return max(settings.linger_seconds, least)
 
 
 def longest_linger(settings: Settings, plan: Plan) -> str:
     """Return the longest time for which a plan lets a slot drain, formatted for messages."""
     routes = (step for step in plan.steps if step.action == "route" and plan.begins_linger(step))
-    watches = bool(plan.slots("watch"))
-    seconds = max((linger_after(route, settings, watches) for route in routes), default=0)
+    seconds = max((linger_after(route, settings, plan) for route in routes), default=0)
     is_longer = seconds > settings.linger_seconds
     return f"{seconds}s" if is_longer else settings.linger or settings.session_timeout
 
@@ -75,8 +74,8 @@ class Router:
         self.accepted_cookies = record_of(run).cookies
         self._linger_ends = 0
 
-    def begin_linger(self, route: Step, watches: bool) -> None:
-        self._linger_ends = int(time()) + linger_after(route, self.cluster.settings, watches)
+    def begin_linger(self, route: Step, plan: Plan) -> None:
+        self._linger_ends = int(time()) + linger_after(route, self.cluster.settings, plan)
 
     def timed(self, each: Timed) -> Timed:
         """Replace the planner's placeholder `AFTER_LINGER` with the time when `linger` ends."""

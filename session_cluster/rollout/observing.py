@@ -86,7 +86,10 @@ class Observer:
         obstacle, drawback = objections(self.cluster.settings, facts, self.run.decision.profile)
         if member.name in self._obstacles:
             obstacle, drawback = self._obstacles[member.name], ""
-        return Server(member.name, member.url_address, slots, obstacle, drawback)
+        # A rollback is too urgent to fail for the lack of a second JVM.
+        is_open = not facts.runs_side_by_side or self.run.command.rolls_back
+        may_fall_back = self.cluster.settings.restarts == "auto" and is_open
+        return Server(member.name, member.url_address, slots, obstacle, drawback, may_fall_back)
 
     def _revision(self, member: Member, found: SlotFacts) -> str:
         """Return the revision that the planner should assume for a slot.
@@ -103,7 +106,10 @@ class Observer:
 
     def releases(self) -> dict[str, str | None]:
         """Return each server's active release."""
-        return {member.name: self.facts(member).release for member in self.cluster.app}
+        return {
+            member.name: "unknown" if member in self.run.unreadable else self.facts(member).release
+            for member in self.cluster.app
+        }
 
     def has_unfinished_migration(self) -> bool:
         """Return whether an unfinished deploy has changed a server's set of database migrations."""

@@ -6,7 +6,7 @@ from time import time
 
 from pyinfra import logger
 
-from roles.agent.facts import Found
+from roles.agent.slots.reply import SlotReply
 from roles.app.facts import SlotFacts
 from roles.engine.steps.run import FAILED, PHASE
 from session_cluster.rollout.migration_log import outcomes
@@ -32,11 +32,17 @@ TITLES = {
     "drain": "Drain",
     "stop": "Stop",
     "watch": "Watch the release",
+    "watch_moved": "Watch the moved sessions",
 }
 # The output groups steps into phases, each with its own title. These actions begin a new phase.
-PHASES = ("suspend", "start", "check", "recheck", "revert", "watch", "share", "move", "move_out")
+PHASES = (
+    "suspend", "start", "check", "recheck", "revert", "watch", "watch_moved", "share", "move",
+    "move_out",
+)  # fmt: skip
 # The prefix of each step's line in the output.
 STEP = "- "
+STRANDED = "nginx may no longer send some visitors to the server that has their sessions"
+MOVES = ("move", "move_out")
 
 
 def step_title(step: Step, plan: Plan) -> str:
@@ -57,35 +63,9 @@ def phase_title(step: Step, plan: Plan) -> str:
     return f"Cut over: {listed(active)}" if active else "Update nginx and the slots"
 
 
-def count_lost_sessions(
-    record: RunRecord, action: str, slot: Slot, before: SlotFacts, output: Found
-) -> None:
-    """Record how many sessions a successful action has ended."""
-    lost = next((int(counts.split()[1]) for counts in output["sessions"]), None)
-    jvm = (slot.server, before.process)
-    was_running = (before.listens and jvm not in record.stopped) or before.is_suspended
-    if action == "stop":
-        record.stopped.add(jvm)
-    had_sessions = before.profile.saves_sessions and was_running and before.sessions != 0
-    had_sessions |= action == "start" and slot.loads_exported
-    if lost is None and not had_sessions:
-        lost = 0
-    if action == "start":
-        # Record the loss as provisional. If the new JVM fails its health checks, the previous
-        # release restarts and loads the saved sessions again. If the new JVM passes, the action
-        # "accept" makes the loss final.
-        record.lost_by_candidate[slot.key] = lost
-    elif action in ("revert", "stop"):
-        record.lost_by_candidate.pop(slot.key, None)
-        record.lost_sessions.append(lost)
-    elif action == "accept":
-        at_start = record.lost_by_candidate.pop(slot.key, 0)
-        record.lost_sessions.append((lost or 0) if slot.takes_saved else at_start)
-
-
-def count_moved_sessions(record: RunRecord, action: str, slot: Slot, output: Found) -> None:
+def count_moved_sessions(record: RunRecord, action: str, slot: Slot, reply: SlotReply) -> None:
     """Record how many sessions a successful action has moved to another JVM."""
-    kept = next((int(counts.split()[0]) for counts in output["sessions"]), 0)
+    kept = reply.sessions.kept if reply.sessions else 0
     # Keep one count per server, and overwrite it at each move. Adding the counts up would count a
     # session twice if it moves twice in one rollout. A draining slot (an old JVM that still serves
     # its existing visitors) has sessions of its own, so it gets a separate count.
@@ -118,7 +98,7 @@ class Progress:
         logger.info(step_title(step, plan), extra={PHASE: phase})
         # Record these losses before the step, which may fail after it has changed some hosts.
         if step.strands_sessions:
-            self.record.lost_sessions.append(None)
+            self.record.note_uncounted_loss(STRANDED)
         if plan.may_leave_redis_in(step):
             self.record.has_begun_to_leave_redis = True
 
@@ -145,55 +125,63 @@ class Progress:
                 slot.server, [f"{slot.name}: sessions moved out of Redis: {moved[slot.server]}"]
             )
 
-    def action_ran(self, action: str, slot: Slot, output: Found) -> None:
-        """Record and print the effects that an action has had, whether or not it succeeded."""
-        if action in ("suspend", "start", "revert", "stop", "share", "move", "move_out"):
-            self.record.changed.add((slot.server, slot.name))
+    def action_unanswered(self, action: str) -> None:
+        """Record what an action without a reply may have done."""
         self.record.started |= action == "start"
-        for count in output["moved"]:
-            self.record.moved_sessions[slot.server] = int(count)
-            self.say(slot.server, [f"{slot.name}: sessions moved into Redis: {count}"])
-        for count in output["imported"]:
-            self.record.moved_sessions[slot.server] += int(count)
-        self.record.has_uncounted_moves |= bool(output["uncounted"])
-        if output["crashed"]:
-            self.record.has_crashed = True
-            self.record.lost_sessions.append(None)
-        self.warn(slot.server, (f"{slot.name}: {cause}." for cause in output["cause"]))
-        for name, outcome in outcomes(output["migration"]).items():
+        self.record.has_uncounted_moves |= action in MOVES
+
+    def action_replied(self, action: str, slot: Slot, before: SlotFacts, reply: SlotReply) -> None:
+        """Record and print the effects that an action has had, whether or not it succeeded."""
+        self.record.started |= action == "start"
+        if action in MOVES:
+            self._count_move(action, slot, reply.moved)
+        self.warn(slot.server, (f"{slot.name}: {warning}." for warning in reply.warnings))
+        for name, outcome in outcomes(reply.migration_lines).items():
             self.record.migrations[slot.server, name] = outcome
             self.say(slot.server, [f"migration {name}: {outcome}"])
+        if not (failure := reply.failure):
+            self._action_succeeded(action, slot, reply)
+        elif failure.staying:
+            earlier = before.staying if before.is_shared else before.sessions or 0
+            self.record.moved_sessions[slot.server] = max(earlier - failure.staying, 0)
+        elif action == "start" and not failure.is_refusal:
+            check = "readiness" if failure.reason.startswith("readiness:") else "start"
+            self._note_check(slot, check, failure.seconds, has_passed=False)
 
-    def start_failed(self, slot: Slot, output: Found) -> None:
-        check, seconds = output["failure"][0].partition(":")[0], float(output["failed_after"][0])
-        self.record.checks.append(HealthCheckResult(slot.server, check, seconds, False))
+    def _count_move(self, action: str, slot: Slot, count: int | None) -> None:
+        if count is None:
+            self.record.has_uncounted_moves = True
+        elif action == "move":
+            self.record.moved_sessions[slot.server] = count
+            self.say(slot.server, [f"{slot.name}: sessions moved into Redis: {count}"])
+        else:
+            self.record.moved_sessions[slot.server] += count
 
-    def action_succeeded(self, action: str, slot: Slot, before: SlotFacts, output: Found) -> None:
-        for times in output["times"]:
-            began, started, ready = map(float, times.split())
-            for check, seconds in (("start", started - began), ("readiness", ready - started)):
-                self.record.checks.append(
-                    HealthCheckResult(slot.server, check, round(seconds, 2), True)
-                )
-        for counts in output["sessions"]:
-            kept, lost = counts.split()
-            text = f"{slot.name}: sessions kept: {kept}, lost: {lost}"
-            if lost != "0":
+    def _note_check(self, slot: Slot, check: str, seconds: float, has_passed: bool) -> None:
+        result = HealthCheckResult(slot.server, check, round(float(seconds), 2), has_passed)
+        self.record.checks.append(result)
+
+    def _action_succeeded(self, action: str, slot: Slot, reply: SlotReply) -> None:
+        if started := reply.started:
+            self._note_check(slot, "start", started.start_seconds, has_passed=True)
+            self._note_check(slot, "readiness", started.readiness_seconds, has_passed=True)
+        if sessions := reply.sessions:
+            text = f"{slot.name}: sessions kept: {sessions.kept}, lost: {sessions.lost}"
+            if sessions.lost:
                 self.warn(slot.server, [f"{text}. {Limit.END}"])
             # Skip the line if a stopped JVM neither kept nor lost sessions. "kept: 0" would look
             # like a loss, although the sessions may all have moved into Redis before the stop.
-            elif kept != "0" or action != "stop":
+            elif sessions.kept or action != "stop":
                 self.say(slot.server, [text])
         if action == "start":
-            self.record.candidate_cookies.update(output["cookie"])
+            self.record.candidate_cookies.update(filter(None, [reply.cookie]))
+            self.record.lost_by_candidate[slot.key] = reply.lost
+        elif action in ("accept", "revert", "stop"):
+            self.record.lost_by_candidate.pop(slot.key, None)
+            self.record.has_ended_sessions |= reply.lost != 0
         if action == "accept":
-            self.record.cookies[slot.id] = "".join(output["cookie"])
-        count_lost_sessions(self.record, action, slot, before, output)
-        count_moved_sessions(self.record, action, slot, output)
-
-    def stop_declined(self, slot: Slot, before: SlotFacts, staying: int) -> None:
-        earlier = before.staying if before.is_shared else before.sessions or 0
-        self.record.moved_sessions[slot.server] = max(earlier - staying, 0)
+            self.record.cookies[slot.id] = reply.cookie
+        count_moved_sessions(self.record, action, slot, reply)
 
     def serves(self, address: str, revision: str) -> None:
         self.record.releases.append((time(), address, revision.rpartition(".")[0]))

@@ -40,7 +40,10 @@ class Recovery:
         self.record, self.observer = record_of(run), Observer(run)
 
     def recover(self, failed: Runner, error: StepError) -> Iterator[str]:
-        """Restore a state that serves visitors, and yield sentences that describe the state."""
+        """Restore a state that serves visitors, and yield sentences that describe the state.
+
+        The caller must have read the hosts again after the failure.
+        """
         goal = replace(failed.goal, migrates=failed.planned_migration)
         yield from self._recover_slots(goal, error)
         if failed.start_pages:
@@ -48,7 +51,7 @@ class Recovery:
 
     def _recover_slots(self, failed: Goal, error: StepError) -> Iterator[str]:
         action, stays = error.step.action, error.problems[0].stays
-        has_had_visitors = action in ("watch", "visit", "return")
+        has_had_visitors = action in ("watch", "watch_moved", "visit", "return")
         rolls_back = has_had_visitors or (
             action != "route" and self.settings.rollback_on_failure == "fleet"
         )
@@ -75,6 +78,8 @@ class Recovery:
         except StepError as again:
             problem = again.problems[0]
             yield f"The recovery stopped at {problem.host} ({problem.reason}): see the status."
+        for member in self.run.unreadable:
+            yield f"The state of {member.name} is unknown. When it is back, repeat the command."
 
     def _has_migrated(self, failed: Goal) -> bool:
         """Return whether this rollout may have migrated the database."""
@@ -96,19 +101,24 @@ class Recovery:
         `rolls_back` requests a rollback of the servers that the deploy has updated. `stays` is a
         reason to keep the new release, or None. If a reason is given, no server is rolled back.
         """
-        self.observer.read_again()
         revisions = self.observer.previous_revisions() if rolls_back and not stays else {}
         goal = recovery_goal(failed, revisions)
         has_migrated = self._has_migrated(failed) or self._has_migrated_earlier
         if stays and failed.migrates == "breaking":
             goal = replace(goal, draining="force")
+        runner = self.runner_for(goal)
+        # A restart in place ends the sessions that Redis doesn't keep.
+        is_moving = revisions and any(slot.takes_saved for slot in runner.plan.slots("start"))
+        if is_moving and (danger := runner.into_redis.danger()):
+            return self._restore(failed, False, f"a rollback would need Redis, and {danger}")
         try:
-            self.runner_for(goal).roll_out()
+            runner.roll_out()
         except StepError as error:
             if not (revisions and has_migrated and error.step.action in ("start", "check")):
                 raise
             cause = error.problems[0].reason
             reason = f"the previous one fails with the migrated database ({cause})"
+            self.observer.read_again()
             return self._restore(failed, False, reason)
         if revisions:
             return f"Rolled back: {', '.join(revisions)}."

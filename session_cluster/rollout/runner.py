@@ -23,6 +23,7 @@ from roles.lb.steps import Routing
 from roles.profile import Profile
 from session_cluster.rollout.extensions import extensions
 from session_cluster.rollout.goals import sessions_to_rehearse, with_serializer_known
+from session_cluster.rollout.into_redis import IntoRedis
 from session_cluster.rollout.load_balancers import LoadBalancers, Router
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.out_of_redis import OutOfRedis, list_sessions
@@ -38,6 +39,7 @@ from session_cluster.rollout.plan.id_prefixes import (
 )
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import (
+    REFUSABLE,
     Goal,
     Plan,
     Problem,
@@ -50,6 +52,7 @@ from session_cluster.rollout.plan.model import (
     problems_of,
 )
 from session_cluster.rollout.plan.planner import plan_rollout
+from session_cluster.rollout.possible_waits import possible_waits, waiting_slots
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.proof.start_pages import start_pages_of
 from session_cluster.rollout.slots import SlotAction, SlotController
@@ -72,6 +75,10 @@ NO_SLOT_IS_FREE = (
     "it can't load the active slot's sessions, and the other slot is still draining. Wait until "
     "that has stopped, or stop it with its sessions: {drain}. "
     f"{Limit.STAY}"
+)
+UNANNOUNCED_WAIT = (
+    "requests for {slots} would have to wait for a restart, and the plan has not said so. Run the "
+    'command again to get a new plan, or set restarts = "in_place"'
 )
 
 
@@ -106,6 +113,7 @@ class Runner:
         self.router = Router(run, is_recovery)
         self.lbs = LoadBalancers(run.cluster, run, self.progress)
         self._out_of_redis = OutOfRedis(self.slots, partial(list_sessions, run), self.progress)
+        self.into_redis = IntoRedis(run, self.slots)
         # Checks through nginx that the site's start pages still work after the cutover. The purpose
         # is to roll back a faulty deploy, so other commands and recoveries skip the check.
         self.start_pages: StartPageCheck | None = None
@@ -116,7 +124,16 @@ class Runner:
         # restarts must fail rather than lose sessions, because the printed plan didn't warn the
         # user of that loss.
         self._unannounced_restarts = set[str]()
+        # The Unix time at which the sessions of a swap began to move.
+        self._move_began = 0.0
         self.plan = self._make_plan()
+        self._first_plan = self.site, self.goal, self.plan
+
+    @cached_property
+    def announced_waits(self) -> set[str]:
+        """The keys of the slots whose requests may wait for a restart, as the first plan says."""
+        possible = (slot for each in possible_waits(*self._first_plan) for slot in each.slots)
+        return keys_of([*self._first_plan[2].held, *possible])
 
     def own_recovery(self, error: StepError) -> Iterable[str] | None:
         """Recover from a failure and describe the result; None leaves that to `Recovery`."""
@@ -133,12 +150,16 @@ class Runner:
         """Execute the plan until the goal is reached; raises StepError."""
         if self.start_pages:
             self.start_pages.look_before()
+        self.into_redis.observe_running_slots()
         self.revert_unfinished()
-        began, returning = int(time()), self.checks.returning
+        returning = self.checks.returning
         returning.arrive(self.site, self.plan)
         done = 0
         while done < len(self.plan.steps):
             step = self.plan.steps[done]
+            if step.action == "watch_moved" and not self._has_moved_sessions:
+                done += 1
+                continue
             self.progress.step_begins(step, self.plan)
             self._check_sessions(returning.before, step)
             problems = self._take(step)
@@ -147,7 +168,7 @@ class Runner:
                 self._check_start_pages(step)
                 self._check_sessions(returning.after, step)
                 done += 1
-            elif step.action in ("share", "move", "assign", "move_out"):
+            elif step.action in REFUSABLE:
                 # A server may refuse to move its sessions. Make a new plan without that move. The
                 # new plan still begins with the completed steps, so `done` remains valid.
                 self._replan_after_refusal(step, problems)
@@ -163,16 +184,17 @@ class Runner:
                 self._replan_after_failure(step, problems)
                 self.revert_unfinished()
                 done = 0
-        self._watch_moved_sessions(began)
         self.progress.plan_completed(self.plan)
 
     # Executing the steps. The methods of `Actions` run on the app servers.
 
     def _take(self, step: Step) -> list[Problem]:
+        if step.action in ("move", "move_out"):
+            self._move_began = time()
         match step.action:
             case "route":
                 if self.plan.begins_linger(step):
-                    self.router.begin_linger(step, watches=bool(self.plan.slots("watch")))
+                    self.router.begin_linger(step, self.plan)
                 return self.lbs.load(self.routing(step))
             case "probe":
                 return self._act(Actions.probe, step.slots)
@@ -195,7 +217,7 @@ class Runner:
             case "try_move":
                 return self._try_move(step)
             case "move":
-                return self._act(Actions.move, step.slots)
+                return self.into_redis.move(step, may_stop=not self._would_end_without(step))
             case "assign":
                 return self._act(Actions.assign, step.slots)
             case "move_out":
@@ -203,7 +225,10 @@ class Runner:
             case "drain":
                 return self._act(Actions.drain, step.slots)
             case "watch":
-                return self.checks.watch(step.slots, self.plan.replaced)
+                with_visitors = self.plan.lingering + self.plan.emptied
+                return self.checks.watch(step.slots, self.plan.replaced, with_visitors)
+            case "watch_moved":
+                return self.checks.watch_moved(step.slots, self._emptied(), self._move_began)
             case "stop":
                 return self._stop(step)
             case "revert":
@@ -252,6 +277,8 @@ class Runner:
             ):
                 visitors.try_before_migration(slot, is_breaking)
         self._restarted |= keys_of(step.slots)
+        if self._checks_old_releases and not self.progress.record.started:
+            self.checks.look_at_old_releases(self._old_releases())
         # Create test sessions on the old release, which the new release must then read. A recovery
         # skips this, because the restored release needn't read the failed release's sessions.
         if not self.is_recovery:
@@ -267,7 +294,20 @@ class Runner:
                 return self.slots.act(Actions.start, self.router.timed(slot), can_drain=can_drain)
             return self._out_of_redis.restart(step, slot, can_drain)
 
-        return problems_of(start, step.slots)
+        problems = problems_of(start, step.slots)
+        self.into_redis.observe(step.slots)
+        return problems
+
+    @property
+    def _checks_old_releases(self) -> bool:
+        return self.run.command.installs_jar and not self.is_recovery
+
+    def _old_releases(self) -> list[Slot]:
+        """Return the slots that still serve visitors with another revision than the desired one."""
+        routed = {each.id for each in self.site.backends if each.state in ("active", "draining")}
+        desired = {revision for revision, _ in self.goal.revisions.values()}
+        slots = filter(self._still_answers, self.site.slots)
+        return [slot for slot in slots if slot.id in routed and slot.revision not in {"", *desired}]
 
     def _still_answers(self, slot: Slot) -> bool:
         return slot.answers and slot.key not in self._restarted
@@ -278,8 +318,28 @@ class Runner:
         rehearsed = rehearsed_slots(self.site, self.plan) if self.rehearses else []
         rehearses = bool(rehearsed) and step.slots[0].state == "active"
         old = next(filter(self._still_answers, rehearsed), None)
-        problems = self.checks.check(step.slots, keys_of(self.plan.held), rehearses, old)
-        return problems or unreached.get() or self._check_shared_session(step)
+        # A JVM whose sessions have moved into Redis would forward the checks to the other release.
+        emptied = (slot for slot in self.plan.methods.get("running", []) if slot in step.slots)
+        problems = self._act(Actions.pause_move, filter(self._may_forward, emptied))
+        problems = problems or self.checks.check(
+            step.slots, keys_of(self.plan.held), rehearses, old
+        )
+        problems = problems or unreached.get() or self._check_shared_session(step)
+        return problems or self._check_old_releases(step)
+
+    def _may_forward(self, slot: Slot) -> bool:
+        others = (each for each in self.site.slots if each.server == slot.server)
+        return slot.profile.saves_sessions and any(each.profile.in_redis for each in others)
+
+    def _check_old_releases(self, step: Step) -> list[Problem]:
+        """Check that the first new JVM doesn't harm the JVMs that still serve the visitors.
+
+        After a migration, the step "recheck" does that, and moves all visitors instead of failing.
+        """
+        is_first = step.slots[0] == self.plan.slots("check")[0]
+        if not (self._checks_old_releases and is_first) or self.goal.migrates:
+            return []
+        return self.checks.check_old_releases(step.slots[0], self._old_releases())
 
     def _check_shared_session(self, step: Step) -> list[Problem]:
         """Check that one session in Redis works on all updated servers.
@@ -325,7 +385,10 @@ class Runner:
         # normally fails the step. A recovery gives up those sessions instead, because it must end
         # with a running app.
         declining = set() if self.is_recovery else keys_of(step.slots)
-        return _refusals_as_failures(step, self._act(Actions.accept, step.slots, declining))
+        moving = [slot for slot in step.slots if slot.takes_saved and slot.key in declining]
+        problems = self.into_redis.refusals(moving)
+        problems = problems or self._act(Actions.accept, step.slots, declining)
+        return _refusals_as_failures(step, problems)
 
     def _recheck(self, step: Step) -> list[Problem]:
         errors = ((slot, self.checks.visitors.harm_by_migration(slot)) for slot in step.slots)
@@ -417,22 +480,14 @@ class Runner:
             self.progress.step_failed()
             raise
 
-    def _watch_moved_sessions(self, began: int) -> None:
-        """Run the watch again after sessions have moved into or out of Redis.
+    @property
+    def _has_moved_sessions(self) -> bool:
+        record = self.progress.record
+        return record.has_uncounted_moves or any(record.moved_sessions.values())
 
-        The first watch, right after the cutover, didn't cover these sessions. They were still on
-        the old JVM at that time.
-        """
-        has_moved = self.plan.emptied and any(self.progress.record.moved_sessions.values())
-        if not (self.goal.watches and has_moved):
-            return
-        # The watch compares the current error rate with that of the requests logged before
-        # `unwatched_since`. Set that time to the start of the rollout, to compare with the old JVM.
-        slots = tuple(replace(s, unwatched_since=began) for s in self.final_slots(self.plan))
-        self.progress.phase_begins(f"Watch the moved sessions: {listed(slots)}")
-        if problems := self.checks.watch(slots, ()):
-            self.progress.step_failed()
-            raise StepError(Step("watch", slots), problems)
+    def _emptied(self) -> list[Slot]:
+        """Return the old JVMs of a swap, as they were when the plan was made."""
+        return [slot for slot in self.site.slots if slot.key in keys_of(self.plan.emptied)]
 
     def _check_start_pages(self, step: Step) -> None:
         if self.start_pages and (step.is_final or step.action == "watch"):
@@ -488,11 +543,30 @@ class Runner:
         self._continue_with(self._make_plan())
 
     def _continue_with(self, plan: Plan) -> None:
+        if not (self.is_recovery or plan.refusal):
+            self._refuse_unannounced_waits(plan)
         announced_losses, self.plan = self.plan.losses, plan
         self.checks.returning.follow(self.site, plan)
         for where in self.plan.losses.keys() - announced_losses.keys():
             count = self.plan.losses[where] or "all"
             logger.warning(f"    Sessions that end {where}: {count}. {Limit.END}")
+
+    def _refuse_unannounced_waits(self, plan: Plan) -> None:
+        waiting = [slot for slot in waiting_slots(plan) if slot.key not in keys_of(self.plan.held)]
+        if unannounced := [slot for slot in waiting if slot.key not in self.announced_waits]:
+            reason = UNANNOUNCED_WAIT.format(slots=listed(unannounced))
+            raise StepError(Step("wait"), [Problem(unannounced[0].server, reason)])
+
+    @property
+    def _may_end_sessions(self) -> bool:
+        return self.is_recovery or self.goal.draining == "stop"
+
+    def _would_end_without(self, step: Step) -> bool:
+        """Return whether the rollout would end the sessions that `step` doesn't move."""
+        if not self._may_end_sessions:
+            return False
+        plan = plan_rollout(self.site, self.goal.after_refusal(step.action, keys_of(step.slots)))
+        return bool(plan.losses.keys() - self.plan.losses.keys())
 
     def _replan_after_refusal(self, step: Step, problems: list[Problem]) -> None:
         """Plan again after some hosts have refused to move sessions; raises StepError.
@@ -505,8 +579,7 @@ class Runner:
             raise StepError(step, failures)
         self._record_refusal(step, problems)
         plan = plan_rollout(self.site, self.goal)
-        may_end_sessions = self.is_recovery or self.goal.draining == "stop"
-        if plan.losses.keys() - self.plan.losses.keys() and not may_end_sessions:
+        if plan.losses.keys() - self.plan.losses.keys() and not self._may_end_sessions:
             raise _would_end_sessions(step, problems[0], self.site)
         reasons = {each.host: each.reason for each in problems}
         draining = keys_of(plan.lingering + plan.unmoved)
@@ -518,11 +591,12 @@ class Runner:
             else:
                 verb = "drains instead" if slot.key in draining else "keeps its sessions"
                 logger.warning(f"    {slot} {verb}, because {because}")
-        if held := [slot for slot in plan.held if slot.key not in keys_of(self.plan.held)]:
-            logger.warning(f"    So requests for {listed(held)} wait for a restart.")
-            if not may_end_sessions:
-                self._unannounced_restarts |= keys_of(held)
+        held = [slot for slot in plan.held if slot.key not in keys_of(self.plan.held)]
         self._continue_with(plan)
+        if held:
+            logger.warning(f"    So requests for {listed(held)} wait for a restart.")
+            if not self._may_end_sessions:
+                self._unannounced_restarts |= keys_of(held)
 
     def _replan_after_failure(self, step: Step, problems: list[Problem]) -> None:
         """Read the hosts again, and plan around a failed step; raises StepError if that fails."""
@@ -604,7 +678,7 @@ class Runner:
     def _step_changes(self, step: Step, member: Member) -> bool:
         if step.action == "route":
             return member in self.lbs.outdated(self.routing(step))
-        is_read_only = step.action in ("probe", "recheck")
+        is_read_only = step.action in ("probe", "recheck", "watch_moved")
         return not is_read_only and any(slot.server == member.name for slot in step.slots)
 
 

@@ -1,4 +1,4 @@
-"""Runs actions on slots, through the agent, and parses their output."""
+"""Runs actions on slots, through the agent, and interprets its replies."""
 
 import os
 from collections.abc import Callable, Iterator, Sequence
@@ -6,12 +6,12 @@ from dataclasses import replace
 from functools import cache
 from typing import Literal
 
-from roles.agent.facts import Found, facts_in
 from roles.agent.health.broken_hooks import ADVICE, loss_of
 from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS
 from roles.agent.slots.candidate import CurrentRedisAccess, NewRevision, file_lines
+from roles.agent.slots.description import Description
 from roles.agent.slots.environment import redis_place_in
-from roles.agent.slots.reasons import code_named
+from roles.agent.slots.reply import ActionFailure, SlotReply
 from roles.agent.steps import slot as agent
 from roles.agent.steps.slot import Actions, SlotOrder
 from roles.app.environment import render_redis_lines
@@ -21,9 +21,8 @@ from roles.app.log import log_summary, masked
 from roles.app.own_files import read_app_files
 from roles.app.spring import stop_seconds
 from roles.engine.agent import call_of
-from roles.engine.facts import lines_after
 from roles.engine.member import Member
-from roles.engine.scripts import ScriptResult
+from roles.engine.replies import NoReply, reply_in
 from roles.engine.steps.changes import change
 from roles.profile import Profile
 from roles.redis.app_environment import redis_connection
@@ -42,16 +41,6 @@ SlotAction = Callable[[Actions], None]
 # The reason why a server's revision changed, as recorded in the server's history.
 # "restore" means that a failed deploy was undone.
 RevisionChangeKind = Literal["deploy", "rollback", "restore"]
-# The actions that move sessions or prepare a move. If one of these actions fails, the sessions have
-# not moved, but the server still works. `Problem.is_refusal` marks this kind of failure.
-REFUSABLE = (
-    Actions.offer,
-    Actions.share,
-    Actions.try_move,
-    Actions.move,
-    Actions.assign,
-    Actions.move_out,
-)
 # The number of phases in each action that transfers sessions. In one phase, a JVM reads or writes
 # all its sessions. The action's timeout grows by HANDOVER_SECONDS per phase.
 HANDOVER_PHASES: dict[SlotAction, int] = {
@@ -84,42 +73,30 @@ class SlotController:
 
         `id_lines` lists the IDs of the sessions to move out of Redis.
         """
-        name, before = action.__name__, self._facts_of(slot)
-        result = self._run(action, slot, can_drain=can_drain, id_lines=id_lines)
-        output = facts_in(result.lines)
-        self.progress.action_ran(name, slot, output)
-        if result.succeeded:
-            self.progress.action_succeeded(name, slot, before, output)
-            if output["server"] and self.how == "deploy" and slot.state == "active":
-                self._record_app_report(slot, output)
-            self.progress.warn(
-                slot.server, (f"{loss_of(hook)}. {ADVICE}" for hook in output["broken_hook"])
-            )
-            if action is Actions.accept:
-                address = self.cluster.member(slot.server).url_address
-                self.progress.serves(f"{address}:{slot.port}", slot.revision)
-            return None
-        if not output["failure"]:
-            return Problem(slot.server, " / ".join(result.lines[-3:]))
-        failure, code = "".join(output["failure"]), code_named("".join(output["code"]))
-        if output["staying"]:
-            staying = int(output["staying"][0])
-            self.progress.stop_declined(slot, before, staying)
-            return Problem(slot.server, failure, is_refusal=True, staying=staying, code=code)
-        if action in REFUSABLE or output["unfit"]:
-            breaks = bool(output["breaks"])
-            return Problem(
-                slot.server, failure, is_refusal=True, breaks_new_visitors=breaks, code=code
-            )
-        if action is Actions.start:
-            self.progress.start_failed(slot, output)
-        return self._with_retry_method(
-            Problem(slot.server, failure, self._log_summary_of(result)), output
-        )
+        name = action.__name__
+        reply = self._run(action, slot, can_drain=can_drain, id_lines=id_lines)
+        if isinstance(reply, NoReply):
+            self.progress.action_unanswered(name)
+            return Problem(slot.server, reply.reason)
+        self.progress.action_replied(name, slot, self._facts_of(slot), reply)
+        if reply.failure:
+            return self._problem(slot, reply.failure, reply.log)
+        if started := reply.started:
+            if started.description and self.how == "deploy" and slot.state == "active":
+                self._record_app_report(slot, started.description)
+            hooks = (f"{loss_of(hook)}. {ADVICE}" for hook in started.broken_hooks)
+            self.progress.warn(slot.server, hooks)
+        if action is Actions.accept:
+            address = self.cluster.member(slot.server).url_address
+            self.progress.serves(f"{address}:{slot.port}", slot.revision)
+        return None
 
     def log(self, slot: Slot, seconds: int) -> tuple[str, ...]:
         """Return a summary of what a slot has logged in the last `seconds` seconds."""
-        return self._log_summary_of(self._run(Actions.log, slot, seconds=seconds))
+        reply = self._run(Actions.log, slot, seconds=seconds)
+        if isinstance(reply, NoReply):
+            return (f"The app's log could not be read: {reply.reason}",)
+        return self._log_summary_of(reply.log)
 
     # Building the agent's input.
 
@@ -130,7 +107,7 @@ class SlotController:
         can_drain: bool = False,
         seconds: int = 0,
         id_lines: str = "",
-    ) -> ScriptResult:
+    ) -> SlotReply | NoReply:
         settings, member = self.cluster.settings, self.cluster.member(slot.server)
         order = SlotOrder(
             action=action.__name__,
@@ -173,7 +150,7 @@ class SlotController:
         moves = (Actions.try_redis, Actions.try_move, Actions.move, Actions.move_out)
         if action in moves or slot.takes_saved:
             timeout += MOVE_SECONDS
-        return change(self.run, self.run.host(member), *call, timeout)
+        return reply_in(SlotReply, change(self.run, self.run.host(member), *call, timeout))
 
     def _facts_of(self, slot: Slot) -> SlotFacts:
         """Return the slot's facts from the time when the plan was made."""
@@ -222,18 +199,27 @@ class SlotController:
             place = redis_place_in(render_redis_lines(cluster.settings, redis))
         return CurrentRedisAccess(password or "", place)
 
-    # Interpreting the agent's output.
+    # Interpreting the agent's reply.
 
-    def _with_retry_method(self, problem: Problem, output: Found) -> Problem:
-        if output["conflict"]:
-            conflict = f"the app can't run twice on this host: {output['conflict'][-1]}"
+    def _problem(self, slot: Slot, failure: ActionFailure, log: Sequence[str]) -> Problem:
+        problem = Problem(
+            slot.server,
+            failure.reason,
+            self._log_summary_of(log),
+            is_refusal=failure.is_refusal,
+            breaks_new_visitors=failure.breaks_new_visitors,
+            staying=failure.staying,
+            code=failure.code,
+        )
+        if failure.conflict:
+            conflict = f"the app can't run twice on this host: {failure.conflict}"
             return replace(
                 problem, retry_with="in place", obstacle=masked(conflict, self._secrets())
             )
-        return replace(problem, retry_with="blue-green") if output["unloadable"] else problem
+        return replace(problem, retry_with="blue-green") if failure.cannot_load else problem
 
-    def _log_summary_of(self, result: ScriptResult) -> tuple[str, ...]:
-        return tuple(log_summary(lines_after("log ", result.lines), self._secrets()))
+    def _log_summary_of(self, log: Sequence[str]) -> tuple[str, ...]:
+        return tuple(log_summary(log, self._secrets())) if log else ()
 
     def _secrets(self) -> list[str]:
         """Return the locally known secrets, to mask them in lines quoted from the app's log."""
@@ -242,18 +228,17 @@ class SlotController:
         exported = (os.environ.get(name, "") for name in variables)
         return [self.decision.redis_password() or "", *exported, *secrets_in_settings(settings)]
 
-    def _record_app_report(self, slot: Slot, output: Found) -> None:
+    def _record_app_report(self, slot: Slot, app: Description) -> None:
         """Record the Flyway or Liquibase locations reported by a newly started release.
 
         Warn if the app's session store or migrations differ from what the plan assumed. On a first
         deploy, or if the locations have changed, also print the app's web server, session store and
         migration locations.
         """
-        member, locations = self.cluster.member(slot.server), tuple(output["location"])
-        (server,), (store,) = output["server"], output["store"]
+        member, locations = self.cluster.member(slot.server), tuple(app.locations)
         if not self.facts(member).revision or locations != self.locations:
-            self.progress.say(slot.server, [described(server, store, locations)])
-        self.progress.warn(slot.server, store_warnings(slot.profile, store))
+            self.progress.say(slot.server, [described(app.server, app.sessions, locations)])
+        self.progress.warn(slot.server, store_warnings(slot.profile, app.sessions))
         for feature in extensions():
             self.progress.warn(slot.server, feature.app_started(self.run, member, locations))
 

@@ -11,6 +11,7 @@ from session_cluster.rollout.load_balancers import longest_linger
 from session_cluster.rollout.plan.advice import stop_draining_command
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import IN_REDIS, Plan, Site, Slot, keys_of, listed
+from session_cluster.rollout.possible_waits import PossibleWait
 from session_cluster.rollout.runner import rehearsed_slots
 from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.cluster.settings import Settings
@@ -19,12 +20,14 @@ NONE_ENDS, NO_OTHERS_END = "None will end.", "No others will end."
 USE_CHECK = "`session-cluster check` tests what the journey stores."
 
 
-def waits(plan: Plan) -> Iterator[str]:
+def waits(plan: Plan, possible: Iterable[PossibleWait]) -> Iterator[str]:
     starts = sum(step.action == "start" for step in plan.steps)
     if plan.slots("suspend") and starts > 1:
         yield f"Requests for {listed(plan.held)} wait once, for up to {starts} starts in a row."
     elif plan.held:
         yield f"Requests for {listed(plan.held)} wait for one restart, or two if it fails."
+    for each in possible:
+        yield f"If {each.condition}, requests for {listed(each.slots)} wait for a restart."
     for slot in plan.cut_off:
         because = f", because {slot.sessions.reason_to_stay}" if slot.sessions.unmovable else ""
         yield (

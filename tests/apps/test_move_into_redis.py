@@ -1,5 +1,6 @@
 """Sessions move from Tomcat's memory into Redis, with real apps and the kit's Redis user."""
 
+import re
 from base64 import b64encode
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -195,6 +196,19 @@ def test_sessions_stay_in_memory_if_redis_is_full(swap):
     visitor = Visitor(swap.old, "ada")
     swap.redis.ask("CONFIG", "SET", "maxmemory", "1")
     *_, reason, code = swap.give("move")
+    assert reason.startswith("stays Redis is full") and code == "code REDIS_FAILURE"
+    assert visitor.is_logged_in(swap.old) and not swap.is_in_redis(visitor)
+
+
+def test_no_session_moves_into_a_redis_that_would_evict_another_key_for_it(swap):
+    visitor = Visitor(swap.old, "ada")
+    swap.redis.ask(
+        "EVAL", "for n = 1, 3000 do redis.call('SETEX', n, 60, ARGV[1]) end", "0", "x" * 999
+    )
+    used = re.search(r"used_memory:(\d+)", swap.redis.ask("INFO", "memory"))[1]
+    swap.redis.ask("CONFIG", "SET", "maxmemory-policy", "volatile-ttl", "maxmemory", used)
+    *_, reason, code = swap.give("move")
+    swap.redis.ask("CONFIG", "SET", "maxmemory-policy", "noeviction")
     assert reason.startswith("stays Redis is full") and code == "code REDIS_FAILURE"
     assert visitor.is_logged_in(swap.old) and not swap.is_in_redis(visitor)
 

@@ -14,6 +14,7 @@ from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.changes import empty
 from roles.agent.slots.counts import count_sessions
+from roles.agent.slots.handover import is_shared
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import HostSlot, read_slots
 
@@ -83,7 +84,6 @@ def stop_slots(machine: Machine, layout: Layout, adoption: Adoption) -> None:
 
 def _stop_after_requests(machine: Machine, slot: HostSlot, seconds: int) -> None:
     machine.clock.wait_for(lambda: not machine.network.is_connected(slot.record.port), seconds)
-    if slot.record.profile.saves_sessions:
-        live = count_sessions(machine, slot).live
-        machine.say(f"sessions {'unknown' if live is None else live}")
-    empty(machine, slot)
+    # During a handover, the sessions end with the second slot.
+    has_only_copy = slot.record.profile.saves_sessions and not is_shared(machine.files, slot)
+    empty(machine, slot, lost=count_sessions(machine, slot).real if has_only_copy else 0)

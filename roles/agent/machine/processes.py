@@ -20,6 +20,12 @@ class Processes:
         """Return the memory that a process uses."""
         return self._megabytes(f"/proc/{process}/status", "VmRSS")
 
+    def identity(self, process: int) -> str:
+        """Return a name that, unlike the PID, no other process gets, even after a reboot."""
+        start = self._statistics(process)[19:20]
+        boot = self._files.line("/proc/sys/kernel/random/boot_id")
+        return f"{boot[:8]}-{start[0]}-{process}" if start else ""
+
     def arguments(self, process: int) -> list[str]:
         return self._files.text(f"/proc/{process}/cmdline").split("\0")[:-1]
 

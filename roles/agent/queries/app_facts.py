@@ -18,6 +18,7 @@ from roles.agent.earlier_formats.single_unit import (
 from roles.agent.limits import HUNG_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
+from roles.agent.slots.accounts import account_lines, name_of_jvm, remembered_jvm
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.counts import Counts, count_sessions, is_vacant
 from roles.agent.slots.description import broken_hooks, has_flag, reported_cookie_scope
@@ -90,6 +91,9 @@ def _slots(machine: Machine, layout: Layout, asked: AppFactsQuery) -> Facts:
             process = machine.systemd.main_process(slot.unit)
             yield from _running(machine, slot, asked, process, _is_fresh(files, slot))
             yield from _warnings(machine, slot, process)
+    # Read the accounts after the slots, because a JVM's account is written before it stops.
+    yield from (("account", line) for line in account_lines(files, layout))
+    yield "runs_side_by_side", files.exists(layout.side_by_side_marker)
     if files.exists(layout.slots) and machine.systemd.is_enabled(layout.unit):
         paths = asked.shared_paths.split()
         yield "shared_by_slots", shared_sum({path: files.read(path) for path in paths})
@@ -124,7 +128,7 @@ def _running(
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)
-    remaining = staying(files, slot)
+    remaining, is_restarting = staying(files, slot), is_suspended(files, slot)
     # Read the session store from the slot's last revision that passed the health checks. The
     # installed environment file may belong to a newer revision, which may still be rolled back.
     store = session_store_in(files.text(f"{slot.files}/environment"))
@@ -135,6 +139,9 @@ def _running(
         "cookie": files.line(f"{slot.files}/cookie"),
         "cookie_scope": reported_cookie_scope(files, slot),
         "process": process,
+        "jvm": remembered_jvm(files, slot)
+        if is_restarting
+        else name_of_jvm(machine, slot, process),
         "mb": machine.processes.megabytes(process),
         "is_fresh": is_fresh,
         "fingerprint": app_fingerprint(environment, properties, unit, release),

@@ -1,10 +1,11 @@
-"""Sends one request to nginx on another host, and prints the status."""
+"""Sends one request to nginx on another host."""
 
 import json
 from typing import NamedTuple
 
 from roles.agent.entrance.requests import request_from, send
 from roles.agent.machine.machine import Machine
+from roles.agent.machine.network import ProbeResponse
 
 
 class RemoteRequest(NamedTuple):
@@ -14,6 +15,6 @@ class RemoteRequest(NamedTuple):
     request_seconds: int
 
 
-def main(machine: Machine, remote: RemoteRequest) -> None:
+def main(machine: Machine, remote: RemoteRequest) -> ProbeResponse:
     request = request_from(json.loads(remote.request))
-    machine.say(send(machine.commands, request, remote.request_seconds).shown_status)
+    return send(machine.commands, request, remote.request_seconds)

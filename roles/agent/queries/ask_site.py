@@ -1,10 +1,11 @@
-"""Sends a list of requests to this host's nginx, and prints each response with its index."""
+"""Sends a list of requests to this host's nginx."""
 
 import json
 from typing import NamedTuple
 
 from roles.agent.entrance.requests import ProbeTimeouts, request_from, responses
 from roles.agent.machine.machine import Machine
+from roles.agent.machine.network import ProbeResponse
 
 
 class Round(NamedTuple):
@@ -13,7 +14,12 @@ class Round(NamedTuple):
     requests: str
 
 
-def main(machine: Machine, asked: Round, patience: ProbeTimeouts) -> None:
+class Responses(NamedTuple):
+    """The reply: each response, with the index of its request."""
+
+    numbered: list[tuple[int, ProbeResponse]]
+
+
+def main(machine: Machine, asked: Round, patience: ProbeTimeouts) -> Responses:
     requests = [request_from(each) for each in json.loads(asked.requests)]
-    for number, response in responses(machine, requests, patience):
-        machine.say(f"response {json.dumps([number, response])}")
+    return Responses(list(responses(machine, requests, patience)))

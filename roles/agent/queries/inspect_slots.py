@@ -1,11 +1,11 @@
-"""Makes each JVM test whether its sessions can be serialized, and prints the results."""
+"""Makes each JVM test whether its sessions can be serialized."""
 
 from typing import NamedTuple
 
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.inspection import inspect_for_redis, inspect_sessions
+from roles.agent.slots.inspection import RedisFit, inspect_for_redis, inspect_sessions
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.slot import read_slots
+from roles.agent.slots.slot import HostSlot, read_slots
 from roles.profile import Profile
 
 
@@ -15,15 +15,28 @@ class TargetProfile(NamedTuple):
     next_profile: Profile
 
 
-def main(machine: Machine, layout: Layout, destination: TargetProfile) -> None:
-    for slot in read_slots(machine.files, layout):
+class SlotInspection(NamedTuple):
+    """`SlotFacts` documents the fields. The defaults describe a JVM that was not inspected."""
+
+    unsaveable: int | None = None
+    unchecked: int = 0
+    reason_to_stay: str = ""
+    redis_fit: RedisFit = RedisFit()
+
+
+class Inspections(NamedTuple):
+    """The reply."""
+
+    blue: SlotInspection = SlotInspection()
+    green: SlotInspection = SlotInspection()
+
+
+def main(machine: Machine, layout: Layout, destination: TargetProfile) -> Inspections:
+    def inspect(slot: HostSlot) -> SlotInspection:
         if destination.next_profile.in_redis:
             counts, fit = inspect_for_redis(machine, slot)
-            for name, value in fit._asdict().items():
-                if value:
-                    machine.say(f"{slot.name}_{name} {'yes' if value is True else value}")
         else:
-            counts = inspect_sessions(machine, slot)
-        machine.say(f"{slot.name}_unsaveable {counts.unsaveable}")
-        machine.say(f"{slot.name}_unchecked {counts.unchecked}")
-        machine.say(f"{slot.name}_reason_to_stay {counts.reason_to_stay}")
+            counts, fit = inspect_sessions(machine, slot), RedisFit()
+        return SlotInspection(counts.unsaveable, counts.unchecked, counts.reason_to_stay, fit)
+
+    return Inspections(*map(inspect, read_slots(machine.files, layout)))

@@ -1,4 +1,4 @@
-"""Prints a load balancer's pending requests, which nginx doesn't log until they have ended."""
+"""Reports a load balancer's pending requests, which nginx doesn't log until they have ended."""
 
 from typing import NamedTuple
 
@@ -20,7 +20,18 @@ class AppPorts(NamedTuple):
     hold_socket: str
 
 
-def main(machine: Machine, asked: AppPorts) -> None:
+class OpenRequests(NamedTuple):
+    """The reply."""
+
+    # How long each request has waited for an app server, in seconds.
+    waits: list[float]
+    # The number of requests that nginx is delaying during a restart.
+    held: int
+    # nginx's uptime.
+    nginx_seconds: int
+
+
+def main(machine: Machine, asked: AppPorts) -> OpenRequests:
     clock, ports = machine.clock, [int(port) for port in asked.ports.split()]
 
     def held() -> list[str]:
@@ -37,9 +48,7 @@ def main(machine: Machine, asked: AppPorts) -> None:
         return not waits
 
     clock.wait_for(have_ended, asked.patience)
-    for seconds in waits:
-        machine.say(f"waits {seconds}")
-    machine.say(f"held_requests {len(held())}")
     # A reload doesn't rewrite the PID file, so the file's age is nginx's uptime.
     started = machine.files.status(PID_FILE)
-    machine.say(f"nginx_seconds {max(0, int(clock.now() - started.modified)) if started else 0}")
+    uptime = max(0, int(clock.now() - started.modified)) if started else 0
+    return OpenRequests(waits, len(held()), uptime)

@@ -1,4 +1,4 @@
-"""Prints the journey (a test visitor's scripted requests) that a revision was deployed with."""
+"""Reads the journey (a test visitor's scripted requests) that a revision was deployed with."""
 
 from typing import NamedTuple
 
@@ -13,7 +13,13 @@ class JourneyQuery(NamedTuple):
     revision: str
 
 
-def main(machine: Machine, layout: Layout, asked: JourneyQuery) -> None:
+class StoredJourney(NamedTuple):
+    """The reply. `text` is "" if the revision has no journey."""
+
+    text: str
+
+
+def main(machine: Machine, layout: Layout, asked: JourneyQuery) -> StoredJourney:
     # Try the folder of stored revisions first. A revision may be deleted from that folder while a
     # draining JVM still runs the revision. So fall back to the copy that each slot (JVM instance)
     # keeps of its revision.
@@ -21,5 +27,5 @@ def main(machine: Machine, layout: Layout, asked: JourneyQuery) -> None:
     running = [slot.files for slot in slots if slot.record.revision == asked.revision]
     for folder in (f"{layout.revisions}/{asked.revision}", *running):
         if journey := machine.files.line(f"{folder}/journey"):
-            machine.say(f"journey {journey}")
-            return
+            return StoredJourney(journey)
+    return StoredJourney("")

@@ -1,7 +1,4 @@
-"""Aggregates a part of the access log on the host, so that a large log gives a small output.
-
-roles/lb/access_log.py parses the output.
-"""
+"""Aggregates a part of the access log on the host, so that a large log gives a small reply."""
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator
@@ -36,6 +33,29 @@ class Part(NamedTuple):
     since: int
     # If above 0, ignore `position`, and read the last `back` bytes logged before this Unix time.
     until: int
+
+
+class LoggedGroup(NamedTuple):
+    """Similar requests within the second `time`. `RequestGroup` documents the other fields."""
+
+    time: float
+    upstream: str
+    status: int
+    client: str
+    method: str
+    path: str
+    example: str = NOTHING
+    requests: int = 0
+    longest_seconds: float = 0
+    longest_wait_seconds: float = 0
+
+
+class LogPart(NamedTuple):
+    """The reply. `position` is where to continue, and `now` is the host's Unix time."""
+
+    groups: list[LoggedGroup]
+    position: str
+    now: int
 
 
 class Reader:
@@ -83,34 +103,33 @@ class Reader:
             yield from lines
 
 
-def main(machine: Machine, part: Part) -> None:
+def main(machine: Machine, part: Part) -> LogPart:
     reader = Reader(machine.files, part)
     lines = reader.lines_until(part.until) if part.until else reader.lines()
     requests = requests_after(part.since, lines)
-    for line in _aggregate(r for r in requests if not 0 < part.until <= r.time.timestamp()):
-        machine.say(f"requests {line}")
-    machine.say(f"position {reader.position}")
-    machine.say(f"now {int(machine.clock.now())}")
+    groups = _aggregate(r for r in requests if not 0 < part.until <= r.time.timestamp())
+    return LogPart(groups, reader.position, int(machine.clock.now()))
 
 
-def _aggregate(requests: Iterable[LoggedRequest]) -> list[str]:
+def _aggregate(requests: Iterable[LoggedRequest]) -> list[LoggedGroup]:
     # Successful and failed requests each get up to MOST_PATHS URL paths. With a shared limit, a
     # scanner's 404s could crowd the working pages out of the output.
     paths: dict[bool, set[str]] = {True: set(), False: set()}
-    sums: dict[tuple[str, bool], tuple[str, int, float, float]] = {}
+    sums: dict[tuple[LoggedGroup, bool], LoggedGroup] = {}
     for each in requests:
         named = paths[each.status < 400]
         is_named = each.status >= ABANDONED or each.group in named or len(named) < MOST_PATHS
         named.add(path := each.group if is_named else "*")
         is_redirect = each.status in REDIRECTS and each.method == "GET"
         is_special = is_named and (each.status >= 400 or each.status == WEBSOCKET or is_redirect)
-        outcome = f"{each.status} {each.client}" if is_special else f"200 {NOTHING}"
-        words = f"{each.time.isoformat()} {each.upstream} {outcome} {each.method} {path}"
-        key = words, each.seconds >= SLOW_SECONDS
-        _, count, longest, wait = sums.get(key, ("", 0, 0, 0))
-        longest, wait = max(longest, each.seconds), max(wait, each.wait_seconds)
-        sums[key] = each.path if is_special else NOTHING, count + 1, longest, wait
-    return [
-        f"{key} {path} {n} {longest:.3f} {wait:.3f}"
-        for (key, _), (path, n, longest, wait) in sums.items()
-    ]
+        status, client = (each.status, each.client) if is_special else (200, NOTHING)
+        group = LoggedGroup(each.time.timestamp(), each.upstream, status, client, each.method, path)
+        key = group, each.seconds >= SLOW_SECONDS
+        so_far = sums.get(key, group)
+        sums[key] = group._replace(
+            example=each.path if is_special else NOTHING,
+            requests=so_far.requests + 1,
+            longest_seconds=max(so_far.longest_seconds, each.seconds),
+            longest_wait_seconds=max(so_far.longest_wait_seconds, round(each.wait_seconds, 3)),
+        )
+    return list(sums.values())

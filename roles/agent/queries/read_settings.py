@@ -1,4 +1,4 @@
-"""Prints the name and base64 content of each of the app's settings files, including secrets."""
+"""Reads the app's settings files, including secrets."""
 
 from typing import NamedTuple
 
@@ -8,7 +8,7 @@ from roles.agent.slots.layout import Layout
 
 
 class SettingsQuery(NamedTuple):
-    """Selects the settings to print.
+    """Selects the settings to read.
 
     `revision` names a stored revision (a release plus its settings). An empty `revision` selects
     the last revision that passed its health checks.
@@ -17,7 +17,13 @@ class SettingsQuery(NamedTuple):
     revision: str
 
 
-def main(machine: Machine, layout: Layout, asked: SettingsQuery) -> None:
+class SettingsFiles(NamedTuple):
+    """The reply: a line with each file's name and base64 content."""
+
+    lines: str
+
+
+def main(machine: Machine, layout: Layout, asked: SettingsQuery) -> SettingsFiles:
     folder = f"{layout.revisions}/{asked.revision}" if asked.revision else layout.healthy
     paths = {name: f"{folder}/{name}" for name in ("environment", "properties", "unit")}
     if not asked.revision:
@@ -27,5 +33,4 @@ def main(machine: Machine, layout: Layout, asked: SettingsQuery) -> None:
     found = {name: machine.files.read(path) or b"" for name, path in paths.items()}
     for name, content in machine.files.tree(f"{folder}/files").items():
         found[f"files/{name}"] = content or b""
-    for line in file_lines(found).splitlines():
-        machine.say(f"file {line}")
+    return SettingsFiles(file_lines(found))

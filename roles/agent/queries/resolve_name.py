@@ -1,4 +1,4 @@
-"""Prints the addresses of a host name, in the order and number in which nginx gets them."""
+"""Finds the addresses of a host name, in the order and number in which nginx gets them."""
 
 from typing import NamedTuple
 
@@ -11,8 +11,13 @@ class HostName(NamedTuple):
     host_name: str
 
 
-def main(machine: Machine, asked: HostName) -> None:
+class Resolved(NamedTuple):
+    """The reply."""
+
+    addresses: list[str]
+
+
+def main(machine: Machine, asked: HostName) -> Resolved:
     # Like nginx, `getent ahosts` calls getaddrinfo() with AI_ADDRCONFIG.
-    for line in machine.commands.output("getent", "ahosts", "--", asked.host_name).splitlines():
-        if line.split()[1:2] == ["STREAM"]:
-            machine.say(f"address {line.split()[0]}")
+    lines = machine.commands.output("getent", "ahosts", "--", asked.host_name).splitlines()
+    return Resolved([line.split()[0] for line in lines if line.split()[1:2] == ["STREAM"]])

@@ -17,7 +17,7 @@ files (see the drop-in 00-slot.conf):
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import handover, move_order, out_of_redis
+from roles.agent.slots import accounts, handover, move_order, out_of_redis
 from roles.agent.slots.description import reported_cookie
 from roles.agent.slots.environment import with_profile_of
 from roles.agent.slots.installing import install_slot
@@ -28,7 +28,14 @@ from roles.agent.slots.saved_sessions import (
     offer_saved,
     stop_and_save,
 )
-from roles.agent.slots.slot import HostSlot, SlotRecord, read_other, read_slot, save_slot_record
+from roles.agent.slots.slot import (
+    HostSlot,
+    SlotRecord,
+    is_suspended,
+    read_other,
+    read_slot,
+    save_slot_record,
+)
 
 # The oom_score_adj for a candidate or draining JVM. If memory runs out, the kernel kills that JVM
 # rather than the active JVM.
@@ -48,6 +55,8 @@ def suspend(machine: Machine, slot: HostSlot, owner: str, exported_ids: str | No
     # put a saved session into Redis and then fail its health checks. The rollback would reload all
     # saved sessions, so that session would exist both in memory and in Redis.
     move_order.pause(machine.files, slot)
+    if not is_suspended(machine.files, slot):
+        accounts.remember_jvm(machine, slot)
     machine.files.write(slot.path("suspended"), f"{owner}\n")
     machine.files.remove(slot.path("saved"))
     if exported_ids is not None:
@@ -107,8 +116,8 @@ def kill_candidate(machine: Machine, slot: HostSlot) -> None:
         machine.systemd.kill(slot.unit)
 
 
-def accept(machine: Machine, slot: HostSlot) -> HostSlot:
-    """Make the candidate the checked revision."""
+def accept(machine: Machine, slot: HostSlot, lost: int | None) -> HostSlot:
+    """Make the candidate the checked revision. `lost` sessions have not survived the restart."""
     files = machine.files
     candidate = read_slot(files, slot.layout, slot.name, "candidate")
     if not candidate.record.start_mb:
@@ -121,6 +130,7 @@ def accept(machine: Machine, slot: HostSlot) -> HostSlot:
     if files.exists(slot.path("checked")):
         files.move(slot.path("checked"), slot.path("former"))
     files.move(slot.path("candidate"), slot.path("checked"))
+    _account_for_restart(machine, candidate, lost)
     _end_suspension(files, slot)
     return read_slot(files, slot.layout, slot.name)
 
@@ -149,8 +159,9 @@ def revert(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
         machine.files.move(slot.path("former"), slot.path("checked"))
     slot = read_slot(machine.files, slot.layout, slot.name)
     if slot.state == "empty":
-        empty(machine, slot)
+        empty(machine, slot, lost=0)
         return ""
+    uncounted = accounts.uncounted_loss(machine, slot)
     machine.systemd.stop(slot.unit)
     machine.files.remove(slot.path("candidate"))
     if slot.record.profile.in_redis:
@@ -159,12 +170,29 @@ def revert(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
         machine.files.remove(slot.path("saved"))
     start(machine, slot, checks)
     _end_suspension(machine.files, slot)
-    return await_readiness(machine, slot, checks)
+    failure = await_readiness(machine, slot, checks)
+    _account_for_restart(machine, slot, accounts.loss_in_restart(machine, slot, uncounted))
+    return failure
 
 
-def empty(machine: Machine, slot: HostSlot) -> SessionCounts | None:
-    """Stop a slot permanently; return how many sessions the other slot has taken over or lost."""
-    if handover.is_shared(machine.files, slot):
+def _account_for_restart(machine: Machine, slot: HostSlot, lost: int | None) -> None:
+    old, new = accounts.remembered_jvm(machine.files, slot), accounts.running_jvm(machine, slot)
+    accounts.note_account(machine.files, slot, [old], lost, successor=new)
+
+
+def empty(machine: Machine, slot: HostSlot, lost: int | None) -> SessionCounts | None:
+    """Stop a slot permanently, which ends `lost` sessions.
+
+    After a handover, return how many sessions the other slot has taken over, and how many it lacks.
+    """
+    is_shared = handover.is_shared(machine.files, slot)
+    if slot.state != "empty":
+        ended = [accounts.jvm_with_sessions(machine, slot)]
+        # The other JVM's report also covers a crash of this slot since the handover began.
+        ended += [accounts.remembered_jvm(machine.files, slot)] if is_shared else []
+        # Write the account first, so that no run finds the slot stopped without one.
+        accounts.note_account(machine.files, slot, ended, lost)
+    if is_shared:
         # Both JVMs serve the same in-memory sessions. Stop this JVM before ending the sharing, so
         # that the session changes of its last requests still reach the other JVM.
         machine.systemd.stop(slot.unit)
@@ -179,7 +207,10 @@ def empty(machine: Machine, slot: HostSlot) -> SessionCounts | None:
     move_order.forget(machine.files, slot.layout)
     _end_suspension(machine.files, slot)
     machine.files.remove(slot.sessions_folder, slot.environment, slot.properties, slot.app_files)
-    return handover.conclude(machine, slot.layout)
+    moved = handover.conclude(machine, slot.layout)
+    if is_shared:
+        accounts.note_account(machine.files, slot, [], moved.lost if moved else None)
+    return moved
 
 
 def _end_suspension(files: Files, slot: HostSlot) -> None:

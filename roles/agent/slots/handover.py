@@ -27,6 +27,7 @@ from typing import NamedTuple
 from roles.agent.limits import HANDOVER_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
+from roles.agent.slots.accounts import remember_jvm
 from roles.agent.slots.counts import count_sessions, numbers_in, read_report, reason_in
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import families_of, merged_prefixes
@@ -122,11 +123,12 @@ def share(machine: Machine, giver: HostSlot) -> str:
     order = read_order(machine.files, giver.layout)
     if order.phase != "rehearse":
         return "the server has rebooted during the handover"
+    slots = (read_other(machine.files, giver), giver)
+    for slot in slots:
+        remember_jvm(machine, slot)
     # The phase "share" can't be undone, so continue even if a JVM reports an error. A crashed JVM
     # rejoins the handover when it restarts.
-    _send_order_and_wait(
-        machine, order._replace(phase="share"), (read_other(machine.files, giver), giver)
-    )
+    _send_order_and_wait(machine, order._replace(phase="share"), slots)
     return ""
 
 

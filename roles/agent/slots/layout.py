@@ -30,6 +30,15 @@ class Layout(NamedTuple):
         return f"{self.slots}/active"
 
     @property
+    def accounts(self) -> str:
+        return f"{self.slots}/accounts"
+
+    @property
+    def side_by_side_marker(self) -> str:
+        """Exists if the last attempt to start a second JVM next to the first has succeeded."""
+        return f"{self.slots}/side-by-side"
+
+    @property
     def revisions(self) -> str:
         return f"{self.state}/revisions"
 

@@ -4,9 +4,12 @@ Each slot runs a revision, which is a release plus its settings. The state is st
 `layout.slots`, which has the following entries. NAME is blue or green.
 
 active            a link to the slot that gets new visitors; the other slot is draining or empty
+accounts          what has become of the sessions of the last JVMs that were stopped (accounts.py)
+side-by-side      exists if the app is known to run in both slots at once
 NAME/checked/     the revision that has passed the health checks in this slot, and the `SlotRecord`
 NAME/suspended    exists during a restart, and contains the ID of the deploy that restarts the slot
 NAME/saved        how many sessions the stopped JVM has saved, and how many of them are damaged
+NAME/jvm          the JVM that has last saved the slot's sessions, or begun to share them
 NAME/candidate/   the new revision, until it has passed the health checks
 NAME/former/      a temporary name for the old checked/ folder while candidate/ replaces it
 NAME/refused      exists if the active revision could not take over this slot's sessions

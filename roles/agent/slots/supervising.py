@@ -10,7 +10,7 @@ from typing import NamedTuple
 from roles.agent.deploy_lock import has_live_run, is_alive
 from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, MIN_AVAILABLE_MB, NO_STOP_SECONDS
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import changes, handover, move_order, out_of_redis
+from roles.agent.slots import accounts, changes, handover, move_order, out_of_redis
 from roles.agent.slots.counts import Counts, count_sessions
 from roles.agent.slots.inspection import inspect_sessions
 from roles.agent.slots.installing import install_slot
@@ -76,15 +76,12 @@ class Supervisor(NamedTuple):
         is_unused = is_shared or is_standby(files, slot)
         is_run_active = has_live_run(machine, slot.layout.lock_file)
         if self._is_short_of_memory() and not is_suspended(files, other):
-            # Record the number of lost sessions first, and then stop the slot. In the opposite
-            # order, a deploy could write its final report between the two steps. The deploy would
-            # find a stopped slot without a recorded loss, and report that no sessions were lost.
+            lost = 0 if is_unused else counts.real
             try:
-                if not is_unused:
-                    self.note_lost(slot, counts.real)
+                self.note_lost(slot, lost)
             finally:
                 # A full disk must not prevent the stop.
-                self._stop(slot, "stops, because the host is short of memory")
+                self._stop(slot, "stops, because the host is short of memory", lost)
         elif is_unused:
             if not is_run_active and (not is_shared or self._has_let_go(slot, other)):
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")
@@ -145,7 +142,8 @@ class Supervisor(NamedTuple):
         if not machine.network.listens(slot.record.port):
             self._revert(slot, failure)
             return
-        slot = changes.accept(machine, slot)
+        lost = accounts.loss_in_restart(machine, slot, accounts.uncounted_loss(machine, slot))
+        slot = changes.accept(machine, slot, lost)
         install_slot(files, slot)
         changes.set_oom_score(machine, slot, changes.OOM_SCORE_KILL_FIRST)
         machine.say(f"{slot.name} continues with {newer}")
@@ -174,9 +172,9 @@ class Supervisor(NamedTuple):
             self.machine.say(f"{slot.name}: {failure}")
         self._note_outcome(slot)
 
-    def _stop(self, slot: HostSlot, message: str) -> None:
+    def _stop(self, slot: HostSlot, message: str, lost: int | None = 0) -> None:
         self.machine.say(f"{slot.name} {message}")
-        if moved := changes.empty(self.machine, slot):
+        if moved := changes.empty(self.machine, slot, lost):
             self.note_lost(slot, moved.lost)
 
     def _note_outcome(self, slot: HostSlot) -> None:

@@ -1,7 +1,6 @@
 """Carries out one action of a rollout on a slot (the blue or green JVM of an app server).
 
-session_cluster/rollout/runner.py requests the actions. The results are printed as `key value`
-lines.
+session_cluster/rollout/runner.py requests the actions.
 """
 
 import re
@@ -10,7 +9,7 @@ from typing import NamedTuple, NoReturn
 from roles.agent.limits import LET_GO_SECONDS
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import changes, handover, into_redis, out_of_redis
+from roles.agent.slots import accounts, changes, handover, into_redis, move_order, out_of_redis
 from roles.agent.slots.candidate import (
     CurrentRedisAccess,
     NewRevision,
@@ -24,13 +23,14 @@ from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
 from roles.agent.slots.readiness import Readiness, await_readiness, probe
 from roles.agent.slots.reasons import Code
+from roles.agent.slots.reply import ActionFailure, SlotReply, StartedApp
 from roles.agent.slots.revisions import (
     has_intact_revision,
     keep_as_healthy,
     remove_old,
     remove_unused_releases,
 )
-from roles.agent.slots.saved_sessions import outcome, saved_count, saved_counts
+from roles.agent.slots.saved_sessions import SessionCounts, outcome, saved_count, saved_counts
 from roles.agent.slots.slot import (
     HostSlot,
     SlotRecord,
@@ -92,7 +92,7 @@ class SlotOrder(NamedTuple):
     # The IDs of the sessions that this server moves out of Redis, one per line.
     id_lines: str
     keep_releases: int
-    # The action `log` prints the JVM's log, starting this many seconds before the action began.
+    # The action `log` returns the JVM's log, starting this many seconds before the action began.
     seconds: int
     # A regular expression that matches the log lines about database migrations.
     migration_lines: str
@@ -107,14 +107,40 @@ def main(
     checks: Readiness,
     new: NewRevision,
     redis: CurrentRedisAccess,
-) -> None:
+) -> SlotReply:
     slot = read_slot(machine.files, layout, order.name)
-    machine.files.remove(slot.runtime(".full"))
-    getattr(Actions(machine, slot, order, checks, new, redis), order.action)()
+    actions = Actions(machine, slot, order, checks, new, redis)
+    try:
+        machine.files.remove(slot.runtime(".full"))
+        getattr(actions, order.action)()
+    except ActionFailedError as error:
+        return actions.reply._replace(failure=error.failure)
+    except (FailedError, OSError) as error:
+        return actions.reply._replace(failure=ActionFailure(str(error)))
+    return actions.reply
+
+
+class ActionFailedError(Exception):
+    """Ends an action."""
+
+    def __init__(self, failure: ActionFailure) -> None:
+        self.failure = failure
+
+
+def _refuse(reason: str, code: Code = Code.OTHER) -> NoReturn:
+    raise ActionFailedError(ActionFailure(reason, code, is_refusal=True))
+
+
+def _refuse_swap(result: Moved) -> NoReturn:
+    raise ActionFailedError(
+        ActionFailure(
+            result.reason, result.code, is_refusal=True, breaks_new_visitors=result.is_fault
+        )
+    )
 
 
 class Actions:
-    """Each public method is an action, and raises FailedError if the action fails."""
+    """Each public method is an action. `reply` collects what the action has done."""
 
     def __init__(
         self,
@@ -127,7 +153,7 @@ class Actions:
     ) -> None:
         self._machine, self._slot, self._order, self._checks = machine, slot, order, checks
         self._new, self._redis = new, redis
-        self._began = machine.clock.now()
+        self._began, self.reply = machine.clock.now(), SlotReply()
 
     def probe(self) -> None:
         if failure := probe(self._machine, self._slot, self._checks):
@@ -178,9 +204,9 @@ class Actions:
         if has_candidate and order.takes_saved:
             slot = self._accept_with_saved_sessions()
         elif has_candidate:
-            slot = changes.accept(machine, slot)
-        if cookie := machine.files.line(f"{slot.files}/cookie"):
-            machine.say(f"cookie {cookie}")
+            self.reply = self.reply._replace(lost=self._loss_in_restart())
+            slot = changes.accept(machine, slot, self.reply.lost)
+        self.reply = self.reply._replace(cookie=machine.files.line(f"{slot.files}/cookie"))
         if order.desired_state != "active":
             return
         keep_as_healthy(machine.files, changes.activate(machine, slot), order.how)
@@ -195,7 +221,7 @@ class Actions:
             return
         if failure := changes.revert(self._machine, self._slot, self._checks):
             self._fail(failure)
-        self._say_sessions()
+        self._note_sessions()
 
     def drain(self) -> None:
         if self._slot.state == "draining":
@@ -206,85 +232,97 @@ class Actions:
 
     def offer(self) -> None:
         if reason := handover.offer(self._machine, self._slot):
-            raise FailedError(f"failure {reason}")
+            _refuse(reason)
 
     def withdraw(self) -> None:
         handover.withdraw(self._machine.files, self._slot)
 
     def share(self) -> None:
         if reason := handover.share(self._machine, self._slot):
-            raise FailedError(f"failure {reason}")
+            _refuse(reason)
 
     def try_move(self) -> None:
         tried = into_redis.try_sample(self._machine, self._slot)
         if tried.reason:
-            self._refuse_swap(tried)
+            _refuse_swap(tried)
 
     def try_redis(self) -> None:
         """Fail if this slot's serializer can't store what the old JVMs' sessions contain."""
         if into_redis.uses_java_serialization(self._machine.files, self._slot):
             if self._order.redis_fault:
-                self._refuse_swap(
+                _refuse_swap(
                     Moved(reason=self._order.redis_fault, is_fault=True, code=Code.CLASS_OBSTACLE)
                 )
             return
         tried = into_redis.try_without_moving(self._machine, self._slot)
         if tried.is_fault:
-            self._refuse_swap(tried)
+            _refuse_swap(tried)
         if tried.reason:
-            self._machine.say(f"cause {UNTESTED}, because {tried.reason}")
+            self._warn(f"{UNTESTED}, because {tried.reason}")
 
     def move(self) -> None:
         moved = into_redis.move(self._machine, self._slot)
-        self._machine.say(f"moved {moved.sessions}" if moved.is_counted else "uncounted yes")
+        if moved.reason:
+            self._keep_release()
         self._require_all_moved(moved)
+
+    def pause_move(self) -> None:
+        """Make the slot keep the sessions that it has, and serve visitors without a session."""
+        move_order.pause(self._machine.files, self._slot)
+        self._keep_release()
 
     def assign(self) -> None:
         prefixes, families = self._order.prefixes, self._order.families
         if reason := out_of_redis.assign(self._machine, self._slot, prefixes, families):
-            raise FailedError(f"failure {reason}")
+            _refuse(reason)
 
     def move_out(self) -> None:
-        machine, importer = self._machine, read_other(self._machine.files, self._slot)
-        process = machine.systemd.main_process(importer.unit)
-        moved = out_of_redis.move(machine, self._slot, self._order.id_lines)
-        machine.say(f"imported {moved.sessions}")
-        if machine.systemd.main_process(importer.unit) != process:
-            machine.say("crashed yes")
-        self._require_all_moved(moved)
+        self._require_all_moved(out_of_redis.move(self._machine, self._slot, self._order.id_lines))
 
     def stop(self) -> None:
         machine, slot = self._machine, self._slot
-        is_shared = handover.is_shared(machine.files, slot)
-        ending = None if is_shared else count_remaining_sessions(machine, slot).real
-        if is_shared and self._order.can_drain:
+        if not handover.is_shared(machine.files, slot):
+            self._stop_alone()
+            return
+        if self._order.can_drain:
             self._let_go()
-        moved = changes.empty(machine, slot)
-        if ending is not None:
-            machine.say(f"sessions 0 {ending}")
-        elif is_shared and moved:
-            machine.say(f"sessions {moved.kept} {moved.lost}")
-        elif is_shared:
+        moved = changes.empty(machine, slot, lost=0)
+        self.reply = self.reply._replace(sessions=moved, lost=moved.lost if moved else None)
+        if not moved:
             # The other slot is down, so it can't take over the stopped slot's sessions yet. The
             # supervisor service completes the handover when the other slot is running again.
             self._restart_supervisor()
 
     def log(self) -> None:
         since = int(self._began) - self._order.seconds
-        for line in self._machine.systemd.log(self._slot.unit, since)[-MOST_LOG_LINES:]:
-            self._machine.say(f"log {line}")
+        lines = self._machine.systemd.log(self._slot.unit, since)[-MOST_LOG_LINES:]
+        self.reply = self.reply._replace(log=tuple(lines))
 
-    def _refuse_swap(self, result: Moved) -> NoReturn:
-        self._machine.say("unfit yes")
-        self._machine.say(f"code {result.code.name}")
-        if result.is_fault:
-            self._machine.say("breaks yes")
-        raise FailedError(f"failure {result.reason}")
+    def _stop_alone(self) -> None:
+        machine, slot = self._machine, self._slot
+        lost = count_remaining_sessions(machine, slot).real
+        if is_suspended(machine.files, slot) and machine.files.exists(slot.path("saved")):
+            lost = saved_count(machine.files, slot)
+        if lost is None:
+            lost = accounts.uncounted_loss(machine, slot)
+        changes.empty(machine, slot, lost)
+        counts = None if lost is None else SessionCounts(0, lost)
+        self.reply = self.reply._replace(sessions=counts, lost=lost)
+
+    def _loss_in_restart(self) -> int | None:
+        machine, slot = self._machine, self._slot
+        uncounted = None if self._order.loads_exported else accounts.uncounted_loss(machine, slot)
+        return accounts.loss_in_restart(machine, slot, uncounted)
+
+    def _keep_release(self) -> None:
+        """Prevent the restart at the end of `linger`, for which no plan has announced a wait."""
+        self._machine.files.write(self._slot.path(handover.REFUSED), "")
 
     def _require_all_moved(self, moved: Moved) -> None:
+        self.reply = self.reply._replace(moved=moved.sessions if moved.is_counted else None)
         if moved.staying or moved.reason:
             self._restart_supervisor()
-            raise FailedError(f"failure {moved.reason or HAVE_OPEN_REQUESTS}")
+            _refuse(moved.reason or HAVE_OPEN_REQUESTS, moved.code)
 
     def _require_release_for_redis(self) -> None:
         """Fail if the new release can't read this draining slot's sessions from Redis.
@@ -294,17 +332,16 @@ class Actions:
         for example, the visitors would lose their sessions. Failing keeps the old JVM running.
         """
         if reason := out_of_redis.reason_to_keep_release(self._machine.files, self._slot):
-            self._machine.say("unloadable yes")
-            self._machine.say(f"cause {reason}")
-            self._fail(f"start: {reason}")
+            self._warn(reason)
+            self._fail(f"start: {reason}", cannot_load=True)
 
     def _require_export(self) -> None:
         export = out_of_redis.export_failure(self._machine.files, self._slot)
         if not export.reason:
             return
         if self._order.can_drain:
-            self._refuse_swap(export)
-        self._machine.say(f"cause not all sessions have left Redis, because {export.reason}")
+            _refuse_swap(export)
+        self._warn(f"not all sessions have left Redis, because {export.reason}")
 
     def _accept_with_saved_sessions(self) -> HostSlot:
         """Move the sessions that the old JVM saved to disk into Redis, and accept the new JVM.
@@ -317,14 +354,15 @@ class Actions:
             machine, read_slot(machine.files, slot.layout, slot.name, "candidate")
         )
         if moved.reason and self._order.can_drain:
-            self._refuse_swap(moved)
+            _refuse_swap(moved)
         saved, damaged = saved_counts(machine.files, slot)
-        slot = changes.accept(machine, slot)
+        counts = SessionCounts(max(moved.sessions - damaged, 0), damaged)
         if moved.reason:
-            machine.say(f"sessions 0 {saved}")
-        else:
+            counts = SessionCounts(0, saved)
+        slot = changes.accept(machine, slot, counts.lost)
+        if not moved.reason:
             into_redis.keep_copies(machine.files, slot.layout)
-            machine.say(f"sessions {max(moved.sessions - damaged, 0)} {damaged}")
+        self.reply = self.reply._replace(sessions=counts, lost=counts.lost)
         return slot
 
     def _let_go(self) -> None:
@@ -335,10 +373,11 @@ class Actions:
         left = handover.let_go(self._machine, self._slot, LET_GO_SECONDS)
         if left.sessions:
             self._restart_supervisor()
-            self._machine.say(f"staying {left.sessions}")
-            if not left.reason:
-                self._machine.say(f"code {Code.OPEN_REQUESTS.name}")
-            raise FailedError(f"failure {left.reason or HAVE_OPEN_REQUESTS}")
+            reason = left.reason or HAVE_OPEN_REQUESTS
+            code = Code.OTHER if left.reason else Code.OPEN_REQUESTS
+            raise ActionFailedError(
+                ActionFailure(reason, code, is_refusal=True, staying=left.sessions)
+            )
 
     def _write_revision(self) -> str:
         """Write the next revision into a folder, and return the path.
@@ -371,56 +410,57 @@ class Actions:
             failure = await_readiness(machine, candidate, self._checks)
         ready = machine.clock.now()
         if machine.files.exists(f"{candidate.files}/migrations"):
-            for line in self._logged(self._order.migration_lines):
-                machine.say(f"migration {line}")
+            lines = self._logged(self._order.migration_lines)
+            self.reply = self.reply._replace(migration_lines=tuple(lines))
         if failure:
-            self._say_start_failure_causes()
-            self._fail(failure)
-        machine.say(f"times {self._began} {started} {ready}")
-        if app := read_description(machine.files, candidate):
-            machine.say(f"server {app.server}")
-            machine.say(f"store {app.sessions}")
-            if cookie := reported_cookie(machine.files, candidate):
-                machine.say(f"cookie {cookie}")
-            for location in app.locations:
-                machine.say(f"location {location}")
-            for hook in broken_hooks(machine.files, candidate):
-                machine.say(f"broken_hook {hook}")
+            self._fail_start(failure)
+        if read_other(machine.files, candidate).state == "active":
+            machine.files.write(candidate.layout.side_by_side_marker, "")
+        app = StartedApp(
+            start_seconds=started - self._began,
+            readiness_seconds=ready - started,
+            description=read_description(machine.files, candidate),
+            broken_hooks=tuple(broken_hooks(machine.files, candidate)),
+        )
+        cookie = reported_cookie(machine.files, candidate)
+        self.reply = self.reply._replace(started=app, cookie=cookie)
         if not self._order.takes_saved:
-            self._say_sessions()
+            self._note_sessions()
+            self.reply = self.reply._replace(lost=self._loss_in_restart())
 
-    def _say_start_failure_causes(self) -> None:
-        """Print the causes of a failed start that a different kind of rollout might avoid.
+    def _fail_start(self, reason: str) -> NoReturn:
+        """Fail with the causes that a different kind of rollout might avoid."""
+        files, conflict = self._machine.files, "".join(self._logged(CONFLICTS)[:1])
+        if files.exists(self._slot.runtime(".full")):
+            conflict = "the host ran short of memory"
+        if conflict:
+            files.remove(self._slot.layout.side_by_side_marker)
+        if cannot_load := bool(self._logged(UNLOADABLE)):
+            self._warn_why_not_loaded()
+        self._fail(reason, conflict, cannot_load)
 
-        `conflict` means that the two JVMs can't run side by side. `unloadable` means that the new
-        release can't load the saved sessions.
-        """
-        for line in self._logged(CONFLICTS)[:1]:
-            self._machine.say(f"conflict {line}")
-        if self._machine.files.exists(self._slot.runtime(".full")):
-            self._machine.say("conflict the host ran short of memory")
-        if self._logged(UNLOADABLE):
-            self._machine.say("unloadable yes")
-            self._say_why_not_loaded()
-
-    def _say_why_not_loaded(self) -> None:
+    def _warn_why_not_loaded(self) -> None:
         for cause in re.findall(NOT_LOADED, "\n".join(self._logged(NOT_LOADED)))[:1]:
-            self._machine.say(f"cause {cause}")
+            self._warn(cause)
 
     def _logged(self, pattern: str) -> list[str]:
         lines = self._machine.systemd.log(self._slot.unit, self._began)
         return [line for line in lines if re.search(pattern, line)]
 
-    def _say_sessions(self) -> None:
-        if sessions := outcome(self._machine, self._slot):
-            self._machine.say(f"sessions {sessions.kept} {sessions.lost}")
-            if sessions.lost:
-                self._say_why_not_loaded()
+    def _note_sessions(self) -> None:
+        self.reply = self.reply._replace(sessions=outcome(self._machine, self._slot))
+        if self.reply.sessions and self.reply.sessions.lost:
+            self._warn_why_not_loaded()
+
+    def _warn(self, warning: str) -> None:
+        self.reply = self.reply._replace(warnings=(*self.reply.warnings, warning))
 
     def _restart_supervisor(self) -> None:
         self._machine.systemd.restart(self._slot.layout.supervisor_unit, wait=False)
 
-    def _fail(self, failure: str) -> NoReturn:
-        self._machine.say(f"failed_after {int(self._machine.clock.now() - self._began)}")
+    def _fail(self, reason: str, conflict: str = "", cannot_load: bool = False) -> NoReturn:
+        seconds = int(self._machine.clock.now() - self._began)
         self.log()
-        raise FailedError(f"failure {failure}")
+        raise ActionFailedError(
+            ActionFailure(reason, conflict=conflict, cannot_load=cannot_load, seconds=seconds)
+        )

@@ -65,6 +65,8 @@ def change(
     """
     if run.lease.lost_on is None:
         result = run_script(host, script, {**step_variables(run), **variables}, timeout)
+        if not (result.succeeded or result.lines):
+            return ScriptResult(False, [f"the script {script} has failed without a message"])
         if LOST not in result.lines:
             return result
         run.lease.lose(host.name)

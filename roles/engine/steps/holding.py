@@ -94,6 +94,8 @@ class HeldLocks:
             self._taken.append(member)
             self.run.lease.renew(member.name)
             gevent.spawn(self._renew, member)
+            for begin in self.run.at_begin if len(self._taken) == 1 else ():
+                begin()
         return result
 
     def release(self, state: State, failure: str | None = None) -> None:
@@ -112,10 +114,10 @@ class HeldLocks:
         # The marker file `moved` shows that the rollout has updated a server. The next run needs
         # these files after an unfinished rollout, so delete them only if the rollout has ended.
         ended = self.run.paths.moved if rollout_ended and self.run.command.changes_revision else ""
-        self._release_all(entry, ended)
+        self._begin_release(entry, ended)
+        join_within(self._releasing, SCRIPT_TIMEOUT)
         if self._taken or not failure:
-            for handle in self.run.at_end:
-                handle(Outcome(self.lock, failure, changed_or_failed=bool(entry)))
+            self._end(Outcome(self.lock, failure, changed_or_failed=bool(entry)))
 
     def give_up(self) -> None:
         """Release the locks after an interruption such as Ctrl-C.
@@ -127,15 +129,20 @@ class HeldLocks:
         """
         if self._taken and not self._released:
             self._released = True
-            self._release_all(self._entry(INTERRUPTED), ended="")
+            self._begin_release(self._entry(INTERRUPTED), ended="")
+            # Don't wait for the release first, because one host may use up the remaining seconds.
+            self._end(Outcome(self.lock, INTERRUPTED, changed_or_failed=True))
         gevent.joinall(self._releasing)
 
-    def _release_all(self, entry: str, ended: str) -> None:
+    def _end(self, outcome: Outcome) -> None:
+        for handle in self.run.at_end:
+            handle(outcome)
+
+    def _begin_release(self, entry: str, ended: str) -> None:
         self._releasing = [
             gevent.spawn(self._script, member, LockAction.RELEASE, entry, ended=ended)
             for member in self._taken
         ]
-        join_within(self._releasing, SCRIPT_TIMEOUT)
 
     def _renew(self, member: Member) -> None:
         # One greenlet per host, so that an unresponsive host doesn't delay the others.

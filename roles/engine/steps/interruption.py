@@ -17,7 +17,7 @@ SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 INTERRUPTED = "interrupted"
 # The total time that the cleanups may take. They must finish before a CI system or container engine
 # kills the process, which happens about ten seconds after the first signal.
-CLEANUP_SECONDS = 5
+CLEANUP_SECONDS = 8
 _cleanups: list[Callable[[], object]] = []
 
 

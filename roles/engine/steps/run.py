@@ -17,6 +17,7 @@ from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.setting_types import RoleSettings
+from roles.engine.steps.interruption import INTERRUPTED
 from roles.engine.steps.lock import FoundLock, Lease, Lock
 
 # Names of log record attributes, which are set with `extra=`. `PLAN` marks a line of the plan (the
@@ -73,6 +74,10 @@ class Outcome:
     failure: str | None
     changed_or_failed: bool
 
+    @property
+    def is_interrupted(self) -> bool:
+        return self.failure == INTERRUPTED
+
 
 class LockedRun(Hosts, ABC):
     """A run that changes hosts while it holds their deploy locks.
@@ -87,6 +92,8 @@ class LockedRun(Hosts, ABC):
     def __init__(self, inventory: Inventory, members: Sequence[Member], paths: EnginePaths) -> None:
         super().__init__(inventory, members, paths)
         self.lease = Lease()
+        # Called when the run has its first lock, and when it ends for any reason.
+        self.at_begin: list[Callable[[], object]] = []
         self.at_end: list[Callable[[Outcome], None]] = []
 
     @property

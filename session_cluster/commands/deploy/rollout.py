@@ -35,6 +35,7 @@ from session_cluster.commands.deploy.warnings import (
     announced_warnings,
 )
 from session_cluster.rollout.announcement import Announcer
+from session_cluster.rollout.causes import outside_causes
 from session_cluster.rollout.extensions import extensions
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.plan.model import StepError
@@ -161,6 +162,8 @@ def _what_has_failed(runner: Runner, error: StepError) -> str:
         return runner.visit_failure.format(names)
     if error.step.action == "return":
         return SESSION_LOST
+    if error.step.action == "wait":
+        return f"The run has stopped at {names}."
     return f"{'nginx' if error.step.action == 'route' else 'The release'} failed on {names}."
 
 
@@ -170,33 +173,49 @@ def _log_of(run: Run, error: StepError) -> str:
     return f"`journalctl -u {'nginx' if error.step.action == 'route' else run.paths.unit}`"
 
 
+def _print_changed_plan(run: Run, runner: Runner) -> None:
+    """Print the plan again if it has changed; raises RefusedError if that needs a confirmation."""
+    announced, _ = _planned(run, StateStage.Prepare).get()
+    has_new_waits = not runner.announced_waits <= announced.announced_waits
+    if has_waited(run) or (runner.plan.outline == announced.plan.outline and not has_new_waits):
+        return
+    logger.warning("The hosts have changed since the plan was made. The rollout's new plan:")
+    _print_plan(run, runner)
+    if has_new_waits and run.inventory.state.should_check_for_changes():
+        raise RefusedError(
+            "In this plan, visitors may wait for a restart that you have not confirmed. No JVM "
+            "was restarted. Run the command again."
+        )
+
+
+def _explain_and_recover(run: Run, runner: Runner, error: StepError) -> str:
+    first, what = error.problems[0], _what_has_failed(runner, error)
+    run.failure = Failure(first.host, what, first.reason)
+    is_check = error.step.action in ("start", "check", "probe") and not run.lease.lost_on
+    reason = f"health check failed: {first.reason}" if is_check else first.reason
+    if causes := outside_causes(run, error):
+        what, reason = f"{'. '.join(causes)}.", f"The step failed on {first.host}: {first.reason}"
+        run.failure = Failure(first.host, what, f"{causes[0]} ({first.reason})")
+    state = "\n".join(_recover(run, runner, error))
+    # Test sessions were created before the rollout. Check them now, so that the final output shows
+    # whether sessions survived the recovery.
+    runner.checks.returning.finish()
+    advice = f"{state} Read the log: {_log_of(run, error)} on {first.host}."
+    return "\n".join([what, *(f"    {line}" for line in (reason, *first.lines)), advice])
+
+
 def _roll_out(run: Run, runner: Runner) -> None:
     """Execute the rollout. If a step fails, try to recover the site, then raise RefusedError."""
     if runner.plan.refusal:
         raise RefusedError(runner.plan.refusal)
-    announced, _ = _planned(run, StateStage.Prepare).get()
-    if runner.plan.outline != announced.plan.outline and not has_waited(run):
-        logger.warning("The hosts have changed since the plan was made. The rollout's new plan:")
-        _print_plan(run, runner)
+    _print_changed_plan(run, runner)
     try:
         with fresh_caches(run) if run.command.rolls_back else nullcontext():
             runner.roll_out()
     except StepError as error:
-        first, what = error.problems[0], _what_has_failed(runner, error)
-        run.failure = Failure(first.host, what, first.reason)
-        is_check = error.step.action in ("start", "check", "probe") and not run.lease.lost_on
-        reason = f"health check failed: {first.reason}" if is_check else first.reason
-        details = [reason, *first.lines]
-        state = "\n".join(_recover(run, runner, error))
-        # Test sessions were created before the rollout. Check them now, so that the final output
-        # shows whether sessions survived the recovery.
-        runner.checks.returning.finish()
-        advice = f"{state} Read the log: {_log_of(run, error)} on {first.host}."
-        raise RefusedError(
-            "\n".join([what, *(f"    {line}" for line in details), advice])
-        ) from None
+        raise RefusedError(_explain_and_recover(run, runner, error)) from None
     if run.command.installs_jar and full_replacement_warnings(run.cluster, run.first_facts):
-        record_of(run).lost_sessions.append(None)
+        record_of(run).note_uncounted_loss("all app servers are new")
     if not runner.start_pages:
         record_start_pages(start_pages_of(run), runner.progress)
 

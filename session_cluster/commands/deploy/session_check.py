@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from pyinfra.api import FunctionCommand
 from pyinfra.api.state import StateStage
+from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -16,12 +17,16 @@ from roles.engine.steps.run import Failure
 from roles.redis.steps import planned_changes
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import Plan
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.reports.redis_history import ObservedRedis, redis_history_of
 from session_cluster.shared.run.run import Run
 
 if TYPE_CHECKING:
     from session_cluster.rollout.returning.visitors import ReturningVisitors
 
 SESSION_LOST = "A returning visitor has lost its session."
+# How long Redis may be silent at the end of a run, for example during a failover.
+FAILOVER_SECONDS = 10
 
 
 def _visitors_of(run: Run) -> "ReturningVisitors":
@@ -34,17 +39,62 @@ def _visitors_of(run: Run) -> "ReturningVisitors":
 def create_test_sessions(run: Run) -> None:
     """Create the test sessions before a change other than a rollout, such as a Redis restart."""
     _visitors_of(run).arrive(Observer(run).site(), Plan())
+    redis_history_of(run).expect_restart()
 
 
 def require_sessions(run: Run) -> None:
-    """Check the test sessions a last time, and raise RefusedError if one was unexpectedly lost."""
-    if losses := _visitors_of(run).finish():
+    """Check Redis and the test sessions a last time; raises RefusedError."""
+    losses, history = _visitors_of(run).finish(), redis_history_of(run)
+    history.read_after_restart()
+    if failure := _failure_of_redis(run):
+        what, advice = failure
+        run.failure = Failure(run.members[0].name, what, what)
+        raise RefusedError(f"{what}. {advice}")
+    if losses:
         run.failure = Failure(losses[0].host, SESSION_LOST, losses[0].reason)
+        causes = (f"{each} during the run." for each in history.losses)
         advice = (
             "Real visitors have probably lost theirs too. The run's changes stay. Read the app's "
             "log: `session-cluster logs`."
         )
-        raise RefusedError("\n".join([SESSION_LOST, *(f"    {e.reason}" for e in losses), advice]))
+        reasons = (f"    {each.reason}" for each in losses)
+        raise RefusedError("\n".join([SESSION_LOST, *reasons, *causes, advice]))
+
+
+def _failure_of_redis(run: Run) -> tuple[str, str] | None:
+    """Return what Redis does wrong, and the advice; None if visitors don't suffer from it."""
+    for redis in redis_history_of(run).observed:
+        if redis.outage and _is_needed(run, redis) and _stays_down(run, redis):
+            return redis.outage, (
+                "Visitors whose sessions are in Redis get errors. The run's changes stay. See "
+                "`session-cluster status`."
+            )
+    if reason := record_of(run).stopped_move:
+        return "The sessions have not all moved into Redis", (
+            f"{reason}. Until then, the old JVM serves the others, and new visitors use Redis."
+        )
+    return None
+
+
+def _is_needed(run: Run, redis: ObservedRedis) -> bool:
+    """A swap away from a Redis that was down all along has done what it could."""
+    Observer(run).read_again()
+    slots = (slot for server in run.cluster.app for slot in run.facts(server).slots)
+    using = [slot for slot in slots if redis.holds(slot.session_store)]
+    return any(slot.state == "active" or redis.last_answer for slot in using)
+
+
+def _stays_down(run: Run, redis: ObservedRedis) -> bool:
+    def is_down() -> bool:
+        redis_history_of(run).read()
+        return bool(redis.outage)
+
+    return Retrying(
+        retry=retry_if_result(bool),
+        stop=stop_after_delay(FAILOVER_SECONDS),
+        wait=wait_fixed(1),
+        retry_error_callback=lambda _: True,
+    )(is_down)
 
 
 def _is_executing_on_first_host(run: Run, member: Member) -> bool:

@@ -82,6 +82,8 @@ class StatusRow:
     # "ok", "warning" or "critical", for monitoring (states.py). `problems` lists the reasons.
     state: str = "ok"
     problems: Sequence[str] = ()
+    # The command that helps with the problems, if there is one.
+    remedy: str | None = None
     # Maps each installed release to the app version in its JAR, if the JAR declares a version.
     versions: Mapping[str, str] = field(default_factory=dict)
 

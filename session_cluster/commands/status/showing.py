@@ -104,8 +104,10 @@ def _page(run: Run, rows: Sequence[StatusRow], found: Found, locks: Iterable[str
         console.print(status_table(rows))
         for line, colour in problem_lines(run.cluster, rows, found).items():
             console.print(line, markup=False, style=colour)
+        for remedy in dict.fromkeys(row.remedy for row in rows if row.remedy):
+            console.print(f"What to do: {remedy}", markup=False, soft_wrap=True)
         if any(row.state == "critical" for row in rows):
-            console.print("What to do: session-cluster docs troubleshooting")
+            console.print("More help: session-cluster docs troubleshooting")
         console.print(_versions(rows))
         for text in sorted(locks):
             if lock := read_lock(text):

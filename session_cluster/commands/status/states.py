@@ -10,8 +10,8 @@ from datetime import UTC, datetime
 from roles.agent.health.judging import Health
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.steps.lock import FoundLock
 from session_cluster.commands.backups.stored import hosts_to_back_up
+from session_cluster.commands.status.remedies import has_live_run, remedy_for
 from session_cluster.commands.status.rows import Found, StatusRow
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts, role_health
@@ -28,7 +28,7 @@ def _main_role(cluster: Cluster, member: Member) -> str:
 def _warnings(facts: HostFacts | RefusedError) -> list[str]:
     if isinstance(facts, RefusedError):
         return []
-    is_unwatched = facts.unwatched_since and not FoundLock(facts.lock, facts.lock_age).holder
+    is_unwatched = facts.unwatched_since and not has_live_run(facts)
     unwatched = "its last deploy was interrupted, perhaps before the watch: deploy again"
     return [*facts.warnings, *([unwatched] if is_unwatched else [])]
 
@@ -52,6 +52,25 @@ def backup_warning(cluster: Cluster, found: Found) -> str | None:
     return f"the last backup is {hours:.0f} hours old" if newest.backup_time else "no backup yet"
 
 
+def _is_held(cluster: Cluster, row: StatusRow, found: Found) -> bool:
+    """Return whether a run has routed a server's requests through the hold service.
+
+    If that run has died, the service passes the requests on as soon as the app is ready.
+    """
+    address = cluster.member(row.host).url_address
+    lbs = (facts for lb in cluster.lb if isinstance(facts := found[lb.name], HostFacts))
+    backends = (each for lb in lbs for each in lb.backends if each.host == address)
+    return row.role == "app" and any(each.state == "active" and each.held_by for each in backends)
+
+
+def _rotation_problem(cluster: Cluster, row: StatusRow, found: Found) -> str | None:
+    if row.in_rotation is not False:
+        return None
+    if _is_held(cluster, row, found):
+        return "a run has taken it out of rotation for a restart, and has not finished"
+    return "it is out of rotation"
+
+
 def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Found) -> bool:
     """Return whether too few hosts of a role are left to serve visitors."""
     serving = [
@@ -59,7 +78,8 @@ def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Foun
         for row in rows
         if row.role == role
         and not health_of_row(cluster, row, found).outage
-        and False not in (row.in_rotation, row.has_virtual_ip)
+        and row.has_virtual_ip is not False
+        and (row.in_rotation is not False or _is_held(cluster, row, found))
     ]
     read = [each for each in found.values() if isinstance(each, HostFacts)]
     if role == "redis" and not any(each.redis_accepts_writes for each in read):
@@ -83,7 +103,7 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
         health = health_of_row(cluster, row, found)
         candidates = (
             *health.problems,
-            "it is out of rotation" if row.in_rotation is False else None,
+            _rotation_problem(cluster, row, found),
             *(row.drift or ()),
             *(_warnings(facts) if row.role == _main_role(cluster, member) else ()),
             "its Java has no class archive: patch or deploy" if lacks_archive else None,
@@ -98,6 +118,8 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
         if row.health in ("well", "ready", "answers", "leads") and health.symptoms:
             row = replace(row, health="unhealthy")
         state = "critical" if is_critical else "warning"
+        if problems and isinstance(facts, HostFacts):
+            row = replace(row, remedy=remedy_for(row.role, facts, health, row.in_rotation is False))
         return replace(row, state=state if problems else "ok", problems=problems)
 
     return list(map(judge, rows))

@@ -11,19 +11,18 @@ from gevent.pool import Group
 
 from roles.agent.adoption.way_back import Adoption
 from roles.agent.entry import filled
-from roles.agent.facts import facts_in
 from roles.agent.limits import BUSY_TIMEOUT, OLD_STOP_SECONDS
 from roles.agent.queries import old_files
 from roles.agent.steps import adoption
 from roles.engine.agent import PYTHON, AgentCall, call_of, program
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
+from roles.engine.replies import NoReply, reply_in
 from roles.engine.steps.changes import change
 from roles.engine.templates import render
 from roles.lb.leaving import installed_site
 from session_cluster.features.adoption.declarations import AdoptionPaths
 from session_cluster.features.adoption.old_apps import old_ports
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.gathering import FACTS_TIMEOUT
 from session_cluster.shared.run.run import Run
 
@@ -44,12 +43,10 @@ def revised_files(run: Run, lb: Member) -> dict[str, str]:
     if facts.adoption != "done":
         return {}
     call = call_of(old_files.main, old_files.AdoptionFolder(run.paths.adopted))
-    result = run.ask(lb, *call, FACTS_TIMEOUT)
-    if not result.succeeded:
-        raise RefusedError(f"{lb.name} could not be read: {' / '.join(result.lines[-3:])}")
-    found = map(json.loads, facts_in(result.lines)["old_file"])
-    texts = {path: (original, current) for path, original, current in found}
-    return installed_site(run.paths, facts.nginx_output or b"").revised_originals(texts)
+    reply = reply_in(old_files.OldFiles, run.ask(lb, *call, FACTS_TIMEOUT))
+    if isinstance(reply, NoReply):
+        raise RefusedError(f"{lb.name} could not be read: {reply.reason}")
+    return installed_site(run.paths, facts.nginx_output or b"").revised_originals(reply.texts)
 
 
 def call_for(run: Run, member: Member, action: str) -> AgentCall:
@@ -84,9 +81,6 @@ def act(run: Run, action: str, members: Iterable[Member]) -> None:
 
     def on(member: Member) -> str | None:
         result = change(run, run.host(member), *call_for(run, member, action), timeout)
-        if record_of(run).has_visitors:
-            for count in facts_in(result.lines)["sessions"]:
-                record_of(run).lost_sessions.append(int(count) if count.isdecimal() else None)
         return None if result.succeeded else f"{member.name}: {' / '.join(result.lines[-3:])}"
 
     if errors := list(filter(None, Group().map(on, dict.fromkeys(members)))):

@@ -11,6 +11,8 @@ from session_cluster.features.adoption.settings import old_addresses
 if TYPE_CHECKING:
     from session_cluster.shared.cluster.cluster import Cluster
 
+OLD_APP_UNCOUNTED = "the kit can't count the sessions of the app from before the adoption"
+
 
 @dataclass(frozen=True)
 class OldAppEndpoint:

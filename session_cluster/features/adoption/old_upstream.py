@@ -11,12 +11,11 @@ from dataclasses import dataclass, replace
 from functools import cache
 from ipaddress import ip_address
 
-from roles.agent.facts import facts_in
 from roles.agent.queries import resolve_name
 from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member, url_address
-from roles.engine.scripts import ScriptResult
+from roles.engine.replies import NoReply, reply_in
 from roles.engine.templates import render
 from roles.lb.completing import KITS_HEADERS, sets_real_ip
 from roles.lb.existing_sites import LISTEN_ADDRESS_PATTERN, PORT
@@ -213,18 +212,18 @@ class UpstreamReader:
         with suppress(ValueError):
             return [LOOPBACK if ip_address(name).is_unspecified else str(ip_address(name))]
         call = call_of(resolve_name.main, resolve_name.HostName(name))
-        return facts_in(self._lines(self._run.ask(self._lb, *call, FACTS_TIMEOUT)))["address"]
+        reply = reply_in(resolve_name.Resolved, self._run.ask(self._lb, *call, FACTS_TIMEOUT))
+        if isinstance(reply, NoReply):
+            raise RefusedError(f"{self._lb.name} could not be read: {reply.reason}")
+        return reply.addresses
 
     def _is_open(self, address: str, port: int) -> bool:
         place = f"{address}/{port}"
         result = self._run.ask(self._lb, "connections", {"endpoints": place}, FACTS_TIMEOUT)
-        return f"open {place}" in self._lines(result)
-
-    def _lines(self, result: ScriptResult) -> Sequence[str]:
         if not result.succeeded:
             reason = " / ".join(result.lines[-3:])
             raise RefusedError(f"{self._lb.name} could not be read: {reason}")
-        return result.lines
+        return f"open {place}" in result.lines
 
 
 def _name_and_port(server: Directive) -> tuple[str, int]:

@@ -24,7 +24,7 @@ from session_cluster.features.adoption import state
 from session_cluster.features.adoption.actions import act
 from session_cluster.features.adoption.comparison import SiteComparison
 from session_cluster.features.adoption.declarations import adoption_facts
-from session_cluster.features.adoption.old_apps import OldAppEndpoint
+from session_cluster.features.adoption.old_apps import OLD_APP_UNCOUNTED, OldAppEndpoint
 from session_cluster.features.adoption.old_upstream import read_old_upstreams
 from session_cluster.features.adoption.questions import comparison_requests_for
 from session_cluster.features.adoption.switch import (
@@ -121,7 +121,7 @@ class AdoptingRunner(Runner):
             host, _, reason = str(error).partition(": ")
             raise StepError(replace(last, action="accept"), [Problem(host, reason)]) from None
         if LOSS_IN_UNLISTED_APP in self.plan.losses:
-            self.progress.record.lost_sessions.append(None)
+            self.progress.record.note_uncounted_loss(OLD_APP_UNCOUNTED)
         Group().map(self.run.refresh, self._hosts)
         rollback_command = command_for("rollback", "--data", f"release={ORIGINAL}")
         logger.info(f"The old site's files are kept. To bring it back: {rollback_command}")
@@ -131,13 +131,13 @@ class AdoptingRunner(Runner):
             return []
         if step.action == "watch":
             still_running = [] if self.old_site.stopping else list(self.old_site.apps)
-            return self.checks.watch(step.slots, (), list(map(_watched, still_running[:1])))
+            return self.checks.watch(step.slots, old=list(map(_watched, still_running[:1])))
         if step.action == "start" and (problems := self._stop_conflicting_old_apps(step)):
             return problems
         if step.action == "route":
-            self._has_cut_over = self.progress.record.has_visitors = True
+            self._has_cut_over = True
             if self.session_risks:
-                self.progress.record.lost_sessions.append(None)
+                self.progress.record.note_uncounted_loss(OLD_APP_UNCOUNTED)
         problems = super()._take(step)
         if step.is_final and self._comparisons and not problems:
             self._compare()
@@ -199,8 +199,8 @@ class AdoptingRunner(Runner):
             if problems := super()._take(Step("route", backends=held)):
                 return problems
         act(self.run, "stop_old", members)
-        if self._in_memory:
-            self.progress.record.lost_sessions += [None for _ in members]
+        if self._in_memory and members:
+            self.progress.record.note_uncounted_loss(OLD_APP_UNCOUNTED)
         return []
 
     def _held(self, slot: Slot) -> Backend:
@@ -229,7 +229,6 @@ class AdoptingRunner(Runner):
     def own_recovery(self, error: StepError) -> Iterator[str]:
         """Bring the old site back, and describe the result."""
         logger.info("- Bring the old site back", extra={PHASE: "Bring the old site back"})
-        self.observer.read_again()
         single_jvm_hosts = [
             m for m in self.old_site.stopping if adoption_facts(self.observer.facts(m)).old_stopped
         ]

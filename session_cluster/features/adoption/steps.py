@@ -8,7 +8,7 @@ from roles.agent.limits import BUSY_TIMEOUT, OLD_STOP_SECONDS
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, script_step, step
 from session_cluster.features.adoption.declarations import adoption_facts
-from session_cluster.features.adoption.old_apps import old_apps
+from session_cluster.features.adoption.old_apps import OLD_APP_UNCOUNTED, old_apps
 from session_cluster.features.adoption.settings import old_addresses
 from session_cluster.features.adoption.state import (
     ends_draining,
@@ -31,7 +31,7 @@ def end_old_app(run: Run, member: Member) -> Commands:
     if drains and adoption_facts(facts).old_apps.keys() <= set(facts.old_draining):
         return
     if not drains and facts.old_draining and run.stage == StateStage.Execute:
-        record_of(run).lost_sessions.append(None)
+        record_of(run).note_uncounted_loss(OLD_APP_UNCOUNTED)
     # Import late, because this loads the adoption's part of the agent.
     from session_cluster.features.adoption.actions import call_for
 

@@ -6,7 +6,6 @@ from pyinfra import logger
 from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State
 
-from roles.agent.slots.names import SLOTS
 from roles.app.revisions import ORIGINAL
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -18,7 +17,6 @@ from session_cluster.features.adoption.switch import restore_old_site
 from session_cluster.rollout.observing import RESERVE_MB
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.comparison.guards import destruction_error
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 
@@ -60,18 +58,11 @@ def _sentences(run: Run) -> Iterator[str]:
 
 
 def _go_back(state: State, host: Host, run: Run) -> bool:
-    record = record_of(run)
-    record.has_visitors = True
-    record.changed.update((member.name, slot) for member in run.cluster.app for slot in SLOTS)
-    in_memory = _in_memory(run)
     hosts, crowded = _adopted_hosts(run), _hosts_without_room(run)
     try:
         restore_old_site(run, hosts, crowded)
     except RefusedError as error:
-        # The slots may already have stopped, so the number of lost sessions is unknown.
-        record.lost_sessions += [None for count in in_memory if count != 0]
         return refuse(state, host, f"{error}. Fix that, and run the same command again.")
-    record.lost_sessions += in_memory
     return True
 
 

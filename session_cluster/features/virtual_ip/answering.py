@@ -4,9 +4,11 @@ import json
 import time
 
 from roles.agent.entrance.requests import Entrance, ProbeRequest
+from roles.agent.machine.network import ProbeResponse
 from roles.agent.queries import ask_address
 from roles.engine.agent import call_of
 from roles.engine.member import url_address
+from roles.engine.replies import NoReply, reply_in
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.site import reason, status_of
 
@@ -63,5 +65,8 @@ def _error_from_app_server(run: Run) -> str | None:
     servers = run.cluster.app
     server = next((each for each in servers if each not in run.cluster.lb), servers[0])
     remote = ask_address.RemoteRequest(json.dumps(_health_check(run)), REQUEST_SECONDS)
-    lines = run.ask(server, *call_of(ask_address.main, remote), 5 * REQUEST_SECONDS).lines
-    return None if "204" in lines else f"{server.name} ({' '.join(lines) or 'no answer'})"
+    result = run.ask(server, *call_of(ask_address.main, remote), 5 * REQUEST_SECONDS)
+    response = reply_in(ProbeResponse, result)
+    if isinstance(response, NoReply):
+        return f"{server.name} ({response.reason})"
+    return None if response.status == 204 else f"{server.name} ({response.shown_status})"

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from session_cluster.rollout.plan import backends
 from session_cluster.rollout.plan.id_prefixes import hides_redis_sessions
-from session_cluster.rollout.plan.model import IN_REDIS, Action, Plan, Slot, Step, keys_of
+from session_cluster.rollout.plan.model import IN_REDIS, Action, Plan, Site, Slot, Step, keys_of
 from session_cluster.rollout.plan.projection import Projection
 
 
@@ -65,7 +65,10 @@ class Draft:
             self._append(Step("route", (), after, drains, is_final, revisions, strands))
             self._loaded = {after}
 
-    def stop(self, slots: Sequence[Slot], is_final: bool = False) -> None:
+    def stop(
+        self, slots: Sequence[Slot], is_final: bool = False, watched: Sequence[Slot] = ()
+    ) -> None:
+        """Take the slots' routes away, watch the slots in `watched`, and then stop `slots`."""
         # An optional stop leaves a slot running if the slot has sessions that it can't hand over.
         is_optional = is_final and self.future.goal.draining in ("keep", "move")
         for slot in slots:
@@ -77,7 +80,17 @@ class Draft:
             self.future.note_stop(slot)
         if slots or is_final:
             self.route(drains=bool(slots), is_final=is_final)
+        self.add("watch_moved", watched)
         self.add("stop", [self.future.slots[slot.key] for slot in slots], is_optional)
+
+    def projected_site(self) -> Site:
+        """Return the site as it will be after the steps added so far."""
+        future = self.future
+        servers = (
+            replace(server, slots=tuple(future.slots[slot.key] for slot in server.slots))
+            for server in future.site.servers
+        )
+        return replace(future.site, servers=tuple(servers), loaded=tuple(self._loaded))
 
     def _append(self, step: Step) -> None:
         self.plan.steps.append(replace(step, cuts_off_redis=self.plan.gives_up_redis))

@@ -6,7 +6,7 @@ from dataclasses import replace
 from session_cluster.rollout.plan import swap_into_redis, swap_out_of_redis
 from session_cluster.rollout.plan.choosing import updated
 from session_cluster.rollout.plan.draft import Draft
-from session_cluster.rollout.plan.model import Goal, Slot
+from session_cluster.rollout.plan.model import Goal, Slot, keys_of
 from session_cluster.rollout.plan.projection import Projection
 
 
@@ -146,4 +146,7 @@ def finish_swap(draft: Draft) -> None:
     if draft.future.goal.draining == "stop":
         stopping = [slot for slot in draft.future.draining() if _can_swap(draft.future, slot)]
     if stopping:
-        draft.stop(stopping, is_final=True)
+        # The first watch hasn't seen the moved sessions. Keep their old JVMs during the second
+        # watch, so that a rollback needs no start.
+        is_watched = draft.future.goal.watches and keys_of(stopping) & keys_of(draft.plan.emptied)
+        draft.stop(stopping, is_final=True, watched=draft.future.active() if is_watched else ())

@@ -16,13 +16,17 @@ from roles.profile import Profile
 # because the earlier steps may take minutes.
 AFTER_LINGER = -1
 # The kinds of steps. "route" reloads nginx. For the actions on slots, see `TITLES` in
-# rollout/progress.py. Two values never occur in a plan, and only label the failure in a StepError:
+# rollout/progress.py. Three values never occur in a plan, and only label a StepError:
 # - "visit": a request to the site failed after the cutover.
 # - "return": a check between two steps found that a test visitor had lost its session.
+# - "wait": a new plan would make visitors wait, which the printed plan had not announced.
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
-    "watch", "share", "try_redis", "try_move", "move", "assign", "move_out", "visit", "return",
+    "watch", "watch_moved", "share", "try_redis", "try_move", "move", "assign", "move_out",
+    "visit", "return", "wait",
 ]  # fmt: skip
+# The steps that a server may refuse, after which the rollout goes on without them.
+REFUSABLE = ("share", "move", "assign", "move_out")
 # How a slot becomes active. "running" means that the slot already runs the desired revision.
 # "first" means that the server has no active slot yet.
 Method = Literal["blue-green", "in place", "running", "first"]
@@ -151,6 +155,8 @@ class Server:
     # The reason why a second JVM is possible but undesirable, or "". If there is a drawback, the
     # planner prefers a restart in place, provided that the restart keeps all sessions.
     drawback: str = ""
+    # Whether the run restarts the server in place if a second JVM turns out to be impossible.
+    may_fall_back: bool = False
 
 
 @dataclass(frozen=True)
@@ -300,6 +306,8 @@ class Plan:
     # value and the user has turned the handover off, `accepted_loss` has the reason instead.
     redis_fault: str = ""
     accepted_loss: str = ""
+    # The site as it will be right after the cutover, from which a rollback would start.
+    after_cutover: Site | None = None
     refusal: str = ""
 
     @property
@@ -310,9 +318,8 @@ class Plan:
 
     @property
     def changed_servers(self) -> set[str]:
-        changing = (
-            step for step in self.steps if step.action not in ("probe", "check", "recheck", "watch")
-        )
+        reading = ("probe", "check", "recheck", "watch", "watch_moved")
+        changing = (step for step in self.steps if step.action not in reading)
         return {slot.server for step in changing for slot in step.slots}
 
     @property

@@ -119,6 +119,7 @@ def _cut_over_and_watch(draft: Draft, stopping: Sequence[Slot], watched: Sequenc
     # Send the deadline to the app servers only after the nginx reload in `stop`. A server that got
     # the deadline earlier could stop a slot that nginx still treats as active.
     draft.add("drain", [future.slots[slot.key] for slot in untimed])
+    draft.plan.after_cutover = draft.projected_site()
     draft.add("watch", [future.slots[slot.key] for slot in watched])
     emptied = [future.note_stop(slot) for slot in standby]
     # The `standby` slots are normally no longer nginx backends. During a handover (`is_shared`),

@@ -8,8 +8,8 @@ from roles.agent.machine.network import ProbeResponse
 from roles.agent.queries import ask_site as query
 from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
-from roles.engine.facts import lines_after
 from roles.engine.member import Member
+from roles.engine.replies import NoReply, reply_in
 from session_cluster.shared.reports.record import reported_cookie_names
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import forget
@@ -32,14 +32,10 @@ def ask_site(
     if not requests:
         return {}
     call = call_of(query.main, query.Round(json.dumps(requests)), patience)
-    result = run.ask(lb, *call, sum(patience) + MARGIN_SECONDS)
-    if not result.succeeded:
-        # Leave the output lines with HTTP responses out of the error message, because their cookies
-        # and redirect URLs may contain secrets.
-        errors = [line for line in result.lines if not line.startswith("response ")]
-        raise RefusedError(f"{lb.name}: it could not request the site ({''.join(errors[-1:])})")
-    rows = map(json.loads, lines_after("response ", result.lines))
-    found = {requests[number]: ProbeResponse(*fields) for number, fields in rows}
+    reply = reply_in(query.Responses, run.ask(lb, *call, sum(patience) + MARGIN_SECONDS))
+    if isinstance(reply, NoReply):
+        raise RefusedError(f"{lb.name}: it could not request the site ({reply.reason})")
+    found = {requests[number]: response for number, response in reply.numbered}
     forget(run, _keys_in_redis(run, found.values()))
     return found
 

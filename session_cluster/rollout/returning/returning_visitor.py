@@ -175,6 +175,19 @@ class ReturningVisitor:
         return bool(self.steps) and not has_changed and not self.has_restarted
 
     @property
+    def is_in_redis(self) -> bool:
+        """Whether the steps so far have left the session in Redis."""
+        is_there = self.slot.profile.in_redis
+        for step in self.steps:
+            own = [slot for slot in step.slots if slot.server == self.slot.server]
+            is_saved = step.action == "accept" and any(slot.takes_saved for slot in own)
+            if step.owners:
+                is_there = False
+            elif is_saved or (step.action == "move" and own):
+                is_there = True
+        return is_there
+
+    @property
     def has_timed_out(self) -> bool:
         return monotonic() - self._seen_at >= self._run.settings.session_timeout_seconds
 

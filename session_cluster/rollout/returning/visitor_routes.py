@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from roles.engine.member import Member
+from roles.engine.replies import NoReply
 from roles.lb.backends import Backend
 from session_cluster.rollout.plan.model import Site, Slot, Step
 from session_cluster.rollout.watch.witness import Watched, look_at
@@ -105,7 +106,8 @@ class Routes:
 
     def current_process(self, slot: Slot) -> int | None:
         """Query the host for a slot's process ID; None if the host doesn't respond."""
-        return look_at(self.run, Watched(self._server(slot), slot.name, slot.port)).process
+        snapshot = look_at(self.run, Watched(self._server(slot), slot.name, slot.port))
+        return None if isinstance(snapshot, NoReply) else snapshot.process
 
     def direct(self, slot: Slot) -> Visits:
         return Visits(self.run, self._server(slot), slot.port, revision=slot.revision)

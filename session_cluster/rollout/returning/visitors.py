@@ -305,7 +305,9 @@ class ReturningVisitors:
         if error is None or not is_lost:
             return None
         self._results.lost.add(session.place)
-        self._record.lost_sessions.append(None)
+        self._results.has_lost_in_redis |= session.is_in_redis and not error.is_retryable
+        # Whatever has ended this session may have ended those of real visitors too.
+        self._record.note_uncounted_loss("a test visitor has lost its session")
         self._end(session)
         if self._run.settings.allow_session_loss:
             return None
@@ -366,7 +368,6 @@ class ReturningVisitors:
             # run, or the user could not deploy a fix for a release that keeps crashing.
             self._renew_later(session, LOST_EARLIER)
         elif session.is_explained_by_crash():
-            self._record.lost_sessions.append(None)
             self._give_up(session, f"the JVM {session.place} has crashed")
         elif error.is_retryable:
             return False

@@ -14,6 +14,9 @@ class ReleaseProbes(Protocol):
     def outage(self) -> str | None:
         """Return a description of an outage that isn't the new release's fault, or else None."""
 
+    def is_new_release_well(self) -> bool:
+        """Return whether the new release passes its journey, and reports no outage."""
+
     def fails(self, path: str) -> tuple[bool, bool]:
         """Return for each release whether `path` gets a server error or no response."""
 

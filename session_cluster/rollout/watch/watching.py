@@ -5,8 +5,8 @@ journey (a test visitor's scripted requests). The new release is compared with a
 consists of the logged requests to the previous release.
 """
 
-from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
 from time import monotonic, time
 
 import gevent
@@ -16,14 +16,19 @@ from pyinfra import logger
 from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import ABANDONED
 from roles.agent.limits import MANY_CRASHES
+from roles.engine.replies import NoReply
+from roles.engine.steps.changes import lost_lock_message
 from roles.lb.access_log import BASELINE_BYTES, AccessLog
 from session_cluster.rollout.watch.error_rates import Tally
 from session_cluster.rollout.watch.hangs import Hangs
 from session_cluster.rollout.watch.judge import Judge
+from session_cluster.rollout.watch.old_errors import OldErrors
+from session_cluster.rollout.watch.old_releases import SHARED_DATA
 from session_cluster.rollout.watch.refusals import Refusals
 from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 from session_cluster.rollout.watch.witness import SlotWitness, Watched, look_at
-from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.catalog import ROLLBACK
+from session_cluster.shared.cluster.facts import PastRun
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
@@ -37,6 +42,32 @@ STUCK_REQUESTS, STUCK_SECONDS, MOST_EXTRA_SECONDS = 3, 5, 300
 
 def _answered(requests: Iterable[RequestGroup]) -> list[RequestGroup]:
     return [each for each in requests if each.status != ABANDONED]
+
+
+def _to(instances: Iterable[Watched], requests: Iterable[RequestGroup]) -> list[RequestGroup]:
+    addresses = {each.address for each in instances}
+    return [each for each in requests if each.upstream in addresses]
+
+
+def without_bad_days(
+    requests: Iterable[RequestGroup], past_runs: Sequence[PastRun]
+) -> list[RequestGroup]:
+    """Leave out the requests that a failed or rolled-back release may have answered."""
+    rolled_back = max((each.ended for each in past_runs if each.work == ROLLBACK.work), default=0)
+    failed = [each for each in past_runs if each.has_failed]
+    return [
+        each
+        for each in requests
+        if each.time > rolled_back and not any(r.began <= each.time <= r.ended for r in failed)
+    ]
+
+
+@dataclass(frozen=True)
+class Move:
+    """A swap's move of sessions from the JVMs in `emptied`, which began at a Unix time."""
+
+    began: float
+    emptied: Sequence[Watched]
 
 
 class TrafficComparison:
@@ -72,25 +103,48 @@ class Watch:
     `cutover` is normally 0. When an interrupted deploy is resumed, `cutover` is the Unix time at
     which the new release went live. The baseline then ends at that time, because later requests
     went to the new release.
+
+    With `move`, the watch judges the requests since the sessions began to move, including those
+    that the old JVMs have forwarded.
     """
 
     def __init__(
-        self, run: Run, new: Sequence[Watched], previous: Sequence[Watched], cutover: int = 0
+        self,
+        run: Run,
+        new: Sequence[Watched],
+        previous: Sequence[Watched],
+        cutover: int = 0,
+        move: Move | None = None,
     ) -> None:
         self.run, self.new, self.previous = run, new, previous
+        self._emptied = move.emptied if move else ()
         self.slots = SlotWitness(run, new, previous)
         self.began = time()
-        self.before = {lb: run.first_facts.get(lb, HostFacts()) for lb in run.cluster.lb}
+        self._counts_from = move.began if move else self.began - 1
+        self.before = {lb: run.first_facts[lb] for lb in run.cluster.lb}
         self.logs = [AccessLog(run, lb, facts.log_end) for lb, facts in self.before.items()]
         self.looks = {each: look_at(run, each) for each in new}
+        # What the last poll could not read, and why.
+        self._unseen: dict[str, str] = {}
+        # Returns how the previous release fails its journey. Set if that release has visitors.
+        self.find_harm: Callable[[], str | None] | None = None
+        self._harm: WatchVerdict | None = None
         # The slot to blame if the watch finds a fault.
         self.suspect = new[0]
         self._crash: str | None = None
         self._is_prolonged = False
-        has_ended_sessions = any(count != 0 for count in record_of(run).lost_sessions)
+        before_run = self._baseline(cutover)
+        # Add the requests that were logged during this deploy. Skip this if the app was restarted
+        # in place (`previous` is empty). Both releases then have the same upstream address, so
+        # their requests can't be told apart.
+        during_run = _to(previous, self._read()) if previous and not cutover else []
+        has_ended_sessions = record_of(run).has_ended_sessions
         self.requests = TrafficComparison(
-            self.slots, self._baseline(cutover), run.settings.removed_pages, has_ended_sessions
+            self.slots, before_run + during_run, run.settings.removed_pages, has_ended_sessions
         )
+        run_began = min((each.began for each in record_of(run).phases), default=self.began)
+        self._old_errors = OldErrors(self.slots, _answered(before_run), run_began)
+        self._old_errors.add([], _answered(during_run))
         self.judge = self.requests.judge
 
     def _read(self, back: int = 0, until: int = 0) -> list[RequestGroup]:
@@ -101,7 +155,14 @@ class Watch:
             # A resumed deploy passes its cutover time as `until`. In that case, start
             # BASELINE_SECONDS before the cutover.
             since = until - BASELINE_SECONDS if until else self.before[log.lb].last_cutover
-            return log.read(back, since, until) or []
+            requests, subject = log.read(back, since, until), f"the access log on {log.lb.name}"
+            if isinstance(requests, NoReply):
+                self._unseen[subject] = requests.reason
+                if back:
+                    logger.warning(f"The watch has no baseline from {subject}: {requests.reason}.")
+                return []
+            self._unseen.pop(subject, None)
+            return without_bad_days(requests, self.before[log.lb].past_runs) if back else requests
 
         # Skip requests without an upstream, which nginx has handled itself, as in maintenance mode.
         return [
@@ -111,22 +172,17 @@ class Watch:
     def _baseline(self, cutover: int) -> list[RequestGroup]:
         if cutover:
             return self._read(BASELINE_BYTES, cutover)
-        addresses = {each.address for each in self.previous or self.new}
-        earlier = self._read(BASELINE_BYTES)
-        # Add the requests that were logged during this deploy. Skip this if the app was restarted
-        # in place (`previous` is empty). Both releases then have the same upstream address, so
-        # their requests can't be told apart.
-        if self.previous:
-            earlier += self._read()
-        oldest = self.began - BASELINE_SECONDS
-        return [each for each in earlier if each.upstream in addresses and each.time > oldest]
+        earlier = _to(self.previous or self._emptied or self.new, self._read(BASELINE_BYTES))
+        return [each for each in earlier if each.time > self.began - BASELINE_SECONDS]
 
     def _count_requests(self) -> None:
         requests = self._read()
-        new, old = ({each.address for each in slots} for slots in (self.new, self.previous))
         # Filter by time too: after a restart in place, the previous release had the same address.
-        to_new = [each for each in requests if each.upstream in new and each.time >= self.began - 1]
-        self.requests.add(to_new, [each for each in requests if each.upstream in old])
+        to_new = _to([*self.new, *self._emptied], requests)
+        to_new = [each for each in to_new if each.time >= self._counts_from]
+        to_old = _to(self.previous, requests)
+        self.requests.add(to_new, to_old)
+        self._old_errors.add(to_new, _answered(to_old))
         failing = {
             each.upstream for each in to_new if each.has_failed or each.is_abandoned_after_wait
         }
@@ -135,14 +191,15 @@ class Watch:
 
     def _find_crash(self, instance: Watched) -> None:
         before, now = self.looks[instance], look_at(self.run, instance)
-        if now.process is None:
+        if isinstance(now, NoReply):
+            self._unseen[str(instance)] = now.reason
             return
+        self._unseen.pop(str(instance), None)
         self.looks[instance] = now
-        if before.process is not None and (now.process != before.process or not now.process):
+        if not isinstance(before, NoReply) and (now.process != before.process or not now.process):
             seconds = time() - self.began
             self.suspect = instance
             self._crash = self._crash or f"{instance} has crashed after {seconds:.0f} s"
-            record_of(self.run).lost_sessions.append(before.sessions)
             record_of(self.run).has_crashed = True
 
     def _find_journey_error(self, wait: float) -> str | None:
@@ -151,12 +208,30 @@ class Watch:
             if error := instance.visits(self.run).find_journey_error():
                 self.suspect = instance
                 return f"the journey fails on {instance}: {error}"
+        if self.find_harm and (harm := self.find_harm()):
+            self._harm = WatchVerdict(harm)
         return None
+
+    def _harm_verdict(self) -> WatchVerdict | None:
+        """Return the harm to the previous release if a rollback would end it.
+
+        Otherwise keep the verdict for the end, and go on watching the new release.
+        """
+        self._harm = self._harm or self._as_harm(self._old_errors.verdict())
+        return self._harm if self._harm and not self._harm.stays else None
+
+    def _as_harm(self, found: WatchVerdict | None) -> WatchVerdict | None:
+        stays = None
+        if not self.find_harm:
+            stays = "all visitors have moved to it"
+        elif record_of(self.run).migrations:
+            stays = "it has migrated the database. `session-cluster drain` moves the visitors"
+        return found and replace(found, fault=f"{found.fault}. {SHARED_DATA}", stays=stays)
 
     def _crash_verdict(self) -> WatchVerdict | None:
         if not self._crash:
             return None
-        if self.slots.at_first.crashes >= MANY_CRASHES:
+        if self.slots.earlier_crashes >= MANY_CRASHES:
             return WatchVerdict(self._crash, stays="the previous release has kept crashing too")
         return self.judge.verdict_on_crash(self._crash)
 
@@ -182,6 +257,8 @@ class Watch:
                 counting.get()
                 if found := self._crash_verdict() or self.requests.verdict():
                     return self._prefer_crash_verdict(found)
+                if found := self._harm_verdict():
+                    return found
                 if not journey.ready():
                     continue
                 error, left = journey.get(), end - monotonic()
@@ -198,7 +275,7 @@ class Watch:
                 journey = gevent.spawn(self._find_journey_error, wait)
         finally:
             journey.kill()
-        return None
+        return WatchVerdict(lost_lock_message(self.run.lease.lost_on))
 
     def _may_hang(self, seconds: int, extra_seconds: float) -> bool:
         """Return whether to extend the watch because a page may be hanging.
@@ -214,7 +291,8 @@ class Watch:
             return False
         if not self._is_prolonged:
             ports = {each.port for each in self.new}
-            waits = [each for log in self.logs for each in log.open_requests(ports).waits]
+            replies = (log.open_requests(ports) for log in self.logs)
+            waits = [wait for e in replies if not isinstance(e, NoReply) for wait in e.waits]
             self._is_prolonged = sum(each >= STUCK_SECONDS for each in waits) >= STUCK_REQUESTS
             if self._is_prolonged:
                 logger.warning(
@@ -229,6 +307,10 @@ class Watch:
             return excused
         if excused and (outage := self.slots.outage()):
             return replace(excused, stays=outage)
+        for subject, reason in self._unseen.items():
+            return WatchVerdict(f"{subject} can't be read: {reason}", stays="no fault was found")
+        if harm := self._harm or self._as_harm(self._old_errors.last_verdict()):
+            return harm
         log = logger.warning if self.judge.new.errors else logger.info
         for line in self.judge.summary():
             log(line)

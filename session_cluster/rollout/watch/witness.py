@@ -8,12 +8,12 @@ import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from roles.agent.facts import facts_in
 from roles.agent.machine.network import ProbeResponse
 from roles.agent.queries import look_at_slot
+from roles.agent.queries.look_at_slot import SlotSnapshot
 from roles.engine.agent import call_of
-from roles.engine.facts import number, read_facts
 from roles.engine.member import Member
+from roles.engine.replies import NoReply, reply_in
 from roles.lb.backends import ADOPTED
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.visits import Visits
@@ -43,27 +43,12 @@ class Watched:
         return f"{self.member.name} ({self.name})"
 
 
-@dataclass(frozen=True)
-class SlotSnapshot:
-    """The state of a slot, as reported by the query `look_at_slot`.
-
-    `process` is the JVM's PID, or None if the host doesn't respond. `sessions` counts the sessions
-    that a crash would lose. Only a query with `is_thorough` reports `crashes` (the number of recent
-    crashes) and `health` (the HTTP status of Actuator's health endpoint).
-    """
-
-    process: int | None = number()
-    sessions: int | None = number()
-    crashes: int = number(0)
-    health: int = number(0)
-
-
-def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> SlotSnapshot:
+def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> SlotSnapshot | NoReply:
     address = instance.member.url_address
     query = look_at_slot.SlotStatusQuery(instance.name, is_thorough, address, run.decision.actuator)
     call = call_of(look_at_slot.main, run.paths.layout, query)
     result = run.ask(instance.member, *call, LOOK_SECONDS)
-    return read_facts(SlotSnapshot, facts_in(result.lines))
+    return reply_in(SlotSnapshot, result)
 
 
 def _needs_login(answer: ProbeResponse) -> bool:
@@ -86,16 +71,30 @@ class SlotWitness:
         # the JVMs in place instead of starting new JVMs beside them. `outage` then relies on the
         # health endpoint of the new release.
         self.old = previous[0] if previous else None
-        self.at_first = look_at(run, self.old or new[0], is_thorough=True)
+        self._at_first = look_at(run, self.old or new[0], is_thorough=True)
+
+    @property
+    def earlier_crashes(self) -> int:
+        """How often the previous release is known to have crashed shortly before the watch."""
+        return 0 if isinstance(self._at_first, NoReply) else self._at_first.crashes or 0
 
     def outage(self) -> str | None:
         if self.old and (error := self.old.visits(self.run).find_journey_error_once()):
             return f"the previous release fails its journey too ({error})"
-        instance = self.old or self.new[0]
-        health = look_at(self.run, instance, is_thorough=True).health
+        return self._outage_in_actuator(self.old or self.new[0])
+
+    def is_new_release_well(self) -> bool:
+        error = self.new[0].visits(self.run).find_journey_error_once()
+        return not (error or self._outage_in_actuator(self.new[0]))
+
+    def _outage_in_actuator(self, instance: Watched) -> str | None:
+        now = look_at(self.run, instance, is_thorough=True)
+        if isinstance(now, NoReply):
+            return f"{instance.member.name} can't be read ({now.reason})"
         # Report an outage only if the status wasn't already 503 when monitoring began. Some apps
         # always report a component as down.
-        if health == UNAVAILABLE and self.at_first.health != UNAVAILABLE:
+        was_down = not isinstance(self._at_first, NoReply) and self._at_first.health == UNAVAILABLE
+        if now.health == UNAVAILABLE and not was_down:
             return f"Actuator on {instance} reports an outage, such as of the database or Redis"
         return None
 

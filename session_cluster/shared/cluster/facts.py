@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from urllib.parse import unquote
 
 from roles.agent.facts import ReportedFacts, facts_in
@@ -22,6 +23,22 @@ def _path(values: Sequence[str]) -> str:
 
 
 @dataclass(frozen=True)
+class PastRun:
+    """An entry of the audit log. The times are Unix times by the clock of its control machine."""
+
+    began: float
+    ended: float
+    has_failed: bool
+    work: str
+
+
+def _past_run(value: str) -> PastRun:
+    began, ended, outcome, work = value.split(maxsplit=3)
+    first, last = (datetime.fromisoformat(each).timestamp() for each in (began, ended))
+    return PastRun(first, last, outcome != "succeeded", work)
+
+
+@dataclass(frozen=True)
 class HostFacts(FeatureFacts, LbFacts, AppFacts, RedisFacts):
     """The state that facts.sh has read from a host. None means that an item doesn't exist yet."""
 
@@ -36,6 +53,7 @@ class HostFacts(FeatureFacts, LbFacts, AppFacts, RedisFacts):
     # The Unix time at which a load balancer last loaded its nginx configuration, by that host's
     # clock.
     last_cutover: int = number(0)
+    past_runs: tuple[PastRun, ...] = all_of("past_run", _past_run)
     # The HTTP status of each of the site's start pages, such as /. A deploy records the statuses on
     # the load balancer, so that later checks can detect a change (see
     # roles/agent/entrance/start_pages.py).

@@ -67,10 +67,10 @@ def hosts_of_store(cluster: Cluster, facts: FactsOf, store: SessionStore) -> lis
     Hosts outside the inventory group `redis` are searched too. An app server or load balancer may
     still run Redis after it was removed from that group.
     """
-    return [member for member in cluster.members if _serves(member, facts(member), store)]
+    return [member for member in cluster.members if serves_store(member, facts(member), store)]
 
 
-def _serves(member: Member, facts: RedisFacts, store: SessionStore) -> bool:
+def serves_store(member: Member, facts: RedisFacts, store: SessionStore) -> bool:
     tls_port = facts.redis_tls.port if facts.redis_tls else None
     ports = (facts.redis_listens, tls_port, facts.sentinel_listens)
     return any(f"{member.url_address}:{port}" in store.addresses for port in ports)

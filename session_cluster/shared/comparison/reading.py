@@ -8,8 +8,8 @@ from roles.app.environment import plain_names
 from roles.app.own_files import read_app_files
 from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
-from roles.engine.facts import lines_after
 from roles.engine.member import Member
+from roles.engine.replies import NoReply, reply_in
 from roles.engine.steps.once import Once
 from roles.redis.app_environment import redis_defaults
 from session_cluster.shared.comparison.app_changes import AppChange, AppSetup, read_setup
@@ -78,14 +78,13 @@ def _read(run: Run, server: Member, revision: str, fingerprint: str | None) -> A
     so that a server is read again after it has changed.
     """
     call = call_of(read_settings.main, run.paths.layout, read_settings.SettingsQuery(revision))
-    result = run.ask(server, *call, READING_TIMEOUT)
-    if not result.succeeded:
-        errors = [line for line in result.lines if not line.startswith("file ")]
+    reply = reply_in(read_settings.SettingsFiles, run.ask(server, *call, READING_TIMEOUT))
+    if isinstance(reply, NoReply):
         raise RefusedError(
-            f"{server.name}: can't read the app's settings ({''.join(errors[-1:])}). "
+            f"{server.name}: can't read the app's settings ({reply.reason}). "
             "Nothing was changed. See `session-cluster status`, and run the command again."
         )
-    found = decoded_files("\n".join(lines_after("file ", result.lines)))
+    found = decoded_files(reply.lines)
     environment, properties, unit = (
         found.pop(name, b"").decode(errors="replace")
         for name in ("environment", "properties", "unit")

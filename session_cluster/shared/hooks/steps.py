@@ -79,7 +79,7 @@ def after_deploy(run: Run, ended: Outcome) -> None:
     successful deploy.
     """
     failure = ended.failure
-    if not ended.changed_or_failed or not command_of(run, "after_deploy"):
+    if ended.is_interrupted or not ended.changed_or_failed or not command_of(run, "after_deploy"):
         return
     failed = run_hook(run, "after_deploy", "failed" if failure else "succeeded", failure or "")
     if failed:

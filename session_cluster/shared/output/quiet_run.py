@@ -67,6 +67,10 @@ class QuietRun(logging.Filter):
             self.phases.announce(getattr(record, PHASE), message.lstrip("- "))
         elif hasattr(record, MEASURED):
             self.measured = message
+            # After an interruption, no later event prints the summary.
+            if not getattr(record, MEASURED):
+                self.phases.stop()
+                self._show_measured()
         elif hasattr(record, PLAN):
             if self.plan is None:
                 # The plan has already been printed, but the hosts' state has changed since then, so

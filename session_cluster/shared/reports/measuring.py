@@ -5,21 +5,32 @@ in each slot.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from time import time
+from typing import Any, TypeVar
 
-from gevent import Timeout
-from gevent.pool import Group
+from gevent import Greenlet, GreenletExit, spawn
 
-from roles.app.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
+from roles.engine.errors import UnreadableError
 from roles.engine.member import Member
+from roles.engine.replies import NoReply
+from roles.engine.steps.joining import join_within
+from roles.engine.steps.run import Outcome
 from roles.lb.access_log import BASELINE_BYTES, AccessLog
 from roles.profile import Profile
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
+from session_cluster.shared.reports.evidence import (
+    Loss,
+    Readings,
+    Unknown,
+    crashed_jvms,
+    losses_on_hosts,
+    readable,
+)
 from session_cluster.shared.reports.record import ReturningResults, record_of
+from session_cluster.shared.reports.redis_history import RedisState, redis_history_of
 from session_cluster.shared.reports.requests import (
     ClassifiedRequests,
     classify_requests,
@@ -28,13 +39,14 @@ from session_cluster.shared.reports.requests import (
 )
 from session_cluster.shared.run.run import Run
 
-# The timeout for reading the hosts' facts at the end of the run. The timeout is needed because the
-# run may have failed on a host that no longer responds.
-WAIT_SECONDS = 15
+# The timeout for reading the hosts at the end of the run. The timeout is needed because the run may
+# have failed on a host that no longer responds. After a signal, the process must end in seconds.
+WAIT_SECONDS, INTERRUPTED_WAIT_SECONDS = 45, 6
 # How long to wait at the end of the run for unfinished requests, such as requests that nginx
 # delayed during a restart. A request appears in the access log only after it has finished.
 OPEN_SECONDS = 5
 NEW_SITE = "The site is new, so there are no requests or sessions to compare."
+Result = TypeVar("Result")
 
 
 @dataclass(frozen=True)
@@ -44,8 +56,8 @@ class Measured:
     An entry in `logs` is None if that load balancer's requests are unknown.
     """
 
-    before: Mapping[Member, HostFacts]
-    after: Mapping[Member, HostFacts]
+    before: Readings
+    after: Readings
     logs: Mapping[Member, ClassifiedRequests | None]
     # A phrase for each gap in the logs, such as "while nginx was down on lb1". The summary prints
     # each phrase after the word "unknown".
@@ -62,29 +74,23 @@ class Measured:
         )
 
 
-def _facts_now(run: Run) -> dict[Member, HostFacts]:
-    members, found = [*run.cluster.app, *run.cluster.redis], {}
-    for member in members:
-        run.forget(member)
-    with suppress(TimeoutError), Timeout(WAIT_SECONDS, TimeoutError):
-        for member in members:
-            if isinstance(facts := run.facts_or_error(member), HostFacts):
-                found[member] = facts
-    return found
-
-
-def _read_log(run: Run, lb: Member, began: float) -> tuple[ClassifiedRequests | None, list[str]]:
+def _read_log(
+    run: Run, lb: Member, began: float, patience: int
+) -> tuple[ClassifiedRequests, list[str]] | None:
     """Return a load balancer's requests during the run, and descriptions of gaps in its log."""
     # `first.log_end` is the position where the access log ended when the run began. Without that
     # position, the kit can't find the run's requests in the log, and reports them as unknown.
     if not (first := run.first_facts.get(lb)):
-        return None, [f"on {lb.name}"]
+        return None
+    run.restore_connection(lb)
     settings, log = run.settings, AccessLog(run, lb, first.log_end)
-    unfinished = log.open_requests((settings.app_port, settings.second_port), OPEN_SECONDS)
-    if unfinished.nginx_seconds is None or (requests := log.read()) is None:
-        return None, [f"on {lb.name}"]
+    unfinished = log.open_requests((settings.app_port, settings.second_port), patience)
+    if isinstance(unfinished, NoReply) or isinstance(requests := log.read(), NoReply):
+        return None
     log.position = first.log_end
-    earlier = (needs_earlier_requests(requests) and log.read(BASELINE_BYTES)) or []
+    earlier = log.read(BASELINE_BYTES) if needs_earlier_requests(requests) else []
+    if isinstance(earlier, NoReply):
+        return None
     gaps = []
     if count := len(unfinished.waits) + unfinished.held:
         gaps.append(f"for {count} still open on {lb.name}")
@@ -94,55 +100,65 @@ def _read_log(run: Run, lb: Member, began: float) -> tuple[ClassifiedRequests | 
     return classify_requests(requests, earlier, began, settings.removed_pages, refusing), gaps
 
 
-def measure(run: Run, changed_or_failed: bool, began: float) -> Measured:
-    """Read the final facts and the access logs.
+def measure(run: Run, outcome: Outcome, began: float) -> Measured:
+    """Read the final facts, the state of Redis and the access logs.
 
     If the run neither changed anything nor failed, nothing is read, and the initial facts also
     serve as the final facts.
     """
-    first = dict(run.first_facts)
-    last = _facts_now(run) if changed_or_failed else first
-    before, after = ({m: each.get(m, HostFacts()) for m in run.members} for each in (first, last))
-    lbs = run.cluster.lb if changed_or_failed else ()
-    logs_and_gaps = Group().map(lambda lb: _read_log(run, lb, began), lbs)
-    logs = {lb: visited for lb, (visited, _) in zip(lbs, logs_and_gaps, strict=True)}
-    return Measured(before, after, logs, [gap for _, gaps in logs_and_gaps for gap in gaps])
+
+    def unread(member: Member) -> UnreadableError:
+        return UnreadableError(f"{member.name} could not be read.")
+
+    before = {member: run.first_facts.get(member) or unread(member) for member in run.members}
+    if not outcome.changed_or_failed:
+        return Measured(before, before, {})
+    patience = 0 if outcome.is_interrupted else OPEN_SECONDS
+    reading_logs = {lb: spawn(_read_log, run, lb, began, patience) for lb in run.cluster.lb}
+    for member in run.members:
+        run.forget(member)
+    reading_facts = {member: spawn(run.facts_or_error, member) for member in run.members}
+    history = redis_history_of(run)
+    reading_redis = spawn(history.read)
+    readers: list[Greenlet[..., Any]] = [*reading_logs.values(), *reading_facts.values()]
+    seconds = INTERRUPTED_WAIT_SECONDS if outcome.is_interrupted else WAIT_SECONDS
+    join_within([*readers, reading_redis], seconds)
+    for redis in () if reading_redis.successful() else history.observed:
+        redis.note(RedisState())
+    after = {member: _result(job) or unread(member) for member, job in reading_facts.items()}
+    logs, gaps = dict[Member, ClassifiedRequests | None](), list[str]()
+    for lb, job in reading_logs.items():
+        logs[lb], own_gaps = _result(job) or (None, [f"on {lb.name}"])
+        gaps += own_gaps
+    return Measured(before, after, logs, gaps)
 
 
-def _crashed_slots(run: Run, measured: Measured) -> Iterator[SlotFacts]:
-    """Yield the initial facts of each slot whose JVM crashed during the run."""
-    slots = ((each, slot) for each in run.cluster.app for slot in measured.before[each].slots)
-    for server, old in slots:
-        if old.state == "empty":
-            continue
-        after = measured.after[server]
-        is_gone = after != HostFacts() and old.process not in (
-            0,
-            *(each.process for each in after.slots),
-        )
-        # A JVM can also disappear without a crash:
-        # 1. The run finishes its changes and releases the deploy lock.
-        # 2. The host stops the old JVM, which has no sessions left to drain.
-        # 3. The run reads the final facts, and finds the slot empty.
-        has_drained = any(
-            each.name == old.name and each.state == "empty" and not each.lost
-            for each in after.slots
-        )
-        if is_gone and not has_drained and (server.name, old.name) not in record_of(run).changed:
-            yield old
+def _result(job: "Greenlet[..., Result]") -> Result | None:
+    """Return a greenlet's result; None if it has not finished in time."""
+    return job.value if job.successful() and not isinstance(job.value, GreenletExit) else None
 
 
-def in_memory(facts: HostFacts) -> int | None:
+def in_memory(facts: HostFacts | UnreadableError) -> int | None:
     """Count the in-memory sessions of a server's current and previous release; None if unknown."""
+    if isinstance(facts, UnreadableError):
+        return None
     # While sessions move to a new JVM, both slots can serve every session (`is_shared`). Count only
     # the active slot then, so that no session counts twice.
     slots = [slot for slot in facts.slots if slot.state == "active" or not slot.is_shared]
     counts = [slot.sessions for slot in slots if slot.profile and not slot.profile.in_redis]
-    return None if None in counts or facts == HostFacts() else sum(filter(None, counts))
+    return None if None in counts else sum(filter(None, counts))
 
 
-def in_redis(run: Run, all_facts: Mapping[Member, HostFacts]) -> int | None:
-    return count_redis_sessions(run.cluster, lambda member: all_facts[member])
+def in_redis(run: Run, readings: Readings) -> int | None:
+    def facts(member: Member) -> HostFacts:
+        if isinstance(found := readings[member], UnreadableError):
+            raise found
+        return found
+
+    try:
+        return count_redis_sessions(run.cluster, facts)
+    except UnreadableError:
+        return None
 
 
 def _format_total(counts: Sequence[int | None]) -> str:
@@ -159,15 +175,16 @@ def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
     - The slot's JVM was the active JVM when the run began.
     - The draining and the active slot have different revisions.
     """
-    counts, drains_redis = list[int | None](), False
-    for server in run.cluster.app:
-        facts, earlier = measured.after[server], measured.before[server].slot("active")
+    servers = readable(run.cluster.app, measured.before, measured.after)
+    counts: list[int | None] = [None for each in run.cluster.app if each not in servers]
+    drains_redis = False
+    for before, facts in servers.values():
+        earlier = before.slot("active")
         slot, active = facts.slot("draining"), facts.slot("active")
         is_replaced = bool(slot.process) and slot.process == earlier.process
         is_old = is_replaced or slot.revision != active.revision
-        # Empty facts mean that the host couldn't be read. `old_apps` are running apps that were
-        # started without the kit. The facts have no session count for such apps.
-        if facts == HostFacts() or facts.has_old_app:
+        # The facts have no session count for an app that was started without the kit.
+        if facts.has_old_app:
             counts.append(None)
         elif is_old and slot.profile.saves_sessions:
             counts.append(slot.staying if slot.is_shared else slot.sessions)
@@ -177,38 +194,49 @@ def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
     return [*counts, in_redis(run, measured.after)] if drains_redis else counts
 
 
-def _left_in_redis(run: Run, measured: Measured) -> int | None:
+def _left_in_redis(run: Run, measured: Measured) -> Loss:
     """Count the sessions left in Redis after the run stopped the last slot that served them."""
-
-    def with_latest_count(member: Member) -> HostFacts:
-        before, after = measured.before[member], measured.after[member]
+    readings = dict(measured.before)
+    for member, (before, after) in readable(run.members, measured.before, measured.after).items():
         # A Redis host counts only the sessions under the key prefix named in its ACL file. If the
         # run changed Redis's configuration files, that prefix may be new. The final count would
         # then miss the old sessions, so use the count from before the run.
-        if after.sessions_in_redis is None or after.redis_files != before.redis_files:
-            return before
-        return replace(before, sessions_in_redis=after.sessions_in_redis)
+        if after.sessions_in_redis is not None and after.redis_files == before.redis_files:
+            readings[member] = replace(before, sessions_in_redis=after.sessions_in_redis)
+    count = in_redis(run, readings)
+    return Unknown("the kit can't count the sessions left in Redis") if count is None else count
 
-    return count_redis_sessions(run.cluster, with_latest_count)
+
+def _losses(run: Run, measured: Measured) -> list[Loss]:
+    cluster, record, observed = run.cluster, record_of(run), redis_history_of(run).observed
+    on_hosts = losses_on_hosts(cluster.app, cluster.lb, measured.before, measured.after, observed)
+    losses = [*on_hosts, *record.other_losses]
+    if record.has_left_redis:
+        losses.append(_left_in_redis(run, measured))
+    elif record.has_begun_to_leave_redis:
+        losses.append(Unknown("the run had begun to give up the sessions in Redis"))
+    return losses
 
 
-def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
-    before = [measured.before[each] for each in run.cluster.app]
-    after = [measured.after[each] for each in run.cluster.app]
+def _sessions(run: Run, measured: Measured) -> str:
+    before, after = (
+        [facts for server in run.cluster.app if isinstance(facts := each[server], HostFacts)]
+        for each in (measured.before, measured.after)
+    )
     profiles = {slot.profile for each in (*before, *after) for slot in each.slots if slot.profile}
     counts = []
-    if any(slot.profile.in_redis for each in after for slot in each.slots):
+    if any(slot.profile.in_redis for each in after or before for slot in each.slots):
         counts.append(f"{_format_total([in_redis(run, measured.after)])} in Redis")
     if profiles != {Profile.CLUSTERED} or any(each.has_old_app for each in after):
         record = record_of(run)
         moved = None if record.has_uncounted_moves else sum(record.moved_sessions.values())
         counts.append(f"{_format_total([moved])} moved")
         counts.append(f"{_format_total(_on_old_release(run, measured))} still on the old release")
-    if record_of(run).has_left_redis:
-        ended = [*ended, _left_in_redis(run, measured)]
-    elif record_of(run).has_begun_to_leave_redis:
-        ended = [*ended, None]
-    return ", ".join([*counts, f"{_format_total(ended)} ended"])
+    losses = _losses(run, measured)
+    ended = _format_total([each if isinstance(each, int) else None for each in losses])
+    reasons = dict.fromkeys(each.reason for each in losses if isinstance(each, Unknown))
+    why = f" The loss is unknown, because {' and '.join(reasons)}." if reasons else ""
+    return f"{', '.join([*counts, f'{ended} ended'])}.{why}"
 
 
 def _requests(visited: ClassifiedRequests, gaps: Iterable[str]) -> str:
@@ -238,25 +266,24 @@ def returning_sentences(results: ReturningResults) -> Iterator[str]:
 
 def sentence(run: Run, measured: Measured) -> str:
     """Return the summary of requests and sessions that is printed at the end of a run."""
-    record, before = record_of(run), measured.before.values()
-    if not any(e.upstream or e.release or e.has_old_app or e == HostFacts() for e in before):
+    record = record_of(run)
+    before = [each for each in measured.before.values() if isinstance(each, HostFacts)]
+    is_in_use = any(each.upstream or each.release or each.has_old_app for each in before)
+    if len(before) == len(measured.before) and not is_in_use:
         return NEW_SITE
-    crashed, gaps = list(_crashed_slots(run, measured)), list(measured.gaps)
-    if crashed or record.has_crashed:
+    servers, gaps = readable(run.cluster.app, measured.before, measured.after), list(measured.gaps)
+    is_unseen = len(servers) < len(run.cluster.app)
+    if is_unseen or record.has_crashed or any(crashed_jvms(*each) for each in servers.values()):
         gaps.append("for responses that a crash cut off")
     is_adopting = any(each.has_old_app and each.adoption != "done" for each in before)
     if is_adopting or run.settings.release == ORIGINAL:
         gaps.append("for the old site")
-    uncounted = [None for slot in crashed if slot.profile.saves_sessions and not slot.is_shared]
-    # Whatever has ended a test visitor's session may have ended those of real visitors too.
-    if record.returning.lost:
-        uncounted.append(None)
     # The `drill` command causes outages on purpose, and prints how many of its test requests
     # failed. The summary excludes the test requests, so it may still show "0 failed". Add a
     # sentence that explains the difference.
     drill_note = " That leaves out the drill's own visitors." if record.exercises else ""
     return (
         f"Requests: {_requests(measured.visited, gaps)}. "
-        f"Sessions: {_sessions(run, measured, [*record.lost_sessions, *uncounted])}.{drill_note}"
+        f"Sessions: {_sessions(run, measured)}{drill_note}"
         f"{''.join(f' {each}' for each in returning_sentences(record.returning))}"
     )

@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 from functools import cache
 from time import monotonic, time
 
+from session_cluster.shared.reports.evidence import Unknown
 from session_cluster.shared.run.run import Run
 
 
@@ -37,6 +38,8 @@ class ReturningResults:
 
     survived: set[str] = field(default_factory=set)
     lost: set[str] = field(default_factory=set)
+    # Whether one of the lost sessions was in Redis at the time.
+    has_lost_in_redis: bool = False
     # Whether any test session still worked right after nginx had switched to the new JVMs (the
     # cutover). This remains true if the session is lost later.
     has_passed_cutover: bool = False
@@ -59,12 +62,15 @@ class RunRecord:
     # An entry is added whenever an nginx upstream address begins to serve a release: (Unix time,
     # address, release).
     releases: list[tuple[float, str, str]] = field(default_factory=list)
-    # The number of sessions lost in each restart, stop or crash; None if the number is unknown.
-    lost_sessions: list[int | None] = field(default_factory=list)
-    # The number of sessions that each candidate failed to take over from the old JVM in a restart.
-    # The number goes into `lost_sessions` only once the candidate passes its health checks. Until
-    # then, a rollback can still restore these sessions from disk.
+    # The losses that no host can report, such as those on a removed server.
+    other_losses: list[Unknown] = field(default_factory=list)
+    # The number of sessions that each candidate failed to take over from the old JVM in a restart;
+    # None if it is unknown. Until the candidate is accepted, a rollback can restore them from disk.
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
+    # Whether a step is known to have ended sessions.
+    has_ended_sessions: bool = False
+    # Why sessions that should move into Redis have stayed in memory, if Redis is the cause.
+    stopped_move: str = ""
     # Whether the run has stopped the last slot that used Redis for sessions. If so, the report
     # counts the sessions that remain in Redis as ended.
     has_left_redis: bool = False
@@ -79,11 +85,6 @@ class RunRecord:
     moved_by_candidate: dict[str, int] = field(default_factory=dict)
     # Whether a JVM exited before it could report how many sessions it had moved.
     has_uncounted_moves: bool = False
-    # (server, PID) of each JVM that the run has stopped permanently. The hosts' cached facts were
-    # read earlier, so they still list these JVMs as running.
-    stopped: set[tuple[str, int]] = field(default_factory=set)
-    # (server, slot name) of each slot that the run has changed, for example started or stopped.
-    changed: set[tuple[str, str]] = field(default_factory=set)
     # Maps the ID of each slot that has passed its health checks in this run to the name of the
     # slot's session cookie. "" means that the name is unknown.
     cookies: dict[str, str] = field(default_factory=dict)
@@ -91,8 +92,7 @@ class RunRecord:
     # the health checks, but `cookies` is filled only afterwards.
     candidate_cookies: set[str] = field(default_factory=set)
     returning: ReturningResults = field(default_factory=ReturningResults)
-    # Whether a JVM crashed while importing sessions from Redis, or during the error monitoring
-    # after the cutover.
+    # Whether the watch has seen a crash.
     has_crashed: bool = False
     # The pages that began to return a 4xx status or a login redirect after the cutover. The report
     # counts these responses as failed requests.
@@ -101,9 +101,10 @@ class RunRecord:
     started: bool = False
     # The outcome of each database migration, by host and migration name.
     migrations: dict[tuple[str, str], str] = field(default_factory=dict)
-    # Whether real visitors may have reached the kit's slots during an adoption (the takeover of a
-    # hand-made site). If so, undoing the adoption counts the slots' sessions as lost.
-    has_visitors: bool = False
+
+    def note_uncounted_loss(self, reason: str) -> None:
+        self.other_losses.append(Unknown(reason))
+        self.has_ended_sessions = True
 
     def note_check(self, host: str, check: str, began: float, passed: bool) -> None:
         """Record a health check that has just ended; `began` is from the monotonic clock."""

@@ -7,9 +7,11 @@ from pathlib import Path
 
 from pyinfra import logger
 
+from roles.engine.errors import UnreadableError
 from roles.engine.steps.run import MEASURED, Outcome
 from roles.engine.templates import render
 from roles.engine.version import VERSION
+from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.measuring import (
     Measured,
     in_memory,
@@ -22,6 +24,10 @@ from session_cluster.shared.reports.requests import counts_of, failed_pages, tim
 from session_cluster.shared.run.run import Run
 
 Row = dict[str, object]
+
+
+def _revision(facts: HostFacts | UnreadableError) -> str | None:
+    return facts.revision if isinstance(facts, HostFacts) else None
 
 
 def _tables(run: Run, measured: Measured, began: float) -> dict[str, list[Row]]:
@@ -44,7 +50,7 @@ def _tables(run: Run, measured: Measured, began: float) -> dict[str, list[Row]]:
         "failed_pages": failed_pages(measured.visited.failed),
         "exercises": record.exercises,
         "revisions": [
-            {"host": m.name, "before": before[m].revision, "after": after[m].revision}
+            {"host": m.name, "before": _revision(before[m]), "after": _revision(after[m])}
             for m in run.cluster.app
         ],
         "health_checks": [asdict(each) for each in sorted(record.checks, key=lambda c: c.host)],
@@ -61,7 +67,8 @@ def _releases(run: Run, measured: Measured) -> list[tuple[float, str, str]]:
     at_first = [
         (0.0, f"{server.url_address}:{slot.port}", slot.release)
         for server in run.cluster.app
-        for slot in measured.before[server].slots
+        if isinstance(facts := measured.before[server], HostFacts)
+        for slot in facts.slots
         if slot.release
     ]
     return [*at_first, *record_of(run).releases]
@@ -71,10 +78,10 @@ def write_report(run: Run, outcome: Outcome) -> None:
     """Print the measurements, and write both report files. A write error is only a warning."""
     lock, failure, changed_or_failed = outcome.lock, outcome.failure, outcome.changed_or_failed
     settings, began = run.settings, datetime.fromisoformat(lock.since)
-    measured = measure(run, changed_or_failed, began.timestamp())
+    measured = measure(run, outcome, began.timestamp())
     seconds, summary = int((datetime.now(UTC) - began).total_seconds()), sentence(run, measured)
     if changed_or_failed:
-        logger.info(summary, extra={MEASURED: True})
+        logger.info(summary, extra={MEASURED: not outcome.is_interrupted})
     if not settings.report_folder:
         return
     report = {

@@ -2,8 +2,9 @@
 
 from collections.abc import Mapping
 
-from roles.engine.errors import RefusedError, UnreachableError
+from roles.engine.errors import UnreachableError, UnreadableError
 from roles.engine.member import Member
+from roles.engine.pyinfra_internals import is_disconnected
 from roles.engine.ssh.connecting import ADVICE
 from roles.engine.ssh.sudo import SUDO_ADVICE
 from roles.engine.steps.run import Hosts
@@ -36,7 +37,7 @@ GROWING_FOLDERS = ("/opt", "/var", "/etc")
 def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> HostFacts:
     """Read a host's facts.
 
-    Raises RefusedError if facts.sh fails, for example for lack of sudo rights. Raises
+    Raises UnreadableError if facts.sh fails, for example for lack of sudo rights. Raises
     UnreachableError if there is no connection.
     """
     host = hosts.host(member)
@@ -44,8 +45,9 @@ def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> 
         raise UnreachableError(host.connector_data[ADVICE])
     result = hosts.ask(member, "facts", variables, FACTS_TIMEOUT)
     if not result.succeeded:
-        raise RefusedError(
-            f"{host.name} could not be read: {' / '.join(result.lines[-3:])}. {SUDO_ADVICE}"
+        advice = "" if is_disconnected(host) else f" {SUDO_ADVICE}"
+        raise UnreadableError(
+            f"{host.name} could not be read: {' / '.join(result.lines[-3:])}.{advice}"
         )
     return parse_facts(result.lines)
 

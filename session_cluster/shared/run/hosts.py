@@ -12,12 +12,14 @@ from gevent import Greenlet, spawn
 from pyinfra.api import Inventory
 from pyinfra.api.state import StateStage
 
-from roles.agent.facts import Found, facts_in
 from roles.agent.queries import inspect_slots
+from roles.agent.queries.inspect_slots import Inspections
 from roles.engine.agent import call_of
-from roles.engine.errors import RefusedError
+from roles.engine.errors import RefusedError, UnreadableError
 from roles.engine.member import InventoryHost, Member
-from roles.engine.pyinfra_internals import are_readers_replaced
+from roles.engine.pyinfra_internals import are_readers_replaced, is_disconnected
+from roles.engine.replies import NoReply, reply_in
+from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.run import Hosts
 from roles.profile import Profile
 from roles.system.preflight import not_root
@@ -65,14 +67,18 @@ class ClusterHosts(Hosts):
         self.cluster = cluster_of(inventory)
         self.settings = self.cluster.settings
         super().__init__(inventory, self.cluster.members, self.settings.paths)
-        self._facts: dict[StateStage, dict[str, Greenlet[..., HostFacts | RefusedError]]] = {}
+        self._facts: dict[StateStage, dict[str, Greenlet[..., HostFacts | UnreadableError]]] = {}
         # Each host's facts as first read in the current pyinfra stage, before the command changed
         # the host.
         self.first_facts: dict[Member, HostFacts] = {}
         # The Redis keys that may hold sessions of the kit's own test requests. These keys are
         # excluded when sessions are counted.
         self.test_sessions = set[str]()
-        self._inspections_for_plan: dict[Hashable, tuple[float, Found]] = {}
+        self._inspections_for_plan: dict[Hashable, tuple[float, Inspections | None]] = {}
+        # The hosts whose last reading has failed. `refresh` keeps their earlier facts.
+        self.unreadable: dict[Member, UnreadableError] = {}
+        # The hosts whose connection was lost at some point, even if it works again.
+        self.disconnected = set[Member]()
 
     @property
     def test_session_ids(self) -> list[str]:
@@ -86,7 +92,7 @@ class ClusterHosts(Hosts):
     def facts(self, member: Member) -> HostFacts:
         """Return a host's facts; raises RefusedError if they can't be read."""
         found = self.facts_or_error(member)
-        if isinstance(found, RefusedError):
+        if isinstance(found, UnreadableError):
             raise found
         return found
 
@@ -94,7 +100,7 @@ class ClusterHosts(Hosts):
         if reason := not_root(self.facts(member)):
             raise RefusedError(f"{member.name}: {reason}")
 
-    def facts_or_error(self, member: Member) -> HostFacts | RefusedError:
+    def facts_or_error(self, member: Member) -> HostFacts | UnreadableError:
         if self.stage not in self._facts:
             self.first_facts.clear()
         jobs = self._facts.setdefault(self.stage, {})
@@ -114,6 +120,12 @@ class ClusterHosts(Hosts):
         if isinstance(job.get(), HostFacts):
             self._facts.setdefault(self.stage, {})[member.name] = job
 
+    def restore_connection(self, member: Member) -> None:
+        """Connect again if the connection was lost, so that the run can recover and report."""
+        if is_disconnected(self.host(member)):
+            self.disconnected.add(member)
+            reconnect(self.host(member))
+
     def inspect_sessions(self, servers: Iterable[Member], profile: Profile) -> None:
         """Test whether the servers' live sessions can move to `profile`, and update the facts."""
         for server in servers:
@@ -125,14 +137,15 @@ class ClusterHosts(Hosts):
 
     def _inspect(self, server: Member, facts: HostFacts, profile: Profile) -> HostFacts:
         subject = server, profile, *((slot.state, slot.process) for slot in facts.slots)
-        began, found = self._inspections_for_plan.pop(subject, (0.0, {}))
+        began, found = self._inspections_for_plan.pop(subject, (0.0, None))
         if not found or monotonic() - began > INSPECTION_VALID_SECONDS:
             target = inspect_slots.TargetProfile(profile)
             call, began = call_of(inspect_slots.main, self.paths.layout, target), monotonic()
-            found = facts_in(self.ask(server, *call, FACTS_TIMEOUT).lines)
+            reply = reply_in(Inspections, self.ask(server, *call, FACTS_TIMEOUT))
+            found = None if isinstance(reply, NoReply) else reply
         if self.stage == StateStage.Prepare:
             self._inspections_for_plan[subject] = began, found
-        return facts.with_inspection(found)
+        return facts.with_inspection(found or Inspections())
 
     def used_redis(self) -> set[str]:
         """Return the Redis hosts that running apps use for sessions directly, without Sentinel."""
@@ -142,12 +155,15 @@ class ClusterHosts(Hosts):
             host.strip("[]") for store in stores if not store.uses_sentinel for host in store.hosts
         }
 
-    def _try_to_read(self, member: Member) -> HostFacts | RefusedError:
+    def _try_to_read(self, member: Member) -> HostFacts | UnreadableError:
         variables = fact_variables(self.cluster, member, self.desired_release, self.checks_health)
         variables["test_session_ids"] = " ".join(self.test_session_ids)
+        self.restore_connection(member)
         try:
             facts = gather_facts(self, member, variables)
-        except RefusedError as error:
+        except UnreadableError as error:
+            self.unreadable[member] = error
             return error
+        self.unreadable.pop(member, None)
         self.first_facts.setdefault(member, facts)
         return facts

@@ -4,17 +4,15 @@ The checks "sessions", "shared session", "moved session" and "returning visitor"
 module. They differ in where the session begins, what happens meanwhile, and where it returns.
 """
 
-from collections.abc import Callable, Mapping
 from contextlib import closing
 from functools import partial
 from time import monotonic
 from typing import Self
 
 from roles.agent.machine.network import TEST_HEADER
-from session_cluster.shared.cluster.journey import StartPageStep, may_have_session
+from session_cluster.shared.cluster.journey import StartPageStep, may_have_session, proves_sessions
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits.retrying import Verdict, error_of, keep_trying, within
-from session_cluster.shared.visits.sessions import expects_session, session_cookies
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.visits import Visits
 from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
@@ -34,13 +32,8 @@ class FollowedSession:
     `select_session_cookies` picks the cookies whose change can show that the session is lost.
     """
 
-    def __init__(
-        self,
-        visitor: Visitor,
-        origin: Visits,
-        select_session_cookies: Callable[[Mapping[str, str]], dict[str, str]],
-    ) -> None:
-        self.visitor, self._select_session_cookies = visitor, select_session_cookies
+    def __init__(self, visitor: Visitor, origin: Visits) -> None:
+        self.visitor, self._select_session_cookies = visitor, origin.session_cookies
         # The visitor's cookies from the last time that its session worked.
         self.cookies = visitor.cookies
         # True if the journey's last step may pass without the session, so that only a changed
@@ -64,7 +57,7 @@ class FollowedSession:
                 visitor.arrive()
 
         visitor = visits.attempt(arrive, seconds)
-        session = cls(visitor, visits, visits.session_cookies)
+        session = cls(visitor, visits)
         if isinstance(visitor.journey[-1], StartPageStep):
             return session if visits.session_cookies(visitor.cookies) else None
         # Without a cookie or a value from a response, the app can't recognize the visitor.
@@ -74,10 +67,11 @@ class FollowedSession:
     @classmethod
     def of(cls, visitor: Visitor, visits: Visits) -> Self | None:
         """Follow a visitor who has already completed the journey; None if it has no session."""
-        settings = visits.settings.model_copy(update={"journey": visitor.journey})
-        if not expects_session(settings, visitor.cookies):
-            return None
-        return cls(visitor, visits, partial(session_cookies, settings))
+        if isinstance(visitor.journey[-1], StartPageStep):
+            has_session = bool(visits.session_cookies(visitor.cookies))
+        else:
+            has_session = proves_sessions(visitor.journey)
+        return cls(visitor, visits) if has_session else None
 
     def return_to(self, visits: Visits, seconds: int, repeats: int = 1) -> None:
         """Use the session on a new connection, without retries; raises StepFailedError."""

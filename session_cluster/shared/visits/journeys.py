@@ -8,8 +8,8 @@ from functools import cache
 
 from roles.agent.queries import read_journey as query
 from roles.engine.agent import call_of
-from roles.engine.facts import lines_after
 from roles.engine.member import Member
+from roles.engine.replies import NoReply, reply_in
 from session_cluster.shared.cluster.journey import (
     JourneyStep,
     StartPageStep,
@@ -100,12 +100,11 @@ class Journeys:
 
     def _read(self, member: Member, revision: str) -> list[JourneyStep] | None:
         call = call_of(query.main, self._run.paths.layout, query.JourneyQuery(revision))
-        result = self._run.ask(member, *call, READING_SECONDS)
+        stored = reply_in(query.StoredJourney, self._run.ask(member, *call, READING_SECONDS))
         try:
-            if not result.succeeded:
+            if isinstance(stored, NoReply):
                 raise UnusableJourneyError("it can't be read from this host")
-            text = "".join(lines_after("journey ", result.lines))
-            return self._usable(text) if text else None
+            return self._usable(stored.text) if stored.text else None
         except UnusableJourneyError as error:
             self.say_once(
                 member,

@@ -250,12 +250,14 @@ class Visits(AbstractContextManager["Visits"]):
         with self:
             return self.new_session()[1].failed
 
-    def find_journey_error_once(self) -> str | None:
+    def failed_step(self) -> StepFailedError | None:
         """Run the journey without retries; return the error, or None on success."""
         arrive = Visitor.arrive_and_reject_error_pages
         with self:
-            error = error_of(self.attempt, arrive, self.settings.smoke_timeout)
-        return str(error) if error else None
+            return error_of(self.attempt, arrive, self.settings.smoke_timeout)
+
+    def find_journey_error_once(self) -> str | None:
+        return str(error) if (error := self.failed_step()) else None
 
     def answer(self, path: str) -> ProbeResponse:
         """Request `path` without a session; return the status (0 if no response) and Location."""

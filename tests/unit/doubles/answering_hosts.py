@@ -11,6 +11,9 @@ from tempfile import TemporaryDirectory
 import pytest
 from pyinfra.api.host import Host
 
+from roles.agent.queries.old_files import OldFiles
+from roles.agent.queries.read_journey import StoredJourney
+from roles.agent.queries.read_settings import SettingsFiles
 from roles.app import steps as app
 from roles.engine.command import Command
 from roles.engine.scripts import script_text
@@ -28,6 +31,7 @@ from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.locked_hosts import LockedHosts
 from tests.unit.doubles.loopback_transport import LoopbackTransport
+from tests.unit.doubles.replies import printed
 from tests.unit.doubles.scripted_hosts import ScriptedHosts
 
 
@@ -60,6 +64,11 @@ class AnsweringHosts(ScriptedHosts):
     def __init__(self, patch: pytest.MonkeyPatch) -> None:
         """Replace the functions that use SSH."""
         super().__init__(patch)
+        self.answers |= {
+            "old_files": printed(OldFiles({})),
+            "read_journey": printed(StoredJourney("")),
+            "read_settings": printed(SettingsFiles("")),
+        }
         # The output of scripts that send or receive a stream.
         self.streamed = b""
         self.transport = LoopbackTransport()

@@ -1,6 +1,8 @@
 """An app server without processes, on which the real agent runs."""
 
+from errno import ENOSPC
 from functools import cache
+from os import strerror
 
 from roles.agent.deploy_lock import try_step_lock
 from roles.agent.entry import call, filled
@@ -8,16 +10,19 @@ from roles.agent.facts import facts_in
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.machine import Machine
 from roles.agent.machine.network import ProbeResponse
+from roles.agent.queries.inspect_slots import Inspections
 from roles.agent.services.supervisor import supervise_slots
 from roles.agent.slots.handover import read_order
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
 from roles.agent.slots.readiness import Readiness
+from roles.agent.slots.reply import SlotReply
 from roles.agent.slots.supervising import Supervisor
 from roles.app.facts import AppFacts
 from roles.app.paths import AppPaths
 from roles.engine.facts import read_facts
 from tests.unit.doubles.memory_files import MemoryFiles
+from tests.unit.doubles.replies import read
 from tests.unit.doubles.slot_units import SlotUnits
 from tests.unit.doubles.tomcat import sessions_in
 
@@ -84,6 +89,9 @@ class Kernel:
     def megabytes(self, process):
         return 300 if process else 0
 
+    def identity(self, process):
+        return f"jvm-{process}" if process else ""
+
     def environment(self, process):
         return next((jvm.environment for jvm in self._systemd.jvms() if jvm.process == process), {})
 
@@ -103,12 +111,12 @@ class WatchedFiles:
     """Passes each call on to `files`; before one that changes something, it calls `notice`."""
 
     def __init__(self, files, notice):
-        def noticed(change):
-            return lambda *arguments: (notice(), change(*arguments))[1]
+        def noticed(name, change):
+            return lambda *arguments: (notice(name), change(*arguments))[1]
 
         for name in filter(lambda name: not name.startswith("_"), dir(files)):
             method = getattr(files, name)
-            setattr(self, name, noticed(method) if name in CHANGES else method)
+            setattr(self, name, noticed(name, method) if name in CHANGES else method)
 
 
 @cache
@@ -141,7 +149,7 @@ def _variables(root):
 
 
 class AppMachine:
-    """The app's paths are below `root`. `said` is the last step's output, `journal` the log."""
+    """The app's paths are below `root`. `reply` is the last action's, `journal` the log."""
 
     def __init__(self, clock, files=None, root=""):
         self.clock, self.files, self._variables = (
@@ -158,7 +166,9 @@ class AppMachine:
         self._supervisor = Supervisor(logging, CHECKS, SESSION_SECONDS, kernel.idle_seconds)
         self._is_supervising = False
         self.files.make_folder(self.layout.releases)
-        self._interruption = None
+        self._interruption, self.reply, self.boots = None, SlotReply(), 1
+        # Whether the steps of a run can't write.
+        self.is_disk_full = False
         clock.before_waiting.append(self._answer_questions)
 
     def _answer_questions(self):
@@ -209,11 +219,13 @@ class AppMachine:
         order["desired_state"] = order.pop("state")
         with try_step_lock(self.machine, self.layout.state) as is_free:
             assert is_free
-            return self._call("steps.slot", {**new, **order, **variables})
+            assert self._call("steps.slot", {**new, **order, **variables})
+        self.reply = read(SlotReply, self.said)
+        return not self.reply.failure
 
     def facts(self):
         assert self._call("queries.app_facts", {})
-        return read_facts(AppFacts, facts_in(self.said))
+        return read_facts(AppFacts, facts_in([*self.said, f"boot {self.boots}"]))
 
     def inspected_facts(self, next_profile="clustered"):
         facts, said = self.facts(), []
@@ -222,10 +234,11 @@ class AppMachine:
             call("queries.inspect_slots", machine, self._variables | {"next_profile": next_profile})
             == 0
         )
-        return facts.with_inspection(facts_in(said))
+        return facts.with_inspection(read(Inspections, said))
 
     def reboot(self):
         """Lose the power, and start again."""
+        self.boots += 1
         for unit in self.systemd.slots.values():
             unit.end()
         self.files.remove(self.layout.slot_runtime.rpartition("/")[0])
@@ -236,7 +249,13 @@ class AppMachine:
         """Let an event happen in the middle of a step, after it has changed this many files."""
         self._interruption = (changes, event)
 
-    def _count_change(self):
+    @property
+    def is_about_to_fail(self):
+        return bool(self._interruption)
+
+    def _count_change(self, change):
+        if self.is_disk_full and change in ("write", "copy_folder"):
+            raise OSError(ENOSPC, strerror(ENOSPC))
         if self._interruption:
             changes, event = self._interruption
             self._interruption = (changes - 1, event) if changes else None

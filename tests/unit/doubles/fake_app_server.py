@@ -7,10 +7,12 @@ from grp import getgrgid
 from hashlib import sha256
 from pathlib import Path
 
+from roles.agent.slots.reply import SlotReply
 from roles.app.paths import AppPaths
 from roles.engine.scripts import ScriptResult, script_text
 from tests.unit.doubles.fake_app import READINESS, FakeApp
 from tests.unit.doubles.held_lock import hold_lock
+from tests.unit.doubles.replies import read
 
 # Root can assign files to any group, other users only to their own.
 GROUP = getgrgid(os.getgid() or 1).gr_name
@@ -118,10 +120,13 @@ class FakeAppServer:
             "migration_lines": "",
             **changed,
         }
-        started = self.run("slot", {**variables, "action": "start"})
-        action = "accept" if started.succeeded else "revert"
-        assert self.run("slot", {**variables, "action": action}).succeeded
+        started = self.act({**variables, "action": "start"})
+        action = "revert" if started.failure else "accept"
+        assert not self.act({**variables, "action": action}).failure
         return started
+
+    def act(self, variables):
+        return read(SlotReply, self.run("slot", variables).lines)
 
     @property
     def variables(self):
@@ -152,7 +157,7 @@ class FakeAppServer:
         assert ended.stderr == "", ended.stderr
         return ScriptResult(ended.returncode == 0, ended.stdout.splitlines())
 
-    def roll_back(self, release: str) -> ScriptResult:
+    def roll_back(self, release: str) -> SlotReply:
         return self.update(release, how="rollback")
 
     def in_place(self) -> dict[str, str | None]:

@@ -2,19 +2,32 @@
 
 from unittest.mock import Mock, patch
 
+from session_cluster.rollout.into_redis import IntoRedis
 from session_cluster.rollout.plan.model import SessionList
 from session_cluster.rollout.runner import Runner
+from session_cluster.shared.reports.record import RunRecord
+
+CHECKS = ("check", "check_shared_session", "check_old_releases", "watch", "watch_moved")
 
 
 def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
     observer = parts.pop("observer", Mock(site=read_site))
     slots = parts.pop("slots", Mock(**{"act.return_value": None}))
-    progress = parts.pop("progress", Mock(**{"record.moved_sessions": {}}))
+    progress = parts.pop("progress", Mock(record=RunRecord()))
     list_sessions = parts.pop("list_sessions", SessionList)
+    history = parts.pop("history", Mock(losses=[]))
+
+    def into_redis(run, slots):
+        with patch("session_cluster.rollout.into_redis.redis_history_of", lambda run: history):
+            mover = IntoRedis(run, slots)
+        mover.observe = lambda started: None
+        return mover
+
     with patch.multiple(
         "session_cluster.rollout.runner",
         Observer=lambda *_: observer,
         SlotController=lambda *_: slots,
+        IntoRedis=into_redis,
         Progress=lambda *_: progress,
         Router=lambda *_: Mock(timed=lambda slot: slot),
         LoadBalancers=lambda *_: Mock(**{"load.return_value": [], "unreached.return_value": []}),
@@ -24,7 +37,7 @@ def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
         run = Mock(**{"command.installs_jar": False, "settings.rehearsal_sessions": 0})
         runner = Runner(run, goal, is_recovery=is_recovery)
     runner.checks = checks or Mock(
-        **{f"{name}.return_value": [] for name in ("check", "check_shared_session", "watch")},
+        **{f"{name}.return_value": [] for name in CHECKS},
         try_handover=lambda giver, receiver, offer: offer(),
         check_moved_session=lambda giver, receivers, try_move: try_move(),
     )

@@ -24,6 +24,7 @@ class RunningSite:
         self.numbers, self.live_run, self._silence = count(1), "", 0
         # Each visitor's browser, by session.
         self.visitors, self.redis, self._alive, self._ended = {}, Redis(), set(), set()
+        self.expired = set()
         # The browsers whose sessions have ended.
         self._logged_out, self._of_redis = [], set()
         # The places of the losses in the plans since the last complete run.
@@ -138,6 +139,7 @@ class RunningSite:
     def expire_sessions(self, jvm):
         self._alive -= jvm.sessions
         self._ended |= jvm.sessions
+        self.expired |= jvm.sessions
         jvm.expire_sessions()
         self._share_changes()
 

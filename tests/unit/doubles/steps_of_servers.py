@@ -7,6 +7,7 @@ import pytest
 from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host
 
+from roles.agent.machine.network import ProbeResponse
 from roles.agent.steps.slot import Actions
 from roles.app import copying
 from roles.app.steps import install_slots, restore_tcp_timeout, share_old_folders
@@ -36,9 +37,11 @@ from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.comparison import reading
 from session_cluster.shared.comparison.steps import record_site
+from session_cluster.shared.reports.redis_history import RedisHistory
 from session_cluster.shared.visits.in_redis import forget
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import INVENTORY, KEPT_REVISIONS
+from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 
 
@@ -109,6 +112,7 @@ def forget_on_a_draining_slot(hosts: AnsweringHosts) -> None:
         with patch.object(run, "facts", run.first_facts.get):
             run.first_facts |= {m: parse_facts([]) for m in run.members if m not in run.first_facts}
             list_sessions(run)
+        RedisHistory(run).follow_running_slots()
 
 
 def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -131,7 +135,7 @@ def share_an_address(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> 
     """Set up a virtual IP address that doesn't respond to this machine."""
     monkeypatch.setattr(trial, "reconnect", lambda host: None)
     monkeypatch.setattr(virtual_ip_visit, "_error_from_control_machine", lambda run: "no answer")
-    hosts.answers["ask_address"] = ["204"]
+    hosts.answers["ask_address"] = printed(ProbeResponse(204))
     run = hosts.run(virtual_ip="192.0.2.9")
     lb = run.cluster.lb[0]
     hosts.all_facts[lb.name] = [*FRESH_HOST.splitlines(), f"address eth0 {lb.address}/24"]

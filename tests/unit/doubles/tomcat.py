@@ -64,6 +64,7 @@ class Redis:
 
     def __init__(self):
         self.sessions, self.room, self.is_lost = set(), float("inf"), False
+        self.starts, self.evicted_keys = 1, 0
 
     def save(self, sessions):
         """Return those that fit."""

@@ -14,6 +14,10 @@ keep() { # keep PATH...
 
 put_back() {
     while read -r path; do
+        # Leave an unchanged file alone, because a full disk has no room for its copy.
+        if [ ! -L "$path" ] && [ ! -L "$work/kept$path" ] && cmp -s "$work/kept$path" "$path"; then
+            chmod --reference="$work/kept$path" "$path" && continue
+        fi
         # Restore the file atomically, by renaming a temporary copy in the same folder. The name of the copy starts with
         # a dot, so that nginx doesn't load the copy if the folder is sites-enabled.
         sibling=${path%/*}/.${path##*/}.kept

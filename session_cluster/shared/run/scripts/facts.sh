@@ -53,6 +53,12 @@ print_system() {
     echo "system $ID"
     echo "system_version ${VERSION_ID:-}"
     echo "init $init"
+    # The kernel's ID alone would miss the restart of a container, so add the start time of PID 1.
+    read -r boot </proc/sys/kernel/random/boot_id
+    read -r statistics </proc/1/stat
+    # shellcheck disable=SC2086
+    set -- ${statistics##*)}
+    echo "boot $boot-${20}"
     echo "user $(id -un)"
     echo "processors $(nproc)"
     echo "memory_mb $((memory / 1024))"
@@ -96,6 +102,7 @@ print_line adoption "$adopted/state"
 print_line backup_error "$state/backup-error"
 [ ! -e "$access_log" ] || stat -c 'log_end %i %s' "$access_log"
 [ ! -e "$state/lb" ] || stat -c 'last_cutover %Y' "$state/lb"
+tail -n 20 "$audit_log" 2>/dev/null | sed -n 's/^{"time": "\([^"]*\)".*"what": "\([^"]*\)", "began": "\([^"]*\)".*"outcome": "\([a-z]*\).*/past_run \3 \1 \4 \2/p'
 print_line start_pages "$state/start-pages"
 print_line host_format "$state/format"
 lists_all_sockets=

@@ -23,7 +23,7 @@ def test_hook_of_a_newer_library_is_named():
 def test_start_and_facts_report_a_broken_hook():
     server = LoneServer()
     assert server.start("blue", "new", app=App(broken_hook="handover"))
-    assert "broken_hook handover" in server.said
+    assert server.reply.started.broken_hooks == ("handover",)
     assert server.do("accept", "blue")
     server.facts()
     (warning,) = facts_in(server.said)["warning"]

@@ -60,7 +60,7 @@ def host(tmp_path):
 
 def test_restart_keeps_the_sessions_with_real_files(host):
     sessions = host.jvm("blue").sessions
-    assert host.start("blue", "new") and "sessions 2 0" in host.said
+    assert host.start("blue", "new") and host.reply.sessions == (2, 0)
     assert host.do("accept", "blue") and host.jvm("blue").sessions == sessions
     assert not host.files.names(host.systemd.slots["blue"].sessions_folder)
 
@@ -68,22 +68,22 @@ def test_restart_keeps_the_sessions_with_real_files(host):
 def test_number_of_sessions_is_unknown_with_such_a_report(host, put):
     put(host.jvm("blue").environment["SLOT_REPORT"])
     assert (host.slot("blue").sessions, host.slot("blue").unsaveable) == (None, None)
-    assert host.start("blue", "new") and "sessions 2 0" in host.said
+    assert host.start("blue", "new") and host.reply.sessions == (2, 0)
 
 
 @pytest.mark.parametrize(
     ("name", "said"),
     [
-        ("SESSIONS.ser", "sessions 0 2"),
-        ("SESSIONS.count", "sessions 2 0"),
-        ("next.ser", "sessions 2 0"),
+        ("SESSIONS.ser", (0, 2)),
+        ("SESSIONS.count", (2, 0)),
+        ("next.ser", (2, 0)),
     ],
 )
 def test_restart_completes_and_counts_truly_whatever_the_app_leaves(host, put, name, said):
     jvm, sessions_folder = host.jvm("blue"), host.systemd.slots["blue"].sessions_folder
     shut_down = jvm.shut_down
     jvm.shut_down = lambda: (shut_down(), put(f"{sessions_folder}/{name}"))
-    assert host.start("blue", "new") and said in host.said
+    assert host.start("blue", "new") and host.reply.sessions == said
     assert host.do("accept", "blue") and not host.files.names(sessions_folder)
 
 

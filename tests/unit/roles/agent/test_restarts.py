@@ -20,34 +20,30 @@ def serving(app=None):
     return server
 
 
-def counts(server):
-    return [line for line in server.said if line.startswith("sessions")]
-
-
 @pytest.mark.parametrize(
     ("old", "new", "store", "said"),
     [
-        (App(), App(), "sticky", ["sessions 2 1"]),
-        (EARLIER, App(), "sticky", ["sessions 2 1"]),
-        (App(saves_sessions=False), App(), "sticky", ["sessions 0 3"]),
-        (App(), App(loads_sessions=False), "sticky", ["sessions 0 3"]),
-        (App(), App(), "clustered", ["sessions 0 3"]),
-        (HIDING, App(), "sticky", []),
-        (App(), HIDING, "sticky", []),
+        (App(), App(), "sticky", (2, 1)),
+        (EARLIER, App(), "sticky", (2, 1)),
+        (App(saves_sessions=False), App(), "sticky", (0, 3)),
+        (App(), App(loads_sessions=False), "sticky", (0, 3)),
+        (App(), App(), "clustered", (0, 3)),
+        (HIDING, App(), "sticky", None),
+        (App(), HIDING, "sticky", None),
     ],
 )
 def test_start_reports_kept_and_lost_sessions_if_they_are_known(old, new, store, said):
     server = serving(old)
     server.visit("blue", is_saveable=False)
-    assert server.start("blue", "new", store, new) and counts(server) == said
+    assert server.start("blue", "new", store, new) and server.reply.sessions == said
 
 
-@pytest.mark.parametrize(("app", "said"), [(App(), ["sessions 0 2"]), (HIDING, [])])
+@pytest.mark.parametrize(("app", "said"), [(App(), (0, 2)), (HIDING, None)])
 def test_stop_and_facts_never_take_hidden_sessions_for_none(app, said):
     server = serving(app)
     server.release("green", "new")
     assert server.slot("blue").sessions == (2 if said else None)
-    assert server.do("stop", "blue") and counts(server) == said
+    assert server.do("stop", "blue") and server.reply.sessions == said
 
 
 def test_stop_reports_no_loss_for_sessions_that_have_left_since_the_last_report():
@@ -55,15 +51,15 @@ def test_stop_reports_no_loss_for_sessions_that_have_left_since_the_last_report(
     server.release("green", "new")
     server.jvm("blue").sessions = set()
     assert server.slot("blue").sessions == 2
-    assert server.do("stop", "blue") and counts(server) == ["sessions 0 0"]
+    assert server.do("stop", "blue") and server.reply.sessions == (0, 0)
 
 
 def test_start_fails_for_unloadable_sessions_if_the_slot_can_drain_instead():
     server = serving()
     sessions = server.jvm("blue").sessions
     assert not server.start("blue", "new", app=App(loads_sessions=False), can_drain=True)
-    assert "unloadable yes" in server.said
-    assert server.do("revert", "blue") and counts(server) == ["sessions 2 0"]
+    assert server.reply.failure.cannot_load
+    assert server.do("revert", "blue") and server.reply.sessions == (2, 0)
     assert server.jvm("blue").sessions == sessions
 
 
@@ -156,7 +152,7 @@ def test_second_jvm_is_killed_if_the_host_runs_short_of_memory():
     server = serving()
     active, server.kernel.free_mb = server.jvm("blue"), 0
     assert not server.start("green", "new")
-    assert "conflict the host ran short of memory" in server.said
+    assert server.reply.failure.conflict == "the host ran short of memory"
     assert server.systemd.jvms() == [active]
     assert server.start("blue", "new")
 
@@ -184,12 +180,12 @@ def test_start_names_the_class_that_it_cannot_load(can_drain):
     server.release("blue", "old")
     server.visit("blue")
     server.start("blue", "new", app=App(loads_sessions=False), can_drain=can_drain)
-    assert f"cause {NOT_LOADED}" in server.said
+    assert server.reply.warnings == (NOT_LOADED,)
 
 
 @pytest.mark.parametrize(("reported", "kept"), [("__Host-desk.id", True), ('a" $host; #', False)])
 def test_cookie_name_outlasts_the_jvm_unless_it_could_break_nginx(reported, kept):
     server, name = serving(App(cookie=reported)), reported if kept else ""
-    assert (f"cookie {reported}" in server.said) == kept
+    assert (server.reply.cookie == reported) == kept
     assert server.do("suspend", "blue") and server.slot("blue").cookie == name
     assert server.facts().cookie_of.get("old", "") == name

@@ -87,7 +87,7 @@ def test_rollback_works_with_a_revision_from_another_server(
     rollback = new.update(
         "r1", how="rollback", revision=f"r1.{old.port}", now=f":{new.port}{READINESS}"
     )
-    assert rollback.succeeded
+    assert not rollback.failure
     assert new.in_place() == everywhere("r1", previous="r2")
     assert new.lines("history") == ["r2", "r1"] and new.lines("rolled-back") == []
 

@@ -24,7 +24,7 @@ def test_all_releases_of_the_first_kit_can_be_rolled_back_to(server: FakeAppServ
     texts = f"{server.folder}/shared eA=="
     assert server.run("install_slots", {**server.variables, "texts": texts}).succeeded
     server.install("last")
-    assert server.update("last").succeeded
+    assert not server.update("last").failure
     assert server.releases() == {*releases, "last"}
     assert server.lines("history") == [*releases, "last"]
     # A rollback to each of them works.
@@ -32,6 +32,6 @@ def test_all_releases_of_the_first_kit_can_be_rolled_back_to(server: FakeAppServ
     rollback = {"how": "rollback", "now": f":{server.port}{READINESS}"}
     for name in [each for each in names if "." in each][:-1][::-1]:
         result = server.update("last", revision=name, **rollback)
-        assert result.succeeded, result.lines
+        assert not result.failure
         running = (server.folder / "current").readlink().name
         assert running == name.partition(".")[0]

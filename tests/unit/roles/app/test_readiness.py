@@ -1,6 +1,6 @@
 """The readiness check: the responses that it waits out, and those that end it early."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from itertools import chain, repeat
 from pathlib import Path
 
@@ -30,29 +30,20 @@ def server(tmp_path: Path) -> Iterator[FakeAppServer]:
     server.close()
 
 
-def failed_check(lines: Sequence[str]) -> str:
-    (check,) = [line for line in lines if line.startswith("failure ")]
-    return check.removeprefix("failure ")
-
-
-def start_answering(*statuses: int) -> tuple[list[str], int]:
-    """Start an app in memory that repeats its last status; return the output and the seconds."""
+def start_answering(*statuses: int) -> tuple[str, int]:
+    """Start an app in memory that repeats its last status; return any failure and the seconds."""
     server, answers = LoneServer(), chain(statuses, repeat(statuses[-1]))
     redirects = {302: "http://127.0.0.1/login"}
     server.kernel.ask = lambda url: ProbeResponse(code := next(answers), redirects.get(code, ""))
     began = server.clock.now()
     server.start("blue", "r1")
-    return server.said, server.clock.now() - began
-
-
-def has_failed(lines: Sequence[str]) -> bool:
-    return any(line.startswith("failure ") for line in lines)
+    failure = server.reply.failure
+    return failure.reason if failure else "", server.clock.now() - began
 
 
 @pytest.mark.parametrize("status", ADVICE)
 def test_permanent_error_ends_the_readiness_check_early_with_advice(status: int) -> None:
-    lines, seconds = start_answering(status)
-    error = failed_check(lines)
+    error, seconds = start_answering(status)
     assert error.startswith(f"readiness: {URL} answered {status}")
     assert all(word in error for word in ("waiting does not change that", *ADVICE[status])), error
     assert 1 < seconds < 10
@@ -60,13 +51,13 @@ def test_permanent_error_ends_the_readiness_check_early_with_advice(status: int)
 
 @pytest.mark.parametrize("error", [404, 503, 500])
 def test_readiness_check_waits_if_an_error_goes_away(error: int) -> None:
-    lines, seconds = start_answering(error, error, 200)
-    assert not has_failed(lines) and seconds == 2
+    failure, seconds = start_answering(error, error, 200)
+    assert not failure and seconds == 2
 
 
 def test_readiness_check_waits_while_errors_alternate() -> None:
     # Together they take longer than a permanent error needs to end the check.
-    assert not has_failed(start_answering(*[404, 503] * 8, 200)[0])
+    assert not start_answering(*[404, 503] * 8, 200)[0]
 
 
 @pytest.mark.parametrize(
@@ -74,15 +65,15 @@ def test_readiness_check_waits_while_errors_alternate() -> None:
     [(503, "answered 503"), (500, "answered 500"), (NO_RESPONSE, "gave no answer")],
 )
 def test_readiness_check_waits_for_server_errors_until_the_timeout(status: int, error: str) -> None:
-    lines, seconds = start_answering(status)
-    assert failed_check(lines) == f"readiness: {URL} {error} for 60 s (readiness_timeout)"
+    failure, seconds = start_answering(status)
+    assert failure == f"readiness: {URL} {error} for 60 s (readiness_timeout)"
     assert seconds == 60
 
 
 def test_readiness_request_looks_like_one_forwarded_from_https(server: FakeAppServer) -> None:
     with answering(200) as app:
         result = server.update("r1", readiness=f":{app.server_port}/health?group=ready")
-    assert result.succeeded and app.asked == [("/health?group=ready", "https")]
+    assert not result.failure and app.asked == [("/health?group=ready", "https")]
 
 
 def test_readiness_request_ignores_the_proxy_of_the_host(
@@ -90,7 +81,7 @@ def test_readiness_request_ignores_the_proxy_of_the_host(
 ) -> None:
     monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")
     with answering(200) as app:
-        assert server.update("r1", readiness=f":{app.server_port}/health").succeeded
+        assert not server.update("r1", readiness=f":{app.server_port}/health").failure
 
 
 @pytest.mark.thorough
@@ -98,11 +89,11 @@ def test_restored_release_is_checked_at_its_own_readiness_url(server: FakeAppSer
     server.install("r2")
     with answering(200) as own, answering(302, leads_to="/login") as other:
         # The environment may name an address, if Actuator has its own port.
-        assert server.update("r1", readiness=f":{own.server_port}/health").succeeded
+        assert not server.update("r1", readiness=f":{own.server_port}/health").failure
         result = server.update("r2", readiness=f":{other.server_port}/shop/health")
     assert [path for path, _ in own.asked] == ["/health", "/health"]
     target = f"http://127.0.0.1:{other.server_port}/login"
-    assert f"/shop/health answered 302 and redirects to {target}" in failed_check(result.lines)
+    assert f"/shop/health answered 302 and redirects to {target}" in result.failure.reason
 
 
 def test_environment_without_readiness_url_uses_the_configured_one(
@@ -114,4 +105,4 @@ def test_environment_without_readiness_url_uses_the_configured_one(
         result = server.update(
             "r1", now=f"127.0.0.1:{app.server_port}/health", environment=environment
         )
-    assert result.succeeded and [path for path, _ in app.asked] == ["/health"]
+    assert not result.failure and [path for path, _ in app.asked] == ["/health"]

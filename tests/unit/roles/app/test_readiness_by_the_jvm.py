@@ -9,7 +9,7 @@ DEFAULT = "/actuator/health/readiness"
 
 
 def start(status, description, path=DEFAULT):
-    """Return the lines of a start whose app answers with a status, and describes itself."""
+    """Return the reply to a start whose app answers with a status, and describes itself."""
     server = LoneServer()
 
     def ask(url):
@@ -20,11 +20,11 @@ def start(status, description, path=DEFAULT):
     server.kernel.ask = ask
     urls = f"# Readiness: 127.0.0.1:8080{path}\n# Actuator: 127.0.0.1:8080/actuator\n"
     server.start("blue", "r1", environment=urls)
-    return server.said
+    return server.reply
 
 
-def failure(lines):
-    return "".join(line for line in lines if line.startswith("failure "))
+def failure(reply):
+    return reply.failure.reason if reply.failure else ""
 
 
 @pytest.mark.parametrize("status", [200, 302, 401, 404, 500])
@@ -64,10 +64,11 @@ def test_actuator_that_nginx_would_not_hide_fails_with_its_place(place, said):
 
 
 def test_start_passes_on_what_the_app_uses_without_control_characters():
-    lines = start(
+    reply = start(
         404,
         "ready 1\nserver Undertow\nsessions Shiro\nmigrations flyway classpath:sql\n"
         "migrations flyway \x1b[2J\n",
     )
-    assert lines[1:4] == ["server Undertow", "store Shiro", "location flyway classpath:sql"]
-    assert "\x1b" not in "".join(lines)
+    app = reply.started.description
+    assert (app.server, app.sessions) == ("Undertow", "Shiro")
+    assert app.locations == ["flyway classpath:sql"]

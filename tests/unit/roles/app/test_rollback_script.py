@@ -12,16 +12,16 @@ pytestmark = pytest.mark.thorough
 def test_rollback_by_several_releases_records_all_of_them(server: FakeAppServer) -> None:
     server.install("r3")
     server.update("r3")
-    assert server.roll_back("r1").succeeded
+    assert not server.roll_back("r1").failure
     assert server.lines("rolled-back") == ["r2", "r3"]
-    assert server.roll_back("r1").succeeded, "a repeated rollback changes nothing"
+    assert not server.roll_back("r1").failure, "a repeated rollback changes nothing"
     assert server.in_place() == everywhere("r1", previous="r3")
     assert server.lines("rolled-back") == ["r2", "r3"]
 
 
 def test_failed_rollback_leaves_no_trace(server: FakeAppServer) -> None:
     server.install("r1", "crashes")
-    assert not server.roll_back("r1").succeeded
+    assert server.roll_back("r1").failure
     assert server.in_place() == everywhere("r2", previous="r1")
     assert (server.lines("history"), server.lines("rolled-back")) == (["r1", "r2"], [])
 
@@ -96,14 +96,14 @@ def test_number_of_revisions_of_one_release_is_limited() -> None:
 
 def test_old_releases_are_removed_once_a_newer_one_is_healthy(server: FakeAppServer) -> None:
     server.install("r3", "never ready")
-    assert not server.update("r3", keep_releases="2").succeeded
+    assert server.update("r3", keep_releases="2").failure
     assert server.releases() == {"r1", "r2", "r3"}
     server.install("r4")
-    assert server.update("r4", keep_releases="2").succeeded
+    assert not server.update("r4", keep_releases="2").failure
     assert server.releases() == {"r2", "r4"}
     for release, kept in {"r5": {"r2", "r4", "r5"}, "r6": {"r4", "r5", "r6"}}.items():
         server.install(release)
-        assert server.update(release, keep_releases="3").succeeded
+        assert not server.update(release, keep_releases="3").failure
         assert server.releases() == kept
     assert server.in_place() == everywhere("r6", previous="r5")
 
@@ -114,8 +114,8 @@ def test_running_and_previous_release_stay_if_the_history_is_wrong(
     (server.state / "history").unlink()
     server.install("r0")
     server.install("r3")
-    assert server.update("r3", keep_releases="2").succeeded
+    assert not server.update("r3", keep_releases="2").failure
     assert server.releases() == {"r2", "r3"}
     (server.state / "history").write_text("r7.1\nr8.1\n")
-    assert server.update("r3", keep_releases="2").succeeded
+    assert not server.update("r3", keep_releases="2").failure
     assert server.releases() == {"r2", "r3"} == server.revisions()

@@ -99,7 +99,7 @@ def test_interrupted_run_releases_its_locks_and_keeps_the_markers(holder):
     giving_up.kill()
     release = holder.last["release"]
     assert json.loads(release["entry"])["outcome"] == "failed: interrupted"
-    assert release["ended"] == "" and ends == []
+    assert release["ended"] == "" and [each.is_interrupted for each in ends] == [True]
 
 
 def test_expired_lease_is_valid_again_after_a_renewal(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -5,6 +5,7 @@ import subprocess
 import sys
 from pathlib import Path
 from typing import cast
+from unittest.mock import Mock
 
 import gevent
 import pytest
@@ -79,3 +80,35 @@ def test_host_never_gets_more_sessions_than_sshd_allows(monkeypatch: pytest.Monk
     jobs = [gevent.spawn(remote.run_script, cast(Host, host), "facts", {}) for _ in range(45)]
     assert all(job.get(timeout=LIMIT).succeeded for job in jobs)
     assert host.most == remote.MAX_SSH_SESSIONS
+
+
+class LocalHost:
+    """Runs scripts in this machine's shell, where `df` reports `free_kb` on /var."""
+
+    name, connector = "app1", None
+
+    def __init__(self, free_kb):
+        self.df = f"df() {{ echo header; echo {free_kb} 900 900 /var; echo 9999 0 0 /tmp; }}\n"
+
+    def run_shell_command(self, *given, _stdin, **arguments):
+        ended = subprocess.run(["sh"], input=self.df + _stdin, capture_output=True, text=True)
+        return not ended.returncode, [Mock(line=each) for each in ended.stdout.splitlines()]
+
+
+@pytest.mark.parametrize(
+    ("script", "free_kb", "is_named"),
+    [("set -e; false; true", 0, True), ("exit 3", 9999, False), ("true", 0, False)],
+)
+def test_failed_script_names_a_full_disk(monkeypatch, script, free_kb, is_named):
+    monkeypatch.setattr(remote, "_connector_arguments", lambda host: {})
+    monkeypatch.setattr(remote, "_body", lambda name: script)
+    result = remote.run_script(LocalHost(free_kb), "any", {})
+    assert result.succeeded == (script == "true")
+    assert result.lines == [remote.full_disk_message("app1", "/var")] * is_named
+
+
+def test_script_that_ends_with_its_connection_says_so(monkeypatch):
+    monkeypatch.setattr(remote, "_connector_arguments", lambda host: {})
+    host = Mock(**{"run_shell_command.return_value": (False, [])})
+    host.name, host.connector.client.get_transport().is_active = "app1", lambda: False
+    assert remote.run_script(host, "facts", {}).lines == ["the connection to app1 was lost"]

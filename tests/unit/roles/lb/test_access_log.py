@@ -5,9 +5,10 @@ from time import time
 
 import pytest
 
-from roles.agent.queries.read_log import CHUNK
+from roles.agent.queries.read_log import CHUNK, LogPart
 from roles.engine.scripts import script_text
-from roles.lb.access_log import parse_log
+from roles.lb.access_log import requests_in
+from tests.unit.doubles import replies
 from tests.unit.doubles.access_logs import line
 
 
@@ -15,7 +16,8 @@ def read(log, position="0 0", back=0, now=None, since=0, until=0):
     variables = {"access_log": str(log), "position": position, "back": str(back)}
     variables |= {"since": str(since), "until": str(until)}
     output = subprocess.check_output(["sh"], input=script_text("read_log", variables), text=True)
-    return parse_log(output.splitlines(), now or time())
+    part = replies.read(LogPart, output.splitlines())
+    return requests_in(part, now or time()), part.position
 
 
 def statuses(found):

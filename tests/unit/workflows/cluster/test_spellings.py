@@ -151,7 +151,7 @@ def test_no_linger_is_raised_to_what_the_rollout_needs_and_announced_so() -> Non
     plan, route = Plan(), Step("route", (), drains=True)
     plan.steps.append(route)
     short = build_settings(defaults(linger="0s", drain_timeout=30, watch_seconds=60))
-    assert linger_after(route, short, watches=True) == 15 + 30 + 2 * 60
+    assert linger_after(route, short, Plan([route, Step("watch")])) == 15 + 30 + 2 * 60
     assert longest_linger(short, plan) == "45s"
     assert longest_linger(build_settings(defaults(linger="5min")), plan) == "5m"
 

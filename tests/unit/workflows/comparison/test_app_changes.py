@@ -4,12 +4,14 @@ from itertools import count
 
 import pytest
 
+from roles.agent.queries.read_settings import SettingsFiles
 from roles.agent.slots.candidate import file_lines
 from roles.app.own_files import read_app_files
 from session_cluster.shared.comparison.guards import destruction_error
 from session_cluster.shared.comparison.reading import app_changes
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import RUNNING
+from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 
 LIVE = {
@@ -42,7 +44,7 @@ def deploy(tmp_path, monkeypatch):
     stored |= {
         f"files/{name}": each for name, each in read_app_files(first.settings.app_files).items()
     }
-    hosts.answers["read_settings"] = [f"file {line}" for line in file_lines(stored).splitlines()]
+    hosts.answers["read_settings"] = printed(SettingsFiles(file_lines(stored)))
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *RUNNING]
     return lambda **changes: run(**LIVE | changes)
 

@@ -4,6 +4,7 @@ from datetime import datetime
 
 import pytest
 
+from roles.agent.queries.inspect_slots import Inspections, SlotInspection
 from roles.engine.errors import RefusedError
 from session_cluster.commands.patch import steps
 from session_cluster.commands.patch.facts import Updates
@@ -12,6 +13,7 @@ from session_cluster.commands.status.health import refuse_unhealthy
 from session_cluster.shared.cluster.facts import parse_facts
 from tests.advice import settings_in
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING, cluster, facts, site_of
+from tests.unit.doubles.replies import printed
 
 KERNEL = Updates(("linux-image-amd64",))
 LB, APP, REDIS = ([f"192.0.2.{n}" for n in each] for each in ((1, 2), (3, 4), (5, 6, 7)))
@@ -84,7 +86,8 @@ def test_host_that_is_left_out_is_not_called_up_to_date(hosts, monkeypatch, capl
 
 
 @pytest.mark.parametrize(
-    ("inspection", "count"), [(["blue_unsaveable 2"], "2"), ([], "an unknown number")]
+    ("inspection", "count"),
+    [(printed(Inspections(SlotInspection(unsaveable=2))), "2"), ([], "an unknown number")],
 )
 def test_only_inspected_sessions_count_as_unsaveable(hosts, monkeypatch, caplog, inspection, count):
     monkeypatch.setattr(steps, "refuse_unhealthy", lambda run, members: None)

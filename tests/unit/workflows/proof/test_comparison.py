@@ -201,7 +201,7 @@ def test_nothing_is_sent_to_another_host_or_after_the_time():
 
 def test_load_balancer_that_cannot_ask_is_an_error_without_responses(hosts):
     run, hosts.failing = hosts.run(), {"ask_site"}
-    hosts.answers["ask_site"] = ["out of memory", 'response [0, [302, "/?key=s3cret"]]']
+    hosts.answers["ask_site"] = ["out of memory", 'reply [[[0, [302, "/?key=s3cret"']
     with pytest.raises(RefusedError, match=r"could not request the site \(out of memory\)"):
         ask_site(
             run, run.cluster.lb[0], [ProbeRequest(Entrance("a", "127.0.0.1", 80), "/")], PATIENT

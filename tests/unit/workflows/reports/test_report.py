@@ -8,6 +8,10 @@ from time import time
 
 import pytest
 
+from roles.agent.queries.open_requests import OpenRequests
+from roles.agent.queries.read_log import LoggedGroup, LogPart
+from roles.engine.errors import UnreadableError
+from roles.engine.steps.interruption import INTERRUPTED
 from roles.engine.steps.run import Outcome
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.reports.measuring import Measured, sentence
@@ -16,6 +20,7 @@ from session_cluster.shared.reports.requests import classify_requests, timeline
 from session_cluster.shared.reports.steps import write_report
 from tests.unit.doubles.access_logs import requests
 from tests.unit.doubles.held_lock import HELD
+from tests.unit.doubles.replies import printed
 
 SERVER = [
     "release r1",
@@ -26,24 +31,29 @@ SERVER = [
 ]
 
 
+def read_hosts(run):
+    for member in run.members:
+        run.facts(member)
+
+
 def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tmp_path, caplog):
     run = hosts.run(report_folder=str(tmp_path))
     hosts.all_facts["redis1"], hosts.all_facts["app1"] = ["sessions_in_redis 7"], SERVER
     now = datetime.now(UTC).isoformat(timespec="seconds")
-    hosts.answers["read_log"] = [
-        f"requests {now} 192.0.2.11:8080 200 - GET / - 9 91.0 1.250",
-        f"requests {now} 192.0.2.11:8080 500 203.0.113.1 GET /%3Cscript%3E /x 1 0.1 0.1",
-        *("position 1 1", f"now {time():.0f}"),
+    groups = [
+        LoggedGroup(time(), "192.0.2.11:8080", 200, "-", "GET", "/", "-", 9, 91.0, 1.25),
+        LoggedGroup(time(), "192.0.2.11:8080", 500, "203.0.113.1", "GET", "/%3Cscript%3E", "/x", 1),
     ]
-    hosts.answers["open_requests"] = ["nginx_seconds 9999"]
+    hosts.answers["read_log"] = printed(LogPart(groups, "1 1", int(time())))
+    hosts.answers["open_requests"] = printed(OpenRequests([], 0, 9999))
     caplog.set_level(logging.INFO, "pyinfra")
-    for member in run.members:
-        run.facts(member)
+    read_hosts(run)
     hosts.all_facts["redis1"] = ["sessions_in_redis 8"]
     record_of(run).checks.append(HealthCheckResult("app1", "readiness", 2.5, False))
     record_of(run).begin_phase("Start")
     record_of(run).fail_phase()
-    record_of(run).lost_sessions += [2, None]
+    record_of(run).note_uncounted_loss("a server has left")
+    hosts.all_facts["app1"] = [*SERVER, 'account [1, "green", [], 2, "", ""]']
     write_report(
         run, Outcome(replace(HELD, since=now), "the page <script>", changed_or_failed=True)
     )
@@ -58,6 +68,7 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     assert [(each["phase"], each["passed"]) for each in report["phases"]] == [("Start", False)]
     assert (
         "Requests: 9 served, 1 failed, longest wait 1.2 s. Sessions: 8 in Redis, at least 2 ended."
+        " The loss is unknown, because a server has left."
     ) in caplog.messages
 
 
@@ -75,6 +86,7 @@ def test_last_line_of_a_drill_says_that_it_leaves_out_the_drills_visitors(hosts,
     hosts.all_facts["app1"], hosts.answers["open_requests"] = SERVER, []
     caplog.set_level(logging.INFO, "pyinfra")
     record_of(run).exercises.append({"exercise": "Kill an app server", "failed": 605})
+    read_hosts(run)
     write_report(run, Outcome(HELD, None, changed_or_failed=True))
     assert "ended. That leaves out the drill's own visitors." in caplog.text
 
@@ -96,17 +108,18 @@ def test_last_line_counts_the_sessions_on_the_old_release(hosts, caplog, drainin
     hosts.answers["open_requests"] = []
     caplog.set_level(logging.INFO, "pyinfra")
     record_of(run).moved_sessions["app1"] = 7
+    read_hosts(run)
     write_report(run, Outcome(HELD, None, changed_or_failed=True))
     assert f"Sessions: 7 moved, {staying} still on the old release, 0 ended." in caplog.text
 
 
 def slots(**by_name):
     """Return the facts of a server; each slot is its state, profile, revision and process."""
-    names = ("state", "profile", "revision", "process", "sessions")
+    names = ("state", "profile", "revision", "process", "sessions", "listens")
     return ["release r1"] + [
         f"{slot}_{name} {value}"
         for slot, values in by_name.items()
-        for name, value in zip(names, [*values.split(), 2], strict=True)
+        for name, value in zip(names, [*values.split(), 2, "yes"], strict=True)
     ]
 
 
@@ -147,19 +160,32 @@ def test_sessions_that_end_in_redis_are_counted_after_the_run(hosts, redis_after
     assert f", {ended} ended." in last_line(run, before, after, redis_after)
 
 
-@pytest.mark.parametrize(
-    ("old_slot", "ended"),
-    [
-        ([], "0"),
-        (["blue_lost 2"], "an unknown number"),
-        (slots(blue="draining sticky old 9"), "an unknown number"),
-    ],
-    ids=["stopped without sessions", "stopped for lack of memory", "restarted after a crash"],
-)
-def test_old_jvm_that_is_gone_counts_as_a_loss_unless_it_was_empty(hosts, old_slot, ended):
-    before, after = slots(blue="active sticky old 7"), slots(green="active sticky new 8")
-    line = last_line(hosts.run(), before, after + old_slot)
-    assert f", {ended} ended." in line and ("crash" in line) == (ended != "0")
+def test_crash_makes_the_requests_and_the_loss_unknown(hosts):
+    server = slots(blue="active sticky old 7")
+    line = last_line(hosts.run(), [*server, "blue_jvm 7"], [*server, "blue_jvm 9"])
+    assert "unknown for responses that a crash cut off" in line
+    assert line.endswith(
+        "an unknown number ended. The loss is unknown, because the JVM of app1 (blue) has crashed "
+        "and the JVM of app2 (blue) has crashed."
+    )
+
+
+def test_server_that_cannot_be_read_at_the_end_has_no_numbers(hosts):
+    run = hosts.run()
+    before = {member: parse_facts(slots(blue="active sticky old 7")) for member in run.members}
+    after = before | {run.cluster.app[0]: UnreadableError()}
+    assert sentence(run, Measured(before, after, {})).endswith(
+        "an unknown number still on the old release, an unknown number ended. The loss is unknown, "
+        "because app1 could not be read."
+    )
+
+
+def test_interrupted_run_has_a_last_line(hosts, caplog):
+    run, hosts.all_facts["app1"] = hosts.run(), SERVER
+    caplog.set_level(logging.INFO, "pyinfra")
+    read_hosts(run)
+    write_report(run, Outcome(HELD, INTERRUPTED, changed_or_failed=True))
+    assert "unknown on 192.0.2.1. Sessions: an unknown number in Redis, 0 ended." in caplog.text
 
 
 def test_timeline_follows_an_address_from_one_release_to_the_next():
@@ -184,19 +210,7 @@ def test_folder_that_cannot_be_written_fails_no_run(hosts, caplog):
     assert "Set another report_folder" in caplog.text
 
 
-def test_crash_of_a_draining_jvm_is_an_unknown_loss(hosts):
-    before = slots(blue="draining sticky old 7", green="active sticky new 8")
-    after = slots(blue="draining sticky old 9", green="active sticky new 8")
-    assert ", an unknown number ended." in last_line(hosts.run(), before, after)
-
-
 def test_failed_run_that_has_begun_to_give_up_redis_has_an_unknown_loss(hosts):
     run, server = hosts.run(), slots(blue="active clustered old 7")
     record_of(run).has_begun_to_leave_redis = True
-    assert ", an unknown number ended." in last_line(run, server, server)
-
-
-def test_lost_test_session_makes_the_loss_unknown(hosts):
-    run, server = hosts.run(), slots(blue="active sticky old 7")
-    record_of(run).returning.lost.add("app1 (blue)")
     assert ", an unknown number ended." in last_line(run, server, server)

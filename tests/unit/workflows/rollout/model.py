@@ -4,18 +4,31 @@ from contextlib import suppress
 from dataclasses import replace
 from unittest.mock import Mock
 
-from roles.agent.facts import facts_in
 from roles.agent.limits import LATEST_RESTART
+from roles.agent.slots.session_store import SessionStore
+from roles.engine.member import Member
 from roles.lb.upstream import render_upstream
 from roles.profile import Profile
 from session_cluster.rollout.goals import recovery_goal
 from session_cluster.rollout.load_balancers import Router
 from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.out_of_redis import id_lines
-from session_cluster.rollout.plan.model import AFTER_LINGER, Goal, Server, SessionList, Site
+from session_cluster.rollout.plan.model import (
+    AFTER_LINGER,
+    REFUSABLE,
+    Goal,
+    Server,
+    SessionList,
+    Site,
+    keys_of,
+)
 from session_cluster.rollout.plan.planner import plan_rollout
+from session_cluster.rollout.possible_waits import possible_waits, waiting_slots
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.runner import may_decline
+from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.reports.evidence import Unknown, losses_on_hosts
+from session_cluster.shared.reports.redis_history import ObservedRedis, RedisState
 from tests.unit.doubles.balancer import SETTINGS
 from tests.unit.doubles.examples import site_of
 from tests.unit.doubles.running_site import RunningSite
@@ -24,6 +37,7 @@ from tests.unit.doubles.tomcat import App, copies_in
 LINGER = 1800
 PORTS = (8080, 18080)
 KEEP_RELEASES = 2
+LB = Member("lb", "lb")
 SITE_SETTINGS = site_of(
     ["192.0.2.1"], ["192.0.2.11"], ["192.0.2.21"], keep_releases=KEEP_RELEASES
 ).settings
@@ -31,6 +45,10 @@ SITE_SETTINGS = site_of(
 
 class KilledError(Exception):
     pass
+
+
+class StepFailedError(Exception):
+    """A step has failed in a way that no new plan can get around."""
 
 
 def _present(backends):
@@ -67,6 +85,10 @@ class Model(RunningSite):
         # The slots that have refused to give their sessions away in this run.
         self._staying = set()
         self._checked = set()
+        # The server whose next reply is lost, and whether this run has met such a fault.
+        self._loses_reply, self._has_fault = "", False
+        # The slots that this run has started, and those whose visitors may wait as its plan says.
+        self.started, self._announced_waits = [], None
         # The servers that the setting `without` names.
         self.skipped = set()
         for name in servers:
@@ -119,7 +141,7 @@ class Model(RunningSite):
             event(slot)
         if action == "check":
             self._checked.add(unit.jvm)
-        if action in ("check", "recheck", "watch"):
+        if action in ("check", "recheck", "watch", "watch_moved"):
             return bool(unit.jvm and unit.jvm.listens) or action == "recheck"
         if action == "accept":
             assert unit.jvm not in self.unchecked - self._checked, "a candidate skips its checks"
@@ -137,9 +159,8 @@ class Model(RunningSite):
             redis_fault=slot.redis_fitness.fault,
             id_lines=id_lines(SessionList({each.id for each in self.in_redis}), slot, owners),
         )
-        self._progress.action_ran(action, slot, facts_in(host.said))
-        if has_succeeded:
-            self._progress.action_succeeded(action, slot, before, facts_in(host.said))
+        if action == "start":
+            self.started.append(slot)
         # A start that the host declines leaves the checked JVM running.
         if action == "start" and unit.jvm not in (earlier_jvm, None):
             self.unchecked.add(unit.jvm)
@@ -147,6 +168,13 @@ class Model(RunningSite):
             assert not (has_obstacle and len(host.systemd.jvms()) > 1), "the app runs twice"
         elif action == "accept" and has_succeeded:
             self.unchecked.discard(unit.jvm)
+        if self._loses_reply == slot.server:
+            self._loses_reply = ""
+            self._progress.action_unanswered(action)
+            raise StepFailedError
+        self._progress.action_replied(action, slot, before, host.reply)
+        if host.is_disk_full and not has_succeeded and action != "revert":
+            raise StepFailedError
         return has_succeeded
 
     def _allow(self, losses, goal):
@@ -165,6 +193,13 @@ class Model(RunningSite):
     def _give_away(self, step):
         """Return the slots that keep their sessions."""
         staying = set()
+        if step.action == "move" and self._observe_redis().losses:
+            # As in a real run, no session moves into a Redis that has lost keys.
+            self.has_refused = True
+            for slot in step.slots:
+                self._act("pause_move", slot)
+            self._staying |= keys_of(step.slots)
+            return keys_of(step.slots)
         for slot in step.slots:
             for action in ("offer", "share") if step.action == "share" else (step.action,):
                 changed_or_failed = self._act(action, slot, owners=step.owners)
@@ -177,6 +212,21 @@ class Model(RunningSite):
         return staying
 
     def _carry_out(self, goal, fails_on=(), is_recovery=False):
+        try:
+            return self._take_steps(goal, fails_on, is_recovery)
+        except StepFailedError:
+            return False
+
+    def _check_waits(self, site, goal, plan):
+        """Only the first plan of a run is printed, so it must announce every later wait."""
+        if self._announced_waits is None:
+            possible = (slot for each in possible_waits(site, goal, plan) for slot in each.slots)
+            self._announced_waits = keys_of([*plan.held, *possible])
+        # The runner stops instead if a fault makes another restart necessary.
+        if not (self._has_fault or self.has_refused):
+            assert keys_of(waiting_slots(plan)) <= self._announced_waits, "an unannounced wait"
+
+    def _take_steps(self, goal, fails_on, is_recovery):
         def timed(each):
             return replace(each, until=linger_ends) if each.until == AFTER_LINGER else each
 
@@ -186,23 +236,27 @@ class Model(RunningSite):
                 self._act("revert", slot)
             plan = plan_rollout(site := self.site(), goal)
         # After a refused move, the plan assumes the worst for those sessions.
-        is_exact = not (self.fuse or self.in_watch or self.recovering or goal.staying)
+        is_exact = not (self._has_fault or goal.staying)
         failing = "watch" if goal.watches else "check"
+        if "moved sessions" in fails_on:
+            failing, fails_on = "watch_moved", self.inventory
         if plan.refusal.startswith("The sessions"):
             self.has_refused = True
             return False
         self.spare, done = 0, 0
+        self._check_waits(site, goal, plan)
         self._allow(plan.losses, goal)
         while done < len(plan.steps):
             step, done = plan.steps[done], done + 1
             self._progress.step_begins(step, plan)
             self.is_stranding_announced |= bool(step.owners and step.strands_sessions)
-            if step.action in ("share", "move", "assign", "move_out"):
+            if step.action in REFUSABLE:
                 with self._progress.counting_imports(step.slots):
                     staying = self._give_away(step)
                 if staying:
                     goal = goal.after_refusal(step.action, staying)
                     before, plan = plan, plan_rollout(site, goal)
+                    self._check_waits(site, goal, plan)
                     assert plan.steps[: done - 1] == before.steps[: done - 1]
                     done -= len(staying) == len(step.slots) or step.action == "assign"
                     more = {at: n for at, n in plan.losses.items() if at not in before.losses}
@@ -239,11 +293,8 @@ class Model(RunningSite):
                 self._changed()
                 if step.action == "stop" and step.is_optional:
                     continue
-                if (
-                    not works
-                    and step.is_optional
-                    and "unloadable yes" in self.hosts[slot.server].said
-                ):
+                failure = self.hosts[slot.server].reply.failure
+                if not works and step.is_optional and failure.cannot_load:
                     self.has_refused = True
                     goal = goal.after_refusal(step.action, {slot.key})
                     return self._carry_out(goal, fails_on, is_recovery)
@@ -263,13 +314,13 @@ class Model(RunningSite):
 
     def _run(self, goal, fails_on):
         slots, self.has_refused, self._staying = self.slots(), False, set()
-        is_disturbed = any(
-            (self.fuse, self.in_watch, self.recovering, fails_on, not goal.revisions)
-        )
+        is_disturbed = self._has_fault or fails_on or not goal.revisions
         unable = {s.id for s in slots if (s.runs and not _can_swap(s)) or s.redis_fitness.obstacle}
         # Prefixes from a killed run may get their routes only in the run after the next.
         routed = {each.prefixes for each in self.lbs[0].backends}
-        is_disturbed |= any(s.prefixes and s.prefixes not in routed for s in slots)
+        is_disturbed = bool(is_disturbed) or any(
+            s.prefixes and s.prefixes not in routed for s in slots
+        )
         began, ends = self.clock.now(), {each.until for each in self.lbs[0].backends}
         if self._carry_out(goal, fails_on):
             # Unless a JVM has crashed or a `linger` has ended meanwhile, nothing is left to do.
@@ -300,27 +351,31 @@ class Model(RunningSite):
         self._begin_record(revision)
         with suppress(KilledError), self.locked(goal.lock_id), self.slow_uploads():
             self.check()
-            has_accident = bool(self.fuse or self.in_watch or self.recovering or then)
-            began, visitors = self.clock.now(), self.visitors.keys() - self._ended
-            visitors &= self._alive | self._of_redis
+            self._has_fault = bool(self.fuse or self.in_watch or self.recovering)
+            self._has_fault |= any(host.is_about_to_fail for host in self.hosts.values())
+            before = self._read_hosts()
+            visitors = self.visitors.keys() - self._ended
+            visitors &= self._alive | self._served_from_redis() | self._exported()
             if "in Redis" in self.doomed:
                 # A dead run has ended these sessions, although their visitors may still be waiting.
                 visitors -= self.in_redis
             visitors -= self._cut_off_from_absent_servers()
-            ends = [each.until for each in self.lbs[0].backends]
             has_succeeded = self._run(goal, fails_on) and (not then or then(goal))
             self.check()
-            if not (has_accident or any(began <= end + 1 <= self.clock.now() for end in ends)):
-                self._check_last_line(len(visitors - self.visitors.keys()))
+            self._check_last_line(before, visitors - self.visitors.keys() - self.expired)
             for host in self.hosts.values() if revision else ():
                 host.files.remove(f"{host.layout.state}/moved")
+        self._loses_reply = ""
+        for host in self.hosts.values():
+            host.is_disk_full = False
         self.fuse, self.spare, self.given_up = None, 0, set(self.doomed)
         return has_succeeded
 
     def _cut_off_from_absent_servers(self):
         """Return the sessions to which a dead run has removed the last route."""
         routed = {each.host for lb in self.lbs for each in lb.backends if each.profile}
-        reachable = routed.union(self.inventory)
+        # The manual says that the last line leaves out a removed server, which may crash.
+        reachable = set(self.inventory) if self._has_fault else routed.union(self.inventory)
         return {each for each, (name, _) in self.in_memory().items() if name not in reachable}
 
     def _begin_record(self, revision):
@@ -331,11 +386,28 @@ class Model(RunningSite):
             decision=Mock(profile=Profile(profile), actuator=""),
         )
         self._router, self._progress = Router(run), Progress(run)
+        self.started, self._announced_waits = [], None
+        self._redis_history = ObservedRedis(SessionStore("", ()), ())
+        self._observe_redis()
 
-    def _check_last_line(self, lost):
-        record = self._progress.record
-        if None not in record.lost_sessions and not record.has_begun_to_leave_redis:
-            assert sum(record.lost_sessions) >= lost, "the last line claims too little loss"
+    def _observe_redis(self):
+        run_id, evicted = str(self.redis.starts), self.redis.evicted_keys
+        self._redis_history.note(RedisState(ping="PONG", run_id=run_id, evicted_keys=evicted))
+        return self._redis_history
+
+    def _read_hosts(self):
+        facts = {Member(n, n): HostFacts(**vars(self.hosts[n].facts())) for n in self.inventory}
+        return facts | {LB: HostFacts(backends=self.lbs[0].backends)}
+
+    def _check_last_line(self, before, lost):
+        """The last line may say "unknown" only with a cause, and never claims too little loss."""
+        servers, record = [each for each in before if each != LB], self._progress.record
+        observed = [self._observe_redis()]
+        losses = list(losses_on_hosts(servers, [LB], before, self._read_hosts(), observed))
+        self.unknown = [each.reason for each in losses if isinstance(each, Unknown)]
+        assert not self.unknown or self._has_fault, f"unknown without a fault: {self.unknown}"
+        if not (self.unknown or record.other_losses or record.has_begun_to_leave_redis):
+            assert sum(losses) >= len(lost), f"the last line misses {lost}"
 
     def deploy(self, store, fails_on=(), watches=False, migrates="", **behaviour):
         revision = (f"r{next(self.numbers)}", store)
@@ -343,6 +415,8 @@ class Model(RunningSite):
             host.systemd.apps[revision[0]] = App(**behaviour)
         has_own = not App(**behaviour).uses_java_serialization
         options = {"watches": watches, "migrates": migrates, "may_have_own_serializer": has_own}
+        if not App(**behaviour).starts:
+            fails_on = self.inventory
         if self.run(revision, fails_on, **options):
             self.history.append(revision)
         return revision[0]
@@ -370,6 +444,26 @@ class Model(RunningSite):
     def crash(self, slot):
         with self.accident(slot.server):
             self.hosts[slot.server].systemd.slots[slot.name].crash()
+
+    def lose_connection(self, name):
+        """Let a server carry out its next step, whose reply never arrives."""
+        self._loses_reply = name
+
+    def fill_disk(self, name):
+        """Let a server's steps fail to write, until the run ends."""
+        self.hosts[name].is_disk_full = True
+
+    def restart_redis_without_its_data(self):
+        self.redis.starts += 1
+        self._lose_from_redis(set(self.in_redis))
+
+    def evict_from_redis(self):
+        self.redis.evicted_keys += 1
+        self._lose_from_redis(set(sorted(self.in_redis)[:1]))
+
+    def _lose_from_redis(self, sessions):
+        self.in_redis.difference_update(sessions)
+        self._of_redis -= sessions
 
     def cut_power(self, name, changes):
         """Let a server reboot after this many changes of its files; that also ends the run."""

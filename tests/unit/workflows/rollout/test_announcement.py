@@ -4,6 +4,8 @@ import re
 
 import pytest
 
+from roles.agent.queries.inspect_slots import Inspections, SlotInspection
+from roles.agent.slots.inspection import RedisFit
 from roles.app.jobs import Job
 from session_cluster.rollout import announcement
 from session_cluster.rollout.announcement import Announcer
@@ -16,6 +18,7 @@ from session_cluster.shared.output.plan import plan_lines
 from tests.phrases import UNLOADABLE_SESSIONS
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 
 BOTH = "app1 (blue), app2 (blue)"
@@ -52,7 +55,7 @@ def plan(hosts, tmp_path, monkeypatch):
 def test_ordinary_release_names_each_topic_once(plan, monkeypatch):
     monkeypatch.setattr(announcement, "unlocked_jobs", lambda *_: [])
     facts = ["blue_sessions 3", "blue_unsaveable 0", "blue_can_share yes", "versions 0ld 1.4.0"]
-    release, *others = plan("sticky", "sticky", facts).splitlines()
+    release, *others = plan("sticky", "sticky", [*facts, "runs_side_by_side yes"]).splitlines()
     assert re.fullmatch(
         r"Release   \S+ 1.4.0 \(0ld\) → \w{12}, blue-green on app1, app2, port 18080", release
     )
@@ -124,14 +127,15 @@ def test_restart_that_cannot_be_avoided_may_end_sessions(plan, restarts):
 
 
 def test_swap_announces_the_move_into_redis(plan, hosts):
-    hosts.answers["inspect_slots"] = ["blue_unsaveable 0"]
+    hosts.answers["inspect_slots"] = printed(Inspections(SlotInspection(unsaveable=0)))
     facts = ["blue_can_give yes", "blue_needs_inspection yes"]
     text = plan("sticky", "clustered", facts)
     assert "will move into Redis after the watch." in text
 
 
 def test_swap_inspects_a_jvm_that_saves_no_sessions(plan, hosts):
-    hosts.answers["inspect_slots"] = ["blue_is_tested_for_redis yes"]
+    tested = SlotInspection(redis_fit=RedisFit(is_tested_for_redis=True))
+    hosts.answers["inspect_slots"] = printed(Inspections(tested))
     assert "tested for Redis" not in plan("sticky", "clustered", ["blue_sessions 3"])
     hosts.answers["inspect_slots"] = []
     assert f"{BOTH} could not be tested for Redis" in plan(

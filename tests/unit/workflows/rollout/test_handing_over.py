@@ -123,7 +123,7 @@ def test_slot_with_open_requests_keeps_running_until_they_have_ended():
     (busy,) = plan(site, "sticky").cut_off
     host = site.hosts[busy.server]
     assert busy.sessions.staying == 1 and not host.act("stop", busy, can_drain="yes")
-    assert f"code {Code.OPEN_REQUESTS.name}" in host.said
+    assert host.reply.failure.code is Code.OPEN_REQUESTS
     old.busy_sessions = 0
     site.wait(5)
     assert_everybody_is_on(site, release, visitors)

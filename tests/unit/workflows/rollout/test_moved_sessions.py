@@ -1,8 +1,11 @@
 """The summary counts each session that a run has moved once."""
 
-from collections import defaultdict
 from unittest.mock import Mock
 
+import pytest
+
+from roles.agent.slots.reply import ActionFailure, SlotReply
+from roles.agent.slots.saved_sessions import SessionCounts
 from roles.app.facts import SlotFacts
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.progress import Progress, count_moved_sessions
@@ -16,8 +19,8 @@ def moved_by(*steps):
     """Each step is an action, its slot, and the number of sessions that the host says it kept."""
     record = RunRecord()
     for action, slot, kept in steps:
-        output = defaultdict(list, sessions=[f"{kept} 0"] if kept else [])
-        count_moved_sessions(record, action, slot, output)
+        reply = SlotReply(sessions=SessionCounts(kept, 0) if kept else None)
+        count_moved_sessions(record, action, slot, reply)
     return sum(record.moved_sessions.values())
 
 
@@ -38,12 +41,29 @@ def test_sessions_count_only_once_their_new_jvm_is_accepted():
 def test_all_rounds_of_a_move_out_of_redis_count():
     progress = Progress(Mock())
     with progress.counting_imports([BLUE]):
-        for count in ("7", "2"):
-            progress.action_ran("move_out", BLUE, defaultdict(list, imported=[count]))
+        for count in (7, 2):
+            progress.action_replied("move_out", BLUE, SlotFacts(), SlotReply(moved=count))
     assert progress.record.moved_sessions == {"app1": 9}
 
 
 def test_sessions_that_keep_a_slot_from_stopping_have_not_moved():
     progress = Progress(Mock())
-    progress.stop_declined(BLUE, SlotFacts(sessions=5), staying=2)
+    declined = SlotReply(ActionFailure("open requests", is_refusal=True, staying=2))
+    progress.action_replied("stop", BLUE, SlotFacts(sessions=5), declined)
     assert progress.record.moved_sessions == {"app1": 3}
+
+
+@pytest.mark.parametrize("action", ["move", "move_out"])
+def test_move_without_a_reply_or_a_count_has_moved_an_unknown_number(action):
+    unanswered, uncounted = Progress(Mock()), Progress(Mock())
+    unanswered.action_unanswered(action)
+    uncounted.action_replied(action, BLUE, SlotFacts(), SlotReply(moved=None))
+    assert unanswered.record.has_uncounted_moves and uncounted.record.has_uncounted_moves
+
+
+@pytest.mark.parametrize(("counts", "lines"), [((0, 0), 0), ((3, 0), 1), ((0, 3), 1)])
+def test_stop_reports_sessions_only_if_the_slot_had_any(counts, lines):
+    host, reply = Mock(), SlotReply(sessions=SessionCounts(*counts))
+    progress = Progress(Mock(**{"inventory.get_host.return_value": host}))
+    progress.action_replied("stop", BLUE, SlotFacts(), reply)
+    assert len(host.method_calls) == lines

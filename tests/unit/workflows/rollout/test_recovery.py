@@ -8,7 +8,7 @@ import pytest
 from roles.app.facts import AppFacts, Revision
 from roles.profile import Profile
 from session_cluster.rollout import recovery
-from session_cluster.rollout.plan.model import Goal, Problem, Step, StepError
+from session_cluster.rollout.plan.model import Goal, Plan, Problem, Slot, Step, StepError
 from tests.unit.workflows.rollout.model import PORTS
 
 UPDATED = AppFacts(
@@ -27,12 +27,15 @@ def rolled_back(monkeypatch):
     monkeypatch.setattr(recovery, "record_of", lambda run: Mock(started=False))
     monkeypatch.setattr(recovery, "fresh_caches", MagicMock())
 
-    def recover(action, facts=UPDATED, scope="fleet", stays=None):
+    def recover(action, facts=UPDATED, scope="fleet", stays=None, danger=None):
         server = Mock()
         server.name = "app1"
-        run = Mock(cluster=Mock(app=[server], lb=[]), facts=lambda member: facts)
+        run = Mock(cluster=Mock(app=[server], lb=[]), facts=lambda member: facts, unreadable={})
         run.decision.revision, run.settings.rollback_on_failure = "new", scope
         failed, runner_for = Mock(goal=Goal("run", PORTS), start_pages=None), Mock()
+        moving = Slot("app1", "blue", takes_saved=danger is not None)
+        runner_for.return_value.plan = Plan([Step("start", (moving,))])
+        runner_for.return_value.into_redis.danger.return_value = danger
         error = StepError(Step(action), [Problem("app2", "it fails", stays=stays)])
         list(recovery.Recovery(run, runner_for).recover(failed, error))
         return runner_for.call_args.args[0].revisions
@@ -48,7 +51,7 @@ def test_updated_server_goes_back_after_a_failure_on_another_unless_it_is_told_t
     assert rolled_back(action, scope="host") == {}
 
 
-@pytest.mark.parametrize("action", ["watch", "visit", "return"])
+@pytest.mark.parametrize("action", ["watch", "watch_moved", "visit", "return"])
 def test_release_that_has_failed_visitors_always_goes_back(rolled_back, action):
     assert rolled_back(action, scope="host") == BACK
 
@@ -61,3 +64,8 @@ def test_release_stays_in_an_outage_or_if_nginx_has_failed(rolled_back):
 def test_server_stays_unless_an_unfinished_run_has_given_it_this_revision(rolled_back):
     assert rolled_back("start", replace(UPDATED, moved=False)) == {}
     assert rolled_back("start", replace(UPDATED, revision="another")) == {}
+
+
+def test_recovery_does_not_restart_sessions_into_a_redis_that_loses_keys(rolled_back):
+    assert rolled_back("watch", danger="") == BACK
+    assert rolled_back("watch", danger="Redis has evicted keys") == {}

@@ -11,6 +11,7 @@ import pytest
 from gevent.pool import Group
 
 from roles.agent.machine.network import TEST_HEADER
+from roles.agent.queries.look_at_slot import SlotSnapshot
 from roles.engine.errors import RefusedError
 from roles.lb.backends import Backend
 from roles.profile import Profile
@@ -22,7 +23,6 @@ from session_cluster.rollout.checks import Checks
 from session_cluster.rollout.plan.model import (
     Abilities,
     Goal,
-    Problem,
     Server,
     Sessions,
     Site,
@@ -41,6 +41,7 @@ from tests.phrases import SESSIONS_NOT_CHECKED
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.examples import SENDING
 from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 
 LOGIN = [{"post": "/login"}, {"get": "/me", "shows": "Hello"}]
@@ -137,6 +138,7 @@ class Rollout:
         self.run = self.hosts.run(**{"journey": LOGIN, "session_profile": new, **timeouts, **data})
         self.checks = Checks(self.run)
         self.checks.log, self.checks.watch = lambda *_: (), Mock(return_value=[])
+        self.checks.watch_moved = Mock(return_value=[])
         self.run.command = command_for(work)
         members = self.run.cluster.app[:servers]
         revisions = {each.name: ("new", Profile(new)) for each in members}
@@ -200,7 +202,8 @@ def test_loss_in_the_cutover_stops_the_run_and_lets_it_go_back(rollout, old, new
     problem = rollout.plan(old, new).failure()
     assert "fails through nginx at step 2 (GET /me)" in problem.reason and not problem.stays
     assert rollout.done[-1] == "cutover" and rollout.last_line == LOST
-    assert record_of(rollout.run).lost_sessions == [None]
+    assert record_of(rollout.run).other_losses
+    assert record_of(rollout.run).returning.has_lost_in_redis == (old == "clustered")
 
 
 @pytest.mark.parametrize(("new", "action"), [("sticky", "stop"), ("clustered", "move")])
@@ -221,9 +224,8 @@ def test_release_may_replace_one_that_crashes_meanwhile(rollout):
 
 def test_run_does_not_go_back_to_a_release_that_has_crashed_in_the_cutover(rollout):
     rollout.events["cutover"] = rollout.app.lose_sessions
-    rollout.hosts.answers["look_at_slot"] = ["process 99"]
+    rollout.hosts.answers["look_at_slot"] = printed(SlotSnapshot(99))
     assert rollout.plan("sticky", "clustered").go() == [] and "has crashed" in rollout.last_line
-    assert record_of(rollout.run).lost_sessions == [None]
 
 
 @pytest.mark.parametrize(("old", "new"), CHANGES)
@@ -329,10 +331,11 @@ def test_one_session_must_work_on_all_servers_before_the_cutover(rollout, old, p
     assert "a session from app1 fails on app2" in problem.reason and "cutover" not in rollout.done
 
 
-def test_swap_is_watched_again_when_sessions_have_moved(rollout):
-    rollout.plan("sticky", "clustered").runner.progress.record.moved_sessions["app1"] = 3
-    rollout.checks.watch.side_effect = [[], [Problem("app1", "watch: errors")]]
-    assert rollout.failure().stays is None and rollout.done[-1] == "stop"
+@pytest.mark.parametrize("moved", [0, 3])
+def test_swap_is_watched_again_before_the_stop_if_sessions_have_moved(rollout, moved):
+    rollout.plan("sticky", "clustered").runner.progress.record.moved_sessions["app1"] = moved
+    assert rollout.go() == []
+    assert rollout.done[-2:] == ["watch_moved" if moved else "route", "stop"]
 
 
 @pytest.mark.parametrize("is_lost", [False, True])

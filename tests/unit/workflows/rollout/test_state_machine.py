@@ -19,6 +19,8 @@ from tests.unit.workflows.rollout.model import LINGER, Model
 PROFILES = st.sampled_from(["sticky", "sticky", "clustered"])
 HOSTS = st.sampled_from([{}, {}, {"obstacle": "files"}, {"drawback": "memory"}])
 MIGRATES = st.sampled_from(["", "", "compatible", "breaking"])
+SERVER_FAULTS = st.sampled_from([Model.reboot, Model.lose_connection, Model.fill_disk])
+REDIS_FAULTS = st.sampled_from([Model.restart_redis_without_its_data, Model.evict_from_redis])
 ANY, STEPS = st.integers(0, 5), st.integers(0, 16)
 
 
@@ -116,6 +118,26 @@ class Rollouts(RuleBasedStateMachine):
     @rule(steps=STEPS, unit=ANY)
     def crash_during_the_next_run(self, steps, unit):
         self.site.fuse = (steps, lambda: self.crash(unit))
+
+    @rule(steps=STEPS, server=ANY, profile=PROFILES, fault=SERVER_FAULTS)
+    def deploy_while_a_server_fails(self, steps, server, profile, fault):
+        name = one_of(self.site.inventory, server)
+        self.site.fuse = (steps, lambda: fault(self.site, name))
+        self.site.deploy(profile, watches=True)
+        self.site.wait()
+
+    @rule(steps=STEPS, profile=PROFILES, fault=REDIS_FAULTS)
+    def deploy_while_redis_loses_keys(self, steps, profile, fault):
+        self.site.fuse = (steps, lambda: fault(self.site))
+        self.site.deploy(profile, watches=True)
+
+    @rule(profile=PROFILES)
+    def deploy_a_release_that_does_not_start(self, profile):
+        self.site.deploy(profile, starts=False)
+
+    @rule(profile=PROFILES)
+    def deploy_a_release_that_fails_with_moved_sessions(self, profile):
+        self.site.deploy(profile, ["moved sessions"], watches=True)
 
     @rule(unit=ANY)
     def crash(self, unit):

@@ -22,7 +22,8 @@ def jvms(site):
 
 def test_sessions_move_only_after_the_watch():
     planned = plan(site_after("sticky"), "clustered", watches=True)
-    assert actions(planned) == "start check try_move accept route drain watch move route stop"
+    expected = "start check try_move accept route drain watch move route watch_moved stop"
+    assert actions(planned) == expected
     assert not (planned.losses or planned.held or planned.lingering or planned.standby)
 
 

@@ -3,9 +3,11 @@
 import pytest
 from pyinfra.api.state import StateStage
 
+from roles.agent.queries.inspect_slots import Inspections, SlotInspection
 from roles.profile import Profile
 from session_cluster.shared.run import hosts as cluster_hosts
 from tests.unit.doubles.examples import RUNNING
+from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 
 FACTS = ["blue_needs_inspection yes", *FRESH_HOST.splitlines(), *RUNNING]
@@ -23,11 +25,11 @@ def planned(hosts, run, monkeypatch):
     """Return a run whose plan has found one unsaveable session, and whose JVM has two now."""
     monkeypatch.setattr(cluster_hosts, "monotonic", lambda: 100)
     hosts.all_facts["app1"] = FACTS
-    hosts.answers["inspect_slots"] = ["blue_unsaveable 1"]
+    hosts.answers["inspect_slots"] = printed(Inspections(SlotInspection(unsaveable=1)))
     run.inventory.state.current_stage = StateStage.Prepare
     assert unsaveable(run) == 1
     run.inventory.state.current_stage = StateStage.Execute
-    hosts.answers["inspect_slots"] = ["blue_unsaveable 2"]
+    hosts.answers["inspect_slots"] = printed(Inspections(SlotInspection(unsaveable=2)))
     return run
 
 

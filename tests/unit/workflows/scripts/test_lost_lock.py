@@ -39,6 +39,7 @@ READ_ONLY = {
     "redis_password",
     "redis_refusals",
     "redis_secrets",
+    "redis_state_external",
     "request_pages",
     "facts",
 }
@@ -48,8 +49,8 @@ LOCKING = {"lock"}
 RECEIVING = {"receive_sessions"}
 # Run after the run that started them has released the lock.
 BACKGROUND = {"archive", "delete_copies_later", "write_metrics"}
-# Write files that no run depends on: apt's lists, and the result of a backup.
-NOTING = {"find_updates", "note_backup"}
+# Write what no other run depends on: apt's lists, the result of a backup, and a run's own key.
+NOTING = {"find_updates", "note_backup", "redis_state_here"}
 STEPS = {path.stem for path in (PROJECT / "roles/agent/steps").glob("[a-z]*.py")}
 # New scripts belong here, unless they are added above.
 CHANGING = sorted({*NAMES, *STEPS} - READ_ONLY - LOCKING - RECEIVING - BACKGROUND - NOTING)

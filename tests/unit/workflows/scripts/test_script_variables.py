@@ -14,7 +14,7 @@ from pyinfra.context import ctx_host
 from roles.agent.entry import filled, inputs_of
 from roles.app import steps as app
 from roles.engine.folders import PACKAGES
-from roles.engine.scripts import AGENT_CALL, ENTRY_WRAPPERS, PART, script_text
+from roles.engine.scripts import AGENT_CALL, ENTRY_WRAPPERS, FULL_DISK_CHECK, PART, script_text
 from roles.engine.steps import changes, holding, waiting
 from roles.engine.steps.lock import LockAction, new_lock
 from roles.lb import steps as lb
@@ -212,7 +212,7 @@ def test_every_part_is_included_by_a_script() -> None:
         for each in PACKAGES
         for path in each.glob("**/scripts/**/*.sh")
     ]
-    texts += ENTRY_WRAPPERS.values()
+    texts += [*ENTRY_WRAPPERS.values(), FULL_DISK_CHECK]
     patterns = {part for text in texts for part in PART.findall(text) if "/parts/" in part}
     assert [each for each in patterns if not fnmatch.filter(parts, each)] == []
     assert {part for each in patterns for part in fnmatch.filter(parts, each)} == parts

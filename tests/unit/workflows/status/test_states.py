@@ -76,3 +76,27 @@ def test_state_is_critical_only_if_visitors_are_affected(facts, data, expected):
 def test_wrong_command_line_is_unknown():
     ended = run_forked("session-cluster", "status", "--check", "none.py")
     assert ended.returncode == 3 and ended.stdout.startswith("UNKNOWN: The inventory none.py")
+
+
+HELD = ["nginx active", "site_enabled yes", "upstream 192.0.2.11:8080 down"]
+HELD += ["backend 3fa85f6457 192.0.2.11:8080 sticky active 0 dead-run"]
+DEPLOYED = [*READY, "release r1", "whole r1", "port 8080"]
+
+
+@pytest.mark.parametrize(
+    ("facts", "state", "remedy"),
+    [
+        ({"192.0.2.1": HELD, "app1": DEPLOYED, "app2": []}, "warning", "session-cluster deploy"),
+        ({"app1": [], "app2": []}, "critical", "session-cluster deploy"),
+        ({"redis1": []}, "critical", "session-cluster deploy"),
+        ({"app1": [*READY, "exposed yes"]}, "warning", "session-cluster deploy"),
+        ({"app1": ["answered 503", *READY]}, "warning", "session-cluster logs"),
+    ],
+    ids=["killed restart", "stopped apps", "stopped Redis", "drift", "not ready"],
+)
+def test_status_names_the_command_that_helps(facts, state, remedy):
+    site = cluster()
+    found = {name: parse_facts(lines) for name, lines in (HEALTHY | facts).items()}
+    rows = with_states(site, status_rows(site, found), found)
+    worst, text = summary([asdict(row) for row in rows])
+    assert worst == state and f"What to do: {remedy}" in text

@@ -8,6 +8,7 @@ import pytest
 from pyinfra.api.host import Host
 
 from roles.agent.machine.network import TEST_HEADER
+from roles.agent.queries.read_journey import StoredJourney
 from roles.profile import Profile
 from session_cluster.rollout.checks import Checks
 from session_cluster.rollout.plan.model import Goal, Plan, Slot, Step
@@ -20,6 +21,7 @@ from session_cluster.shared.visits import visits
 from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.replies import printed
 
 CART = [{"get": "/"}, {"get": "/offers"}, {"get": "/cart", "shows": "mine"}]
 BASKET = [{"get": "/"}, {"get": "/basket", "shows": "mine"}]
@@ -74,8 +76,8 @@ class Site:
             patch.setattr(Host, name, lambda host, line, **_: self.said.append(line))
 
     def visitors(self, own, today=BASKET, work="deploy"):
-        stored = [f"journey {stored_text(read_journey(own)).strip()}"] if own else []
-        self.hosts.answers["read_journey"] = stored
+        stored = stored_text(read_journey(own)).strip() if own else ""
+        self.hosts.answers["read_journey"] = printed(StoredJourney(stored))
         self.run = self.hosts.run(journey=today, smoke_timeout=1, session_gate_timeout=1)
         self.checks = Checks(self.run)
         self.run.command = command_for(work)

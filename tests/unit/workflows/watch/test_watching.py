@@ -1,19 +1,22 @@
 """The watch names a crash as the cause, even if it sees the crash's errors first."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from time import time
 from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.queries.look_at_slot import SlotSnapshot
 from session_cluster.rollout.watch import watching
-from session_cluster.rollout.watch.witness import SlotSnapshot, Watched
+from session_cluster.rollout.watch.witness import Watched
+from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.record import record_of
 from tests.unit.doubles.access_logs import requests
 
 SERVER = Mock(url_address="192.0.2.11")
 SERVER.name = "app1"
+LB = Mock()
 NEW, OLD = Watched(SERVER, "green", 18080), Watched(SERVER, "blue", 8080)
 
 
@@ -23,18 +26,13 @@ class FailingRelease:
 
     symptom: str
     crashes: bool
-    sessions: int | None
     suspicions: int = 0
-    at_first: SlotSnapshot = field(default_factory=SlotSnapshot)
+    earlier_crashes: int = 0
 
     def look(self, run, instance):
         # A failed journey counts only the second time.
         is_seen = self.suspicions >= {"errors": 1, "journey": 2}[self.symptom]
-        return (
-            SlotSnapshot(0)
-            if self.crashes and is_seen
-            else SlotSnapshot(4711, sessions=self.sessions)
-        )
+        return SlotSnapshot(0 if self.crashes and is_seen else 4711)
 
     def read(self, back, since, until):
         if back or self.symptom != "errors":
@@ -51,23 +49,21 @@ class FailingRelease:
         return True, False
 
 
-@pytest.mark.parametrize(("crashes", "sessions"), [(True, 7), (True, None), (False, 7)])
+@pytest.mark.parametrize("crashes", [True, False])
 @pytest.mark.parametrize(
     ("symptom", "fault"), [("errors", "27 of 27 requests failed"), ("journey", "the journey fails")]
 )
-def test_crash_between_two_looks_is_named_and_its_sessions_count(
-    monkeypatch, symptom, fault, crashes, sessions
-):
-    release = FailingRelease(symptom, crashes, sessions)
+def test_crash_between_two_looks_is_named(monkeypatch, symptom, fault, crashes):
+    release = FailingRelease(symptom, crashes)
     monkeypatch.setattr(watching, "look_at", release.look)
     monkeypatch.setattr(watching, "SlotWitness", lambda *_: release)
     monkeypatch.setattr(Watched, "visits", release.visits)
     monkeypatch.setattr(watching, "AccessLog", lambda _, lb, end: Mock(lb=lb, read=release.read))
     monkeypatch.setattr(watching, "WATCH_POLL_SECONDS", 0)
-    run = Mock(first_facts={}, cluster=Mock(lb=["lb1"]), lease=Mock(lost_on=None))
+    run = Mock(first_facts={LB: HostFacts()}, cluster=Mock(lb=[LB]), lease=Mock(lost_on=None))
     run.settings.removed_pages = []
 
     verdict = watching.Watch(run, [NEW], [OLD]).verdict(0)
 
     assert verdict.fault.startswith("app1 (green) has crashed" if crashes else fault)
-    assert record_of(run).lost_sessions == [sessions] * crashes
+    assert record_of(run).has_crashed == crashes

@@ -5,8 +5,12 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.queries.look_at_slot import SlotSnapshot
+from roles.engine.replies import NoReply
 from session_cluster.rollout.watch import watching
-from session_cluster.rollout.watch.witness import SlotSnapshot, SlotWitness, Watched
+from session_cluster.rollout.watch.witness import SlotWitness, Watched
+from session_cluster.shared.cluster.facts import HostFacts, PastRun
+from session_cluster.shared.reports.record import record_of
 from tests.unit.doubles.access_logs import requests
 
 SERVER = Mock(url_address="192.0.2.11")
@@ -24,7 +28,7 @@ class Site:
         self.earlier = [requests(100, path="/news", time=time() - 10, to=OLD.address)]
         self.later, self.waits = [], []
         self.journey_errors = {NEW: None, OLD: None}
-        self.lb, self.removed_pages = "lb1", []
+        self.lb, self.removed_pages, self.past_runs = Mock(), [], ()
 
     def read(self, back, since, until):
         if back:
@@ -40,10 +44,11 @@ class Site:
         error = self.journey_errors[instance]
         return Mock(find_journey_error=lambda: error, find_journey_error_once=lambda: error)
 
-    def watch(self, cutover=0):
-        run = Mock(first_facts={}, cluster=Mock(lb=[self.lb]), lease=Mock(lost_on=None))
+    def watch(self, cutover=0, move=None):
+        facts = {self.lb: HostFacts(past_runs=self.past_runs)}
+        run = Mock(first_facts=facts, cluster=Mock(lb=[self.lb]), lease=Mock(lost_on=None))
         run.settings.configure_mock(removed_pages=self.removed_pages, read_timeout=60)
-        return watching.Watch(run, [NEW], [OLD], cutover)
+        return watching.Watch(run, [NEW], [] if move else [OLD], cutover, move)
 
 
 @pytest.fixture
@@ -95,3 +100,54 @@ def test_watch_lasts_until_waiting_requests_have_ended(site, waits, is_faulty):
 def test_failing_release_stays_only_if_the_previous_one_fails_too(site, old_error):
     site.journey_errors = {NEW: "no Redis", OLD: old_error}
     assert bool(site.watch().verdict(0).stays) == bool(old_error)
+
+
+@pytest.mark.parametrize("is_resumed", [False, True])
+@pytest.mark.parametrize(
+    ("work", "has_failed", "errors"),
+    [("deploy", True, 0), ("rollback", False, 0), ("deploy", False, 27)],
+)
+def test_errors_of_a_rolled_back_release_are_no_baseline(
+    site, is_resumed, work, has_failed, errors
+):
+    site.earlier += answered(500, OLD.address, at=time() - 100)
+    site.past_runs = (PastRun(time() - 110, time() - 90, has_failed, work),)
+    baseline = site.watch(int(time()) if is_resumed else 0).judge.old
+    assert (baseline.errors.total(), baseline.requests.total()) == (errors, 100 + errors)
+
+
+def test_second_watch_counts_the_requests_that_the_old_jvm_has_forwarded(site):
+    watch = site.watch(move=watching.Move(time() - 5, [OLD]))
+    site.later = answered(500, OLD.address, at=time() - 3)
+    assert watch.judge.old.requests.total() == 100 and watch.verdict(0)
+
+
+@pytest.mark.parametrize("subject", ["the access log", "green"])
+def test_watch_fails_without_a_rollback_if_it_has_no_answer(site, monkeypatch, subject):
+    watch, silence = site.watch(), NoReply("the connection was lost")
+    if subject == "green":
+        monkeypatch.setattr(watching, "look_at", lambda *_: silence)
+    else:
+        site.later = silence
+    verdict = watch.verdict(0)
+    assert subject in verdict.fault and silence.reason in verdict.fault and verdict.stays
+
+
+@pytest.mark.parametrize(
+    ("has_visitors", "migrations", "stays"),
+    [(True, {}, False), (False, {}, True), (True, {"V2": "ran"}, True)],
+)
+def test_errors_on_the_old_jvm_fail_the_release(site, monkeypatch, has_visitors, migrations, stays):
+    monkeypatch.setattr(SlotWitness, "fails", lambda *_: (False, True))
+    watch = site.watch()
+    record_of(watch.run).migrations = migrations
+    watch.find_harm = (lambda: None) if has_visitors else None
+    site.later = answered(500, OLD.address)
+    verdict = watch.verdict(0)
+    assert "now fail on the previous release" in verdict.fault and bool(verdict.stays) == stays
+
+
+def test_failed_journey_on_the_old_jvm_fails_the_release(site):
+    watch = site.watch()
+    watch.find_harm = lambda: "the previous release fails"
+    assert watch.verdict(0) == watching.WatchVerdict("the previous release fails")

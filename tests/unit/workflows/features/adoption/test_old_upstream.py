@@ -22,6 +22,7 @@ from session_cluster.features.adoption.old_upstream import read_old_upstreams
 from session_cluster.features.adoption.state import old_backends
 from tests.unit.doubles.lb import lb_settings
 from tests.unit.doubles.loopback_nginx import unused_port
+from tests.unit.doubles.replies import printed
 from tests.unit.workflows.features.adoption.test_same_answers import (
     COMMANDS,
     NGINX_CONF,
@@ -73,10 +74,8 @@ def before_and_after(upstream, http="", stopped=()):
 
     def ask(host_name="", endpoints=""):
         if host_name:
-            lines = []
-            machine = SimpleNamespace(commands=Commands(), say=lines.append)
-            resolve_name.main(machine, resolve_name.HostName(host_name))
-            return lines
+            machine = SimpleNamespace(commands=Commands())
+            return printed(resolve_name.main(machine, resolve_name.HostName(host_name)))
         address, port = endpoints.split("/")
         try:
             socket.create_connection((address, vm.ports[int(port)])).close()
@@ -130,7 +129,7 @@ def read(tmp_path):
     def copies_and_risks(*upstreams, http="", location="", closed=(), **data):
         def ask(host_name="", endpoints=""):
             if host_name:
-                return [f"address {each}" for each in NAMES[host_name]]
+                return printed(resolve_name.Resolved(NAMES[host_name]))
             return [] if endpoints in closed else [f"open {endpoints}"]
 
         main, own = "/etc/nginx/nginx.conf", tmp_path / "own.conf"

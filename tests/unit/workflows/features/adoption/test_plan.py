@@ -5,10 +5,9 @@ from dataclasses import replace
 
 import pytest
 
-from roles.engine.errors import RefusedError
 from roles.lb.steps import installed_files
 from session_cluster.commands.deploy import rollout
-from session_cluster.features.adoption import old_upstream, way_back
+from session_cluster.features.adoption import old_upstream
 from session_cluster.features.adoption import runner as adopting
 from session_cluster.features.adoption.state import adoption_errors, is_pending
 from session_cluster.features.adoption.steps import announced_open_ports
@@ -98,19 +97,6 @@ def test_later_release_keeps_the_old_apps_unless_it_breaks_the_database(adoption
     assert not runner_of(adoption(["adoption done"], RUNNING), breaking).plan.refusal
 
 
-@pytest.mark.parametrize(("fails", "lost"), [(False, [3, 3]), (True, [None, None])])
-def test_way_back_counts_lost_sessions_only_if_it_succeeds(adoption, monkeypatch, fails, lost):
-    def restore_old_site(*_):
-        if fails:
-            raise RefusedError("shop.service doesn't start")
-
-    monkeypatch.setattr(way_back, "restore_old_site", restore_old_site)
-    monkeypatch.setattr(way_back, "refuse", lambda *_: False)
-    run = adoption(DRAINING, RUNNING)
-    assert way_back._go_back(None, None, run) != fails
-    assert record_of(run).lost_sessions == lost
-
-
 def test_run_waits_for_a_host_that_is_bringing_the_old_site_back(adoption):
     run = adoption(["adoption trial of-another-run"])
     assert "is bringing that back" in next(adoption_errors(run, run.cluster.lb[0]))
@@ -128,7 +114,7 @@ def test_risk_of_the_old_upstream_is_announced_and_counted(adoption, monkeypatch
 
     runner._comparisons = []
     runner._take(next(step for step in runner.plan.steps if step.is_final))
-    assert record_of(run).lost_sessions == [None] * len(risks)
+    assert len(record_of(run).other_losses) == len(risks)
 
 
 def test_later_release_keeps_the_copy_of_the_old_upstream(adoption, monkeypatch):

@@ -9,7 +9,7 @@ from roles.agent.slots.reasons import Code
 from roles.profile import Profile
 from session_cluster.rollout import recovery
 from session_cluster.rollout.migration_log import RAN
-from session_cluster.rollout.plan.model import Goal, Problem, Slot, Step, StepError
+from session_cluster.rollout.plan.model import Goal, Plan, Problem, Slot, Step, StepError
 from tests.unit.doubles.examples import UPLOAD
 
 SERVERS = ("app1", "app2")
@@ -46,7 +46,7 @@ class FailedRelease:
                 raise StepError(Step("check"), [Problem("app1", "no column title")])
             self.goals.append(goal)
 
-        runner = Mock(goal=goal, roll_out=roll_out)
+        runner = Mock(goal=goal, roll_out=roll_out, plan=Plan())
         runner.site.slots = [Slot(server, "blue", "active", "0ld.1") for server in SERVERS]
         runner.checks.visitors.find_journey_error = lambda slot: (
             "status 500" if slot.server in self.failing_servers else None

@@ -41,7 +41,7 @@ final class Answer {
     /** Describes a Redis failure without the exception's message, which may contain a session ID. */
     static Answer redisFailure(RuntimeException failure) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
-        if (String.valueOf(cause.getMessage()).startsWith("OOM ")) {
+        if (cause instanceof RedisTransfers.FullException || String.valueOf(cause.getMessage()).startsWith("OOM ")) {
             return new Answer(Kind.REDIS_FAILURE, "Redis is full. Raise redis_memory_percent, and deploy again");
         }
         return new Answer(Kind.REDIS_FAILURE, "Redis has failed with " + cause.getClass().getSimpleName() + ". Deploy again when it works");

@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import org.springframework.util.Assert;
@@ -14,6 +15,7 @@ import sessioncluster.library.redis.AttributeSerializer;
 import sessioncluster.library.redis.RepositoryCalls;
 import sessioncluster.library.redis.SessionProxy;
 import sessioncluster.library.redis.SpringSessionTrial;
+import sessioncluster.library.support.Tasks;
 import sessioncluster.library.support.Types;
 
 /**
@@ -22,11 +24,19 @@ import sessioncluster.library.support.Types;
  */
 public final class RedisTransfers {
     private static final String SERIALIZER = "org.springframework.data.redis.serializer.";
+    private static final String CONNECTION = "org.springframework.data.redis.connection.";
+    // Must agree with FULL_PERCENT in roles/redis/memory.py.
+    private static final double FULL_SHARE = 0.95;
     final RoundTrip roundTrip;
     private final Object repository;
     private final Method setAttribute = Types.method(SessionProxy.SESSION, "setAttribute");
     private final Method setLastUse = Types.method(SessionProxy.SESSION, "setLastAccessedTime");
     private final Method setTimeout = Types.method(SessionProxy.SESSION, "setMaxInactiveInterval");
+
+    /** Redis has no room for another session. */
+    static final class FullException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
 
     RedisTransfers(Object repository, CopyContext copying) {
         this.repository = repository;
@@ -79,7 +89,28 @@ public final class RedisTransfers {
     }
 
     void save(MovingSession old) {
+        if (isFull()) {
+            throw new FullException();
+        }
         ReflectionUtils.invokeMethod(RepositoryCalls.SAVE, repository, unsavedCopyOf(old));
+    }
+
+    /** A Redis that evicts keys accepts every write, and loses another session for it. So ask for its memory first. */
+    private boolean isFull() {
+        Object factory = Types.call(Types.call(repository, "getSessionRedisOperations"), "getConnectionFactory");
+        Object connection = ReflectionUtils.invokeMethod(Types.method(CONNECTION + "RedisConnectionFactory", "getConnection"), factory);
+        try {
+            Method info = ReflectionUtils.findMethod(connection.getClass(), "info", String.class);
+            Properties memory = (Properties) ReflectionUtils.invokeMethod(info, connection, "memory");
+            long limit = Long.parseLong(memory.getProperty("maxmemory"));
+            return limit > 0 && Long.parseLong(memory.getProperty("used_memory")) > limit * FULL_SHARE;
+        } catch (RuntimeException unknown) {
+            // An external Redis may refuse INFO. If Redis is down instead, the save fails too.
+            Tasks.logOnce("cannot tell whether Redis has room for the sessions: " + unknown.getClass().getSimpleName());
+            return false;
+        } finally {
+            ReflectionUtils.invokeMethod(Types.method(CONNECTION + "RedisConnection", "close"), connection);
+        }
     }
 
     @SuppressWarnings("unchecked")

@@ -55,6 +55,10 @@ public class Counter implements WebSocketConfigurer {
     @Value("${crash.after:0}")
     private int crashAfter;
 
+    // A bug that only logged-in visitors meet, outside the journey.
+    @Value("${count.fails:false}")
+    private boolean countFails;
+
     // It fails on sessions from another edition, in a way that only a request shows.
     @Value("${own.sessions.only:false}")
     private boolean ownSessionsOnly;
@@ -191,6 +195,9 @@ public class Counter implements WebSocketConfigurer {
     String count(Principal user, WebRequest request) {
         if (user == null) {
             return "nobody";
+        }
+        if (countFails) {
+            throw new IllegalStateException("the release is faulty");
         }
         if (requests.incrementAndGet() == crashAfter) {
             Runtime.getRuntime().halt(3);

@@ -1,0 +1,75 @@
+"""Finds the restarts that a rollout adds if a step fails, so that the plan can announce them.
+
+Each case is planned like the rollout itself, so the plan names a wait only where it can happen.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from session_cluster.rollout.goals import recovery_goal
+from session_cluster.rollout.plan.model import REFUSABLE, Goal, Plan, Site, Slot, keys_of, listed
+from session_cluster.rollout.plan.planner import plan_rollout
+
+
+@dataclass(frozen=True)
+class PossibleWait:
+    """Requests for `slots` wait for a restart under a `condition`, which completes "If …"."""
+
+    condition: str
+    slots: tuple[Slot, ...]
+
+
+def waiting_slots(plan: Plan) -> list[Slot]:
+    """Return the held slots, except for draining ones that no visitor has a session on."""
+    return [
+        slot
+        for slot in plan.held
+        if slot.state == "active" or slot.profile.in_redis or slot.sessions.count != 0
+    ]
+
+
+def possible_waits(site: Site, goal: Goal, plan: Plan) -> list[PossibleWait]:
+    cases = (
+        *_after_refusals(site, goal, plan),
+        *_without_second_jvm(site, goal, plan),
+        *_after_harmful_migration(site, goal, plan),
+        *_in_rollback(goal, plan),
+    )
+    waits = []
+    for condition, slots in cases:
+        if added := {slot.key: slot for slot in slots if slot.key not in keys_of(plan.held)}:
+            waits.append(PossibleWait(condition, tuple(added.values())))
+    return waits
+
+
+def _after_refusals(site: Site, goal: Goal, plan: Plan) -> Iterator[tuple[str, list[Slot]]]:
+    for step in (step for step in plan.steps if step.action in REFUSABLE):
+        other = plan_rollout(site, goal.after_refusal(step.action, keys_of(step.slots)))
+        # Only a forced `drain` goes on if the refusal would end more sessions.
+        if other.losses.keys() <= plan.losses.keys() or goal.draining == "stop":
+            yield f"the sessions on {listed(step.slots)} can't move", waiting_slots(other)
+
+
+def _without_second_jvm(site: Site, goal: Goal, plan: Plan) -> Iterator[tuple[str, list[Slot]]]:
+    blue_green = {slot.server for slot in plan.methods.get("blue-green", [])}
+    if not (untried := [s for s in site.servers if s.name in blue_green and s.may_fall_back]):
+        return
+    servers = (replace(s, obstacle="a conflict") if s in untried else s for s in site.servers)
+    other = plan_rollout(replace(site, servers=tuple(servers)), goal)
+    if not other.refusal:
+        yield "a second JVM can't run next to the first", waiting_slots(other)
+
+
+def _after_harmful_migration(
+    site: Site, goal: Goal, plan: Plan
+) -> Iterator[tuple[str, list[Slot]]]:
+    if plan.slots("recheck"):
+        other = plan_rollout(site, replace(goal, migrates="breaking"))
+        yield "the running release fails after the migration", other.held
+
+
+def _in_rollback(goal: Goal, plan: Plan) -> Iterator[tuple[str, list[Slot]]]:
+    previous = {slot.server: (slot.revision, slot.profile) for slot in plan.replaced}
+    if previous and plan.after_cutover and goal.draining == "keep":
+        other = plan_rollout(plan.after_cutover, recovery_goal(goal, previous))
+        yield "the run has to roll back", other.held

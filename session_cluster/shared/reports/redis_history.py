@@ -1,0 +1,199 @@
+"""Observes whether Redis answers and keeps its keys during a run."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import cache
+from typing import Literal
+
+from gevent.pool import Group
+
+from roles.agent.facts import facts_in
+from roles.agent.slots.session_store import SessionStore
+from roles.engine.facts import all_of, fact, flag, number, read_facts, text
+from roles.engine.member import Member
+from roles.redis.access import external_login
+from session_cluster.shared.cluster.redis_sessions import is_configured_redis, serves_store
+from session_cluster.shared.run.run import Run
+
+READ_SECONDS = 10
+# The marker of a run that is killed expires after this time.
+MARKER_SECONDS = 6 * 3600
+# Reasons that complete "…, because".
+EVICTED = "Redis has evicted keys"
+EMPTIED = "Redis has lost its data"
+RESTARTED = "Redis has restarted or failed over"
+NO_STATISTICS = "Redis doesn't report its evictions to this run"
+NOT_ASKED = "the run could not ask Redis"
+UNSEEN_AT_FIRST = "Redis did not answer when the run began to use it"
+MarkerAction = Literal["", "set", "del"]
+
+
+@dataclass(frozen=True)
+class RedisState:
+    """The output of scripts/parts/state.sh. An external Redis may refuse INFO."""
+
+    # The first word of Redis's reply, or "" without one. None if the script could not run.
+    ping: str | None = fact(lambda values: values[0] if values else None)
+    role: str = text("")
+    link_is_up: bool = flag("master_link_status", "up")
+    run_id: str = text("")
+    evicted_keys: int | None = number()
+    flushes: tuple[int, ...] = all_of(read=int)
+    has_marker: bool = flag(word="1")
+
+    @property
+    def is_replica(self) -> bool:
+        return self.role == "slave"
+
+    @property
+    def answers(self) -> bool:
+        return self.ping == "PONG" and (self.link_is_up or not self.is_replica)
+
+
+def _relevance(state: RedisState) -> tuple[bool, ...]:
+    """Rank the states from a group's hosts: the primary's first, and no state last."""
+    return state.answers, state.ping is not None, not state.is_replica, bool(state.ping)
+
+
+def losses_between(
+    earlier: RedisState, later: RedisState, is_restart_planned: bool
+) -> Iterator[str]:
+    """Yield the reasons why sessions may have ended between two states."""
+    if earlier.run_id == later.run_id:
+        evicted = (later.evicted_keys or 0) - (earlier.evicted_keys or 0)
+        has_flushed = sum(later.flushes) > sum(earlier.flushes)
+    else:
+        # A restart resets the counters.
+        evicted, has_flushed = later.evicted_keys or 0, False
+        if not is_restart_planned:
+            yield RESTARTED
+    if has_flushed or (is_restart_planned and not later.has_marker):
+        yield EMPTIED
+    if evicted > 0:
+        yield EVICTED
+
+
+@dataclass
+class ObservedRedis:
+    """One Redis, or one replicated group."""
+
+    store: SessionStore
+    # The hosts on which the kit runs it. For an external Redis, the slots whose login works there.
+    hosts: Sequence[Member]
+    logins: set[tuple[Member, str]] = field(default_factory=set)
+    first: RedisState | None = None
+    latest: RedisState = field(default_factory=RedisState)
+    last_answer: RedisState | None = None
+    is_restart_planned: bool = False
+    losses: list[str] = field(default_factory=list)
+
+    def holds(self, store: SessionStore | None) -> bool:
+        if store is None:
+            return False
+        return self.store.has_same_sessions_as(store._replace(namespace=self.store.namespace))
+
+    def note(self, state: RedisState) -> None:
+        self.first, self.latest = self.first or state, state
+        if not state.answers:
+            return
+        if self.last_answer:
+            self.losses += losses_between(self.last_answer, state, self.is_restart_planned)
+        self.last_answer = state
+
+    @property
+    def outage(self) -> str:
+        """How Redis has failed at the last reading; "" if it hasn't, or couldn't be asked."""
+        if self.latest.answers or self.latest.ping is None:
+            return ""
+        if self.latest.ping in ("", "PONG"):
+            return "Redis does not answer"
+        return f"Redis refuses commands ({self.latest.ping})"
+
+    def doubts(self, is_in_use: bool) -> Iterator[str]:
+        """Yield the reasons why the kit can't vouch for the sessions in this Redis."""
+        yield from self.losses
+        if not self.latest.answers and (is_in_use or not self.last_answer):
+            yield self.outage or NOT_ASKED
+        elif self.first and not self.first.answers:
+            yield UNSEEN_AT_FIRST
+        elif (state := self.last_answer) and (state.evicted_keys is None or state.is_replica):
+            yield NO_STATISTICS
+
+
+class RedisHistory:
+    """The states of each Redis that holds sessions during a run."""
+
+    def __init__(self, run: Run) -> None:
+        self._run, self.observed = run, list[ObservedRedis]()
+
+    def follow(self, store: SessionStore, server: Member, slot: str) -> None:
+        """Observe the Redis that a slot uses from now on."""
+        if not (known := next((each for each in self.observed if each.holds(store)), None)):
+            self.observed.append(known := ObservedRedis(store, self._hosts_of(store)))
+        known.logins.add((server, slot))
+
+    def follow_running_slots(self) -> None:
+        for server, facts in list(self._run.first_facts.items()):
+            for slot in facts.slots if server in self._run.cluster.app else ():
+                if slot.session_store:
+                    self.follow(slot.session_store, server, slot.name)
+        self.read_new()
+
+    def read_new(self) -> None:
+        for each in self.observed:
+            if each.first is None:
+                self._read(each)
+
+    def read(self) -> None:
+        Group().map(self._read, self.observed)
+
+    def expect_restart(self) -> None:
+        """Accept a restart or failover of the kit's Redis, if a marker key survives it."""
+        for each in (each for each in self.observed if each.hosts and not each.is_restart_planned):
+            self._read(each, "set")
+            each.is_restart_planned = each.latest.has_marker
+
+    def read_after_restart(self) -> None:
+        """Read all states, and accept no further restart."""
+        for each in self.observed:
+            self._read(each, "del" if each.is_restart_planned else "")
+            each.is_restart_planned &= not each.latest.answers
+
+    @property
+    def losses(self) -> list[str]:
+        return list(dict.fromkeys(loss for each in self.observed for loss in each.losses))
+
+    def _hosts_of(self, store: SessionStore) -> list[Member]:
+        cluster, known = self._run.cluster, self._run.first_facts.items()
+        found = [member for member, facts in known if serves_store(member, facts, store)]
+        is_own = not cluster.settings.redis_address and is_configured_redis(cluster, store)
+        return list(dict.fromkeys([*found, *(cluster.redis if is_own else ())]))
+
+    def _read(self, redis: ObservedRedis, marker_action: MarkerAction = "") -> None:
+        def state_from(call: tuple[Member, str, dict[str, str]]) -> RedisState:
+            self._run.restore_connection(call[0])
+            return read_facts(RedisState, facts_in(self._run.ask(*call, READ_SECONDS).lines))
+
+        states = Group().map(state_from, list(self._calls(redis, marker_action)))
+        redis.note(max(states, key=_relevance))
+
+    def _calls(
+        self, redis: ObservedRedis, marker_action: MarkerAction
+    ) -> Iterator[tuple[Member, str, dict[str, str]]]:
+        settings = self._run.settings
+        variables = {
+            "port": str(settings.redis_port),
+            "marker": f"session-cluster:run:{self._run.lease.id}",
+            "marker_action": marker_action,
+            "marker_seconds": str(MARKER_SECONDS),
+        }
+        for host in redis.hosts:
+            yield host, "redis_state_here", variables
+        for server, slot in () if redis.hosts else redis.logins:
+            environment = f"{settings.paths.configuration}/{slot}.env"
+            yield server, "redis_state_external", external_login(redis.store, environment)
+
+
+@cache
+def redis_history_of(run: Run) -> RedisHistory:
+    return RedisHistory(run)

@@ -1,0 +1,87 @@
+"""What a run can say about a real Redis that evicts keys, is emptied, restarts or stops."""
+
+import subprocess
+
+import pytest
+
+from roles.agent.slots.session_store import SessionStore
+from roles.engine.scripts import ScriptResult, script_text
+from roles.engine.steps import run as engine_run
+from session_cluster.commands.check.redis import local_redis
+from session_cluster.shared.reports import redis_history
+from session_cluster.shared.reports.redis_history import EMPTIED, EVICTED, RESTARTED, RedisHistory
+
+STORE = SessionStore("spring:session", ("192.0.2.21:6379",))
+
+
+class Site:
+    def __init__(self, hosts, folder, patch):
+        self.run, self.folder = hosts.run(), folder
+        self.history = RedisHistory(self.run)
+        patch.setattr(engine_run, "run_script", self.run_script)
+
+    def run_script(self, host, script, variables, timeout):
+        own = {"port": str(self.redis.port), "redis_settings": "none", "redis_tls": "none"}
+        own["redis_admin_password_file"] = "password"
+        (self.folder / "password").write_text(self.redis.admin_password)
+        text = script_text(script, variables | own)
+        ended = subprocess.run(["sh"], input=text, cwd=self.folder, capture_output=True, text=True)
+        return ScriptResult(not ended.returncode, ended.stdout.splitlines())
+
+    def doubts(self):
+        self.history.read_after_restart()
+        return list(self.history.observed[0].doubts(is_in_use=True))
+
+
+@pytest.fixture
+def site(hosts, tmp_path, monkeypatch):
+    site = Site(hosts, tmp_path, monkeypatch)
+    with local_redis(site.run.settings, tmp_path) as site.redis:
+        site.redis.ask("FLUSHALL")
+        site.history.follow(STORE, site.run.cluster.app[0], "blue")
+        site.history.read_new()
+        yield site
+
+
+def test_healthy_redis_raises_no_doubt_and_keeps_no_marker(site):
+    site.history.expect_restart()
+    assert site.redis.ask("KEYS", "session-cluster:*").strip()
+    assert site.doubts() == [] and not site.redis.ask("KEYS", "session-cluster:*").strip()
+
+
+def test_eviction_is_noticed(site):
+    site.redis.ask("SET", "session", "1", "EX", "60")
+    site.redis.ask("CONFIG", "SET", "maxmemory-policy", "volatile-ttl", "maxmemory", "1")
+    assert site.doubts() == [EVICTED]
+
+
+def test_flush_is_noticed(site):
+    site.redis.ask("FLUSHDB")
+    assert site.doubts() == [EMPTIED]
+
+
+def test_stopped_redis_is_noticed(site):
+    site.redis.ask("SHUTDOWN", "NOSAVE")
+    assert site.doubts() == ["Redis does not answer"]
+
+
+def test_redis_without_info_answers_but_proves_nothing(site):
+    site.redis.ask("ACL", "SETUSER", "default", "-info")
+    assert redis_history.NO_STATISTICS in site.doubts() and not site.history.observed[0].outage
+
+
+@pytest.mark.parametrize(
+    ("is_planned", "keeps_data", "doubts"),
+    [(True, True, []), (True, False, [EMPTIED]), (False, True, [RESTARTED])],
+)
+def test_only_a_planned_restart_that_keeps_the_data_raises_no_doubt(
+    site, tmp_path, is_planned, keeps_data, doubts
+):
+    if is_planned:
+        site.history.expect_restart()
+    keys = site.redis.ask("KEYS", "*").split()
+    (tmp_path / "next").mkdir()
+    with local_redis(site.run.settings, tmp_path / "next") as site.redis:
+        for key in keys if keeps_data else ():
+            site.redis.ask("SET", key, "1")
+        assert site.doubts() == doubts
