@@ -1,31 +1,44 @@
 """Chooses the steps of a site's life. The same seed always gives the same steps."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from itertools import cycle
 from random import Random
 
-SERVERS = ("app1", "app2", "app3")
-WEIGHTS = {"swap": 7, "release": 4, "rollback": 4, "drain": 8, "leave": 3, "skip": 2, "return": 6}
+from tests.lab.life_faults import BAD_RELEASES, FAULTS
+
+WEIGHTS = {"swap": 10, "release": 6, "rollback": 4, "drain": 8, "leave": 3, "skip": 2, "return": 6}
 # Beginnings of the rollout's step titles.
 MOVE = "Move the sessions"
 INTERRUPTIONS = ("Run the health checks", "Watch", MOVE, MOVE)
 LONG_LINGER, SHORT_LINGER = "2h", "1s"
+# The share of the releases and swaps that meet a fault, and the most steps that a rollout has.
+FAULT_SHARE, ROLLOUT_STEPS = 0.6, 10
 
 
 @dataclass(frozen=True)
 class Step:
-    """One run of the kit. `removed` servers aren't in the inventory; `without` names `skipped`."""
+    """One run of the kit. `removed` servers aren't in the inventory; `without` names `skipped`.
+
+    `fault` strikes `victim` when the rollout begins its step number `moment`.
+    """
 
     action: str
+    servers: tuple[str, ...]
     removed: tuple[str, ...] = ()
     skipped: tuple[str, ...] = ()
     is_new_release: bool = False
     in_place: bool = False
     linger: str = ""
     interrupted_at: str = ""
+    fault: str = ""
+    victim: str = ""
+    moment: int = 0
+    # Whether the last run has met a fault, so that this one has to heal the site.
+    heals: bool = False
 
     def __str__(self) -> str:
-        _, *details = vars(self).items()
+        _, _, *details = vars(self).items()
         return " ".join([self.action, *(f"{name}={value}" for name, value in details if value)])
 
     @property
@@ -34,23 +47,38 @@ class Step:
 
     @property
     def present(self) -> list[str]:
-        return [name for name in SERVERS if name not in self.absent]
+        return [name for name in self.servers if name not in self.absent]
 
 
-def life_steps(seed: int, count: int) -> Iterator[Step]:
-    random, step = Random(seed), Step("deploy")
+def life_steps(seed: int, servers: tuple[str, ...], count: int) -> Iterator[Step]:
+    random, step = Random(seed), Step("deploy", servers)
+    # Every kind of fault comes once before any comes again.
+    faults = cycle(random.sample(FAULTS, len(FAULTS)))
     for _ in range(count):
-        step = _step_after(step, random)
+        last, step = step, _step_after(step, random)
+        is_ordinary = step.action in ("release", "swap") and not (step.interrupted_at or last.fault)
+        if is_ordinary and random.random() < FAULT_SHARE:
+            step = _with_fault(step, next(faults), random)
         yield step
 
 
+def _with_fault(step: Step, fault: str, random: Random) -> Step:
+    if fault in BAD_RELEASES:
+        return replace(step, fault=fault, linger="", is_new_release=True)
+    # A restart in place has about half as many steps.
+    moment = random.randint(1, ROLLOUT_STEPS // 2 if step.in_place else ROLLOUT_STEPS)
+    linger = "" if step.linger == SHORT_LINGER else step.linger
+    victim = random.choice(step.present)
+    return replace(step, fault=fault, victim=victim, moment=moment, linger=linger)
+
+
 def _action_after(last: Step, random: Random) -> str:
-    if last.interrupted_at:
-        # The operator finishes the swap, or takes it back.
+    if last.interrupted_at or last.fault:
+        # The operator finishes the change, or takes a swap back.
         return random.choice(("deploy", "swap"))
     can_spare_server = len(last.present) > 1
     is_possible = {
-        "rollback": last.action in ("release", "swap"),
+        "rollback": last.action in ("release", "swap") and not last.heals,
         "drain": bool(last.linger),
         "leave": can_spare_server,
         "skip": can_spare_server,
@@ -75,10 +103,20 @@ def _step_after(last: Step, random: Random) -> Step:
     in_place = action in ("release", "swap", "rollback") and random.random() < 0.25
     if action in ("release", "swap") and not in_place and random.random() < 0.35:
         linger = random.choice((LONG_LINGER, LONG_LINGER, SHORT_LINGER))
-    elif action == "swap" and not in_place and random.random() < 0.5:
+    elif action == "swap" and not in_place and not last.fault and random.random() < 0.25:
         interrupted_at = random.choice(INTERRUPTIONS)
     may_release = action not in ("rollback", "drain", "deploy")
     is_new_release = action == "release" or (may_release and random.random() < 0.3)
     # The draining JVM's release shows when a linger has ended.
     is_new_release |= linger == SHORT_LINGER
-    return Step(action, removed, skipped, is_new_release, in_place, linger, interrupted_at)
+    return Step(
+        action,
+        last.servers,
+        removed=removed,
+        skipped=skipped,
+        is_new_release=is_new_release,
+        in_place=in_place,
+        linger=linger,
+        interrupted_at=interrupted_at,
+        heals=bool(last.fault),
+    )

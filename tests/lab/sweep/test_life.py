@@ -1,7 +1,8 @@
-"""A site with three servers goes through thirty generated steps, and its visitors stay.
+"""A site goes through generated steps and faults, and its visitors stay.
 
-Each run's plan and last line must agree with what the visitors see. LIFE_SEED repeats the steps of
-an earlier life. `.lab/reports/life-SEED/` has a line per step, each run's output, and all requests.
+Each run's plan, last line and exit code must agree with what the visitors see. LIFE_SEED repeats
+the steps of an earlier life, and LIFE_ON=one puts the site on one VM instead of five.
+`.lab/reports/life-SEED/` has a line per step, each run's output, and all requests.
 """
 
 import os
@@ -9,7 +10,7 @@ import re
 import signal
 from contextlib import redirect_stdout
 from functools import partial
-from itertools import cycle
+from itertools import cycle, islice
 from random import Random, randrange
 from time import monotonic, strftime
 
@@ -18,13 +19,21 @@ import pytest
 from lab.counting import counter_data
 from lab.engine import engine
 from lab.network import visitor_addresses
-from lab.topology import STATE
+from lab.topology import STATE, Topology
 from lab.visitor_threads import VisitorThreads
+from session_cluster.rollout.progress import STEP
 from tests.lab import agreement
 from tests.lab.counters import environment
 from tests.lab.interrupting import deploying
 from tests.lab.inventories import with_hosts
-from tests.lab.life_steps import MOVE, SERVERS, SHORT_LINGER, Step, life_steps
+from tests.lab.life_faults import (
+    BAD_RELEASES,
+    await_rest,
+    install_small_disks,
+    remove_cause,
+    strike,
+)
+from tests.lab.life_steps import MOVE, SHORT_LINGER, Step, life_steps
 from tests.lab.life_visitors import Browser, Journal
 from tests.lab.rig import APP, JAVA_OPTS, Rig, wait_until
 from tests.lab.sequences import label_of
@@ -32,19 +41,21 @@ from tests.lab.status_check import OK, WARNING, check_status
 
 pytestmark = pytest.mark.sweep
 
-STEPS, BUSY_VISITORS, IDLE_VISITORS = 30, 8, 24
+STEPS, BUSY_VISITORS, IDLE_VISITORS = 20, 8, 24
+IS_ONE_VM = os.environ.get("LIFE_ON") == "one"
+HOSTS = {"app": 1} if IS_ONE_VM else {"lb": 1, "app": 3, "redis": 1}
+SERVERS = tuple(f"app{number + 1}" for number in range(HOSTS["app"]))
+# The watch needs this long to see a release's errors twice.
+BAD_RELEASE_WATCH = 20
 INTERRUPTED = 128 + signal.SIGINT
 SETTINGS = (
     *counter_data("2.7"),
     # A life starts about fifty JVMs, and these options save CPU time at each start.
     f"{JAVA_OPTS} -XX:+UseSerialGC -Xms128m -XX:CompileThresholdScaling=4"
     " -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote",
-    # Each response names its server.
-    environment(EDITION="${server.address}"),
     "session_timeout=2h",
     "backup_max_hours=0",
     "keep_releases=2",
-    "watch_seconds=1",
     "drain_timeout=10",
     "smoke_timeout=60",
     "session_gate_timeout=60",
@@ -53,6 +64,9 @@ HAS_ORDER = "grep -Eqs '^(move|take) ' /etc/*/move"
 # A step's title is printed before the JVMs get their order. A quick move can be missed.
 AWAIT_MOVE = f'timeout 5 sh -c "until {HAS_ORDER}; do sleep 0.02; done" || true'
 PLANNED_LOSSES = re.compile(r"Sessions that end: (.*)")
+# How a plan says that the number of ended sessions will be unknown.
+UNCOUNTABLE = re.compile(r"Sessions that end: .*an unknown number|are lost|outside the inventory")
+BLAMED, STRUCK = "The release failed on", "<<< The fault has struck at"
 LOST_ON_SKIPPED = re.compile(r"Sessions in the memory of (.*) are lost")
 
 
@@ -72,6 +86,8 @@ class Operator:
             self.label = f"r{number}"
         if step.interrupted_at:
             return self._interrupt(step)
+        if step.moment:
+            return self._run_with_fault(step)
         script = f"{step.action}.py" if step.action in ("rollback", "drain") else "deploy.py"
         outcome = self.rig.deploy(*self._data(step), inventory=self._inventory(step), script=script)
         if step.action == "rollback":
@@ -93,6 +109,18 @@ class Operator:
             output = "".join([*deploy.printed, *deploy.lines()])
             return deploy.finish(), output
 
+    def _run_with_fault(self, step):
+        with deploying(self.rig, *self._data(step), inventory=self._inventory(step)) as deploy:
+            titles = (line for line in deploy.lines() if line.lstrip().startswith(STEP))
+            if title := next(islice(titles, step.moment - 1, None), None):
+                # The run waits, so that the fault comes before it has measured its result.
+                deploy.process.send_signal(signal.SIGSTOP)
+                strike(self.rig, step.fault, step.victim, hits_new_jvm=step.moment % 2 == 0)
+                deploy.process.send_signal(signal.SIGCONT)
+                deploy.printed.append(f"{STRUCK} {title}")
+            output = "".join([*deploy.printed, *deploy.lines()])
+            return deploy.finish(), output
+
     def _slots(self, step):
         return [self.rig.slots(name) for name in step.present]
 
@@ -101,8 +129,8 @@ class Operator:
         return all(label_of(slot["revision"]) == self.label for slot in slots)
 
     def _inventory(self, step):
-        servers = (name for name in SERVERS if name not in step.removed)
-        return with_hosts(self.folder, "lb1", "redis1", *servers)
+        hosts = (host.name for host in self.rig.topology.hosts)
+        return with_hosts(self.folder, *(name for name in hosts if name not in step.removed))
 
     def _data(self, step):
         chosen = {
@@ -112,8 +140,11 @@ class Operator:
             "restarts": "in_place" if step.in_place else "side_by_side",
             "linger": step.linger,
             "without": ",".join(step.skipped),
+            "watch_seconds": BAD_RELEASE_WATCH if step.fault == "500" else 1,
         }
-        return *SETTINGS, *(f"{name}={value}" for name, value in chosen.items() if value)
+        # Each response names its server.
+        variables = environment(EDITION="${server.address}", **BAD_RELEASES.get(step.fault, {}))
+        return *SETTINGS, variables, *(f"{name}={value}" for name, value in chosen.items() if value)
 
 
 def announces_loss(output):
@@ -136,21 +167,38 @@ def unannounced(rig, output, losses):
     return losses
 
 
-def untruths(rig, output, seen):
+def untruths(step, exit_code, output, seen):
     """Yield each difference between what a run has said and what the visitors have seen."""
-    if losses := unannounced(rig, output, seen.losses):
-        yield f"the plan didn't announce the losses {losses}"
     summary = agreement.SUMMARY.search(output)
     if summary and summary["lost"].isdigit() and int(summary["lost"]) < len(seen.losses):
         yield f"{len(seen.losses)} sessions ended, but the last line says {summary['lost']}"
-    if seen.failures:
-        yield f"{len(seen.failures)} requests failed: {set(seen.failures)}"
-    if seen.wrong_counts:
-        yield f"updates were lost or repeated: {seen.wrong_counts}"
+    if not summary and (exit_code != 0 or seen.losses):
+        yield "the run printed no last line"
+    if summary and not summary["lost"].isdigit() and "The loss is unknown, because" not in output:
+        yield "the last line doesn't say why the loss is unknown"
+    if step.fault in BAD_RELEASES and (exit_code != 1 or BLAMED not in output):
+        yield f"the run with a bad release exited with {exit_code}, or blamed something else"
+    # Nobody can tell a killed JVM from one that its release has crashed.
+    if BLAMED in output and step.fault not in (*BAD_RELEASES, "crash"):
+        yield "the run blamed a good release"
     try:
         agreement.assert_runs_agree(seen.requests, losses=[])
     except AssertionError as error:
         yield f"the run misstates the requests: {error}"
+
+
+def harm_without_fault(rig, step, output, seen):
+    """Yield what visitors have suffered, and what the run couldn't count, although all was well."""
+    if losses := unannounced(rig, output, seen.losses):
+        yield f"the plan didn't announce the losses {losses}"
+    # Until a run has healed the site, the last fault may still fail requests.
+    if seen.failures and not step.heals:
+        yield f"{len(seen.failures)} requests failed: {set(seen.failures)}"
+    if seen.wrong_counts:
+        yield f"updates were lost or repeated: {seen.wrong_counts}"
+    is_unknown = "The loss is unknown" in output
+    if is_unknown and not (step.interrupted_at or UNCOUNTABLE.search(output)):
+        yield "the loss is unknown without a fault"
 
 
 class Life:
@@ -158,7 +206,7 @@ class Life:
 
     def __init__(self, operator, journal, random, logs):
         self.operator, self.journal, self.random, self.logs = operator, journal, random, logs
-        self.rig, self.faults = operator.rig, []
+        self.rig, self.faults, self._has_had_fault = operator.rig, [], False
         sources = cycle(visitor_addresses(engine().networks.get(self.rig.topology.name)))
         self.busy, self.idle = (
             [Browser(f"{kind}{n}", self.rig.url, next(sources), journal) for n in range(count)]
@@ -166,8 +214,10 @@ class Life:
         )
 
     def begin(self, threads):
-        exit_code, output = self.operator.run(0, Step("deploy"))
+        exit_code, output = self.operator.run(0, Step("deploy", SERVERS))
         assert exit_code == 0, output
+        install_small_disks(self.rig)
+        await_rest(self.rig, SERVERS)
         for browser in self.busy + self.idle:
             browser.visit()
         uploading, logging_out, *others = self.busy
@@ -180,26 +230,38 @@ class Life:
         began = monotonic()
         agreement.RUNS.clear()
         exit_code, output = self.operator.run(number, step)
-        self._visit(wakes_everybody or announces_loss(output))
+        has_fault = step.fault in BAD_RELEASES or STRUCK in output
+        if has_fault:
+            remove_cause(self.rig, step.fault, step.victim)
+            await_rest(self.rig, step.present)
+        self._visit(wakes_everybody or has_fault or announces_loss(output))
         with (self.logs / f"{number:02}.log").open("w") as log, redirect_stdout(log):
             print(output)
             status = self.operator.status(step)
-            print(self.rig.run("lb1", f"cat /etc/nginx/conf.d/{APP}-upstream.conf"))
+            print(
+                self.rig.run(
+                    self.rig.topology.hosts[0].name, f"cat /etc/nginx/conf.d/{APP}-upstream.conf"
+                )
+            )
         seen, summary = self.journal.end_step(), agreement.SUMMARY.search(output)
-        faults = list(untruths(self.rig, output, seen))
+        faults = list(untruths(step, exit_code, output, seen))
         is_interrupted = bool(step.interrupted_at) and exit_code == INTERRUPTED
-        if exit_code != 0 and not is_interrupted:
-            faults.append(f"the run exited with {exit_code}")
-        if exit_code == 0 and seen.losses and not summary:
-            faults.append("sessions ended, but the run printed no summary")
-        if status > (WARNING if is_interrupted or step.skipped else OK):
-            faults.append(f"status --check exited with {status}")
+        if not has_fault:
+            faults += harm_without_fault(self.rig, step, output, seen)
+            if exit_code != 0 and not is_interrupted:
+                faults.append(f"the run exited with {exit_code}")
+            # `status` warns of crashes and errors for some minutes.
+            is_calm = not (is_interrupted or step.skipped or self._has_had_fault)
+            if status > (OK if is_calm else WARNING):
+                faults.append(f"status --check exited with {status}")
+        self._has_had_fault |= has_fault
         self.faults += [f"step {number} ({step}): {fault}" for fault in faults]
         with (self.logs / "steps.log").open("a") as log:
             print(
                 f"{strftime('%T')} {number:02} {step} → {self.operator.profile}",
                 f"{monotonic() - began:.0f} s, exit {exit_code}, status {status}",
-                f"{len(seen.requests)} requests, {len(seen.losses)} sessions lost",
+                f"{len(seen.requests)} requests, {len(seen.failures)} failed",
+                f"{len(seen.losses)} sessions lost{', the fault has struck' * has_fault}",
                 summary[0] if summary else "no summary",
                 *(f"FAULT: {fault}" for fault in faults),
                 sep=" | ",
@@ -217,15 +279,15 @@ class Life:
 
 @pytest.fixture(scope="module")
 def rig():
-    with Rig.of("sweep-life", "bookworm", servers=len(SERVERS)).running() as rig:
+    with Rig(Topology(f"sweep-life-{len(SERVERS)}", "bookworm", HOSTS)).running() as rig:
         yield rig
 
 
-def test_every_plan_and_every_last_line_is_true(rig, tmp_path, record_property):
+def test_every_plan_last_line_and_exit_code_is_true(rig, tmp_path, record_property):
     seed = int(os.environ.get("LIFE_SEED") or randrange(1_000_000))
     print(f"LIFE_SEED={seed}")
     record_property("what visitors saw", f"a generated life: LIFE_SEED={seed}")
-    steps, random = list(life_steps(seed, STEPS)), Random(seed)
+    steps, random = list(life_steps(seed, SERVERS, STEPS)), Random(seed)
     logs = STATE / "reports" / f"life-{seed}"
     logs.mkdir(parents=True, exist_ok=True)
     (logs / "steps.log").unlink(missing_ok=True)
@@ -234,5 +296,6 @@ def test_every_plan_and_every_last_line_is_true(rig, tmp_path, record_property):
         life.begin(threads)
         for number, step in enumerate(steps, start=1):
             # A loss that an idle visitor hasn't noticed yet must not pass for an announced one.
-            life.take(number, step, number == STEPS or steps[number].action == "skip")
+            is_risky = number == STEPS or steps[number].action == "skip" or steps[number].fault
+            life.take(number, step, wakes_everybody=is_risky)
     assert not life.faults, "\n".join([f"LIFE_SEED={seed}, logs in {logs}", *life.faults])
