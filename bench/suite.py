@@ -6,6 +6,7 @@ from functools import partial
 
 from bench import floors, rounds
 from bench.against_ansible import four_hosts_figures, twelve_hosts_figures
+from bench.bad_release import bad_release_figures
 from bench.changed_attributes import changed_attribute_figures
 from bench.edge import edge_figures, second_hop_figures
 from bench.edge_downloads import slow_download_figures
@@ -131,6 +132,7 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "changed-attributes": changed_attribute_figures,
     "services": service_figures,
     "watch": watch_figures,
+    "bad-release": bad_release_figures,
     "growth": growth_figures,
     "servers": many_servers_figures,
     "verification": verification_figures,

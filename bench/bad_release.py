@@ -1,0 +1,54 @@
+"""Measures how long visitors get errors from a bad release, with a swap and without one."""
+
+from functools import partial
+
+from bench.figures import Aim, Figure, Round
+from bench.measure import MeasurementError
+from bench.repeating import alternating, repeat
+from bench.site import Kit, bare_kit
+from lab import commands
+from lab.counting import counter_data, counting
+from lab.engine import engine
+from lab.lab import Lab
+from lab.network import visitor_addresses
+from lab.phases import Phases
+from roles.profile import Profile
+
+ROUNDS, VISITORS = 3, 40
+DATA = (*counter_data("4"), "restarts=side_by_side", "watch_seconds=10")
+# Only logged-in visitors meet this bug, so a swap's first watch can't see it.
+BUG = 'app_environment={"COUNT_FAILS": "true"}'
+
+
+def _seconds_of_errors(kit: Kit, profile: Profile) -> float:
+    """Deploy the bad release; return the time from the first failed request to the last."""
+    # The watch ignores the errors of a single address.
+    sources = visitor_addresses(engine().networks.get(kit.topology.name))
+    with counting(Lab(kit.topology).address("lb1"), VISITORS, 1, sources) as visitors:
+        outcome = commands.deploy(kit.topology, *DATA, BUG, f"session_profile={profile}")
+    if "Rolled back" not in outcome.output or visitors.lost_sessions or not visitors.failures:
+        raise MeasurementError(f"Expected a rollback, but found {visitors}:\n{outcome.output}")
+    times = [ended for _, ended, _ in visitors.failures]
+    return max(times) - min(times)
+
+
+def _rounds(kit: Kit, phases: Phases, running: Profile, other: Profile) -> list[Round]:
+    with phases.phase(f"Deploy {running}"):
+        kit.deploy(*(f"--data={each}" for each in (*DATA, f"session_profile={running}")))
+    both = alternating(*(partial(_seconds_of_errors, kit, each) for each in (other, running)))
+    return repeat(phases, f"Bad releases in {running}", ROUNDS, both)
+
+
+def bad_release_figures(phases: Phases) -> list[Figure]:
+    swaps = ((Profile.STICKY, Profile.CLUSTERED), (Profile.CLUSTERED, Profile.STICKY))
+    with bare_kit("session-bench-bad-release", {"lb": 1, "app": 1, "redis": 1}) as kit:
+        return [
+            Figure(
+                f"Errors from a bad release with a swap to {other}",
+                "s",
+                "the same without a swap",
+                _rounds(kit, phases, running, other),
+                Aim(1.5, "ratio"),
+            )
+            for running, other in swaps
+        ]
