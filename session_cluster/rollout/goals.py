@@ -9,7 +9,7 @@ from roles.engine.command import Command
 from roles.engine.shares import part_of
 from roles.profile import Profile
 from session_cluster.rollout.extensions import extensions
-from session_cluster.rollout.plan.model import Goal
+from session_cluster.rollout.plan.model import Goal, Site
 from session_cluster.shared.catalog import DRAIN, PATCH
 from session_cluster.shared.cluster.journey import proves_sessions
 from session_cluster.shared.cluster.settings import Settings
@@ -19,6 +19,7 @@ WEAK_JOURNEY = (
     "the journey's last step checks no page content, so it can't show that the previous release "
     "works with the migrated database"
 )
+MIXED_PROFILES = "the servers had different profiles before, and sessions have moved since"
 
 
 def batch_size_and_min_serving(settings: Settings, servers: int) -> tuple[int, int]:
@@ -71,6 +72,16 @@ def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, Profile]]) ->
     """
     goal = replace(failed, keep=1, watches=False, migrates="", revisions=revisions)
     return replace(goal, draining="move" if revisions else "keep", restores_same_release=False)
+
+
+def mixes_profiles(site: Site, revisions: Mapping[str, tuple[str, Profile]]) -> bool:
+    """Return whether the servers would have different profiles with these revisions.
+
+    After a move, nginx would then send visitors to servers that no longer have their sessions.
+    """
+    profiles = {slot.server: slot.profile for slot in site.slots if slot.state == "active"}
+    profiles |= {server: profile for server, (_, profile) in revisions.items()}
+    return len(set(profiles.values())) > 1
 
 
 def sessions_to_rehearse(settings: Settings, command: Command) -> int:

@@ -6,7 +6,13 @@ from dataclasses import replace
 
 from roles.agent.slots.reasons import Code
 from session_cluster.rollout.extensions import extensions
-from session_cluster.rollout.goals import WEAK_JOURNEY, reason_to_stay, recovery_goal
+from session_cluster.rollout.goals import (
+    MIXED_PROFILES,
+    WEAK_JOURNEY,
+    mixes_profiles,
+    reason_to_stay,
+    recovery_goal,
+)
 from session_cluster.rollout.migration_log import FAILED, RAN, UNFINISHED
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import Goal, StepError
@@ -107,6 +113,8 @@ class Recovery:
         if stays and failed.migrates == "breaking":
             goal = replace(goal, draining="force")
         runner = self.runner_for(goal)
+        if revisions and self.record.moved_sessions and mixes_profiles(runner.site, revisions):
+            return self._restore(failed, False, MIXED_PROFILES)
         # A restart in place ends the sessions that Redis doesn't keep.
         is_moving = revisions and any(slot.takes_saved for slot in runner.plan.slots("start"))
         if is_moving and (danger := runner.into_redis.danger()):

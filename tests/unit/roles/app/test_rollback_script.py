@@ -33,7 +33,7 @@ def test_rollback_restores_settings_and_port(server: FakeAppServer) -> None:
     assert "JAVA_OPTS" in environment.read_text()
     rollback = server.update("r2", how="rollback", environment="", properties="", unit_text="")
     port, *others = environment.read_text().splitlines()
-    assert rollback.succeeded and port == f'SERVER_PORT="{server.port}"' and len(others) == 1
+    assert not rollback.failure and port == f'SERVER_PORT="{server.port}"' and len(others) == 1
 
 
 def test_rollback_uses_the_current_redis_password(server: FakeAppServer) -> None:
@@ -44,7 +44,7 @@ def test_rollback_uses_the_current_redis_password(server: FakeAppServer) -> None
             further_environment=f'SPRING_DATA_REDIS_PASSWORD="{password}"\nA="b"\n',
         )
     rollback = server.update("r2", how="rollback", revision="r2.old", redis_password="n/e&w")
-    assert rollback.succeeded
+    assert not rollback.failure
     lines = (server.folder / "site.env").read_text().splitlines()
     assert lines[2:] == ['SPRING_DATA_REDIS_PASSWORD="n/e&w"', 'A="b"']
     assert server.in_place() == everywhere("r2", previous="r2")
@@ -72,7 +72,7 @@ def test_rollback_uses_the_current_redis_hosts_of_the_kit(
     server.update("r2", revision="r2.one", further_environment=kept)
     server.update("r2", revision="r2.now")
     rollback = server.update("r2", how="rollback", revision="r2.one", redis_place=current)
-    assert rollback.succeeded
+    assert not rollback.failure
     lines = (server.folder / "site.env").read_text().splitlines()
     assert lines[2:] == [name, *expected]
 
@@ -81,11 +81,11 @@ def test_rollback_to_a_missing_or_incomplete_revision_changes_nothing(
     server: FakeAppServer,
 ) -> None:
     refused = server.roll_back("r9")
-    assert not refused.succeeded
-    assert "revision r9" in refused.lines[-1]
+    assert refused.failure
+    assert "revision r9" in refused.failure.reason
     (server.folder / "releases/r1/app.jar").write_text("another")
     refused = server.roll_back("r1")
-    assert not refused.succeeded and "is missing or incomplete" in refused.lines[-1]
+    assert refused.failure and "is missing or incomplete" in refused.failure.reason
     assert server.in_place() == everywhere("r2", previous="r1")
 
 

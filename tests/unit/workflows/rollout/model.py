@@ -9,7 +9,7 @@ from roles.agent.slots.session_store import SessionStore
 from roles.engine.member import Member
 from roles.lb.upstream import render_upstream
 from roles.profile import Profile
-from session_cluster.rollout.goals import recovery_goal
+from session_cluster.rollout.goals import mixes_profiles, recovery_goal
 from session_cluster.rollout.load_balancers import Router
 from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.out_of_redis import id_lines
@@ -337,6 +337,8 @@ class Model(RunningSite):
         if self.redis.is_lost:
             # As in a real run, no server returns to a Redis that has failed.
             back = {name: old for name, old in back.items() if not old[1].in_redis}
+        if self._progress.record.moved_sessions and mixes_profiles(self.site(), back):
+            back = {}
         self._carry_out(
             recovery_goal(replace(goal, suspends="", resumes=""), back), is_recovery=True
         )

@@ -24,10 +24,12 @@ BACK = {"app1": ("old", Profile.STICKY)}
 def rolled_back(monkeypatch):
     """Return a function that recovers from a failed step, and returns the revisions to restore."""
     monkeypatch.setattr(recovery, "extensions", list)
-    monkeypatch.setattr(recovery, "record_of", lambda run: Mock(started=False))
+    monkeypatch.setattr(
+        recovery, "record_of", lambda run: Mock(started=False, moved_sessions={"app1": 3})
+    )
     monkeypatch.setattr(recovery, "fresh_caches", MagicMock())
 
-    def recover(action, facts=UPDATED, scope="fleet", stays=None, danger=None):
+    def recover(action, facts=UPDATED, scope="fleet", stays=None, danger=None, others=()):
         server = Mock()
         server.name = "app1"
         run = Mock(cluster=Mock(app=[server], lb=[]), facts=lambda member: facts, unreadable={})
@@ -35,6 +37,7 @@ def rolled_back(monkeypatch):
         failed, runner_for = Mock(goal=Goal("run", PORTS), start_pages=None), Mock()
         moving = Slot("app1", "blue", takes_saved=danger is not None)
         runner_for.return_value.plan = Plan([Step("start", (moving,))])
+        runner_for.return_value.site.slots = others
         runner_for.return_value.into_redis.danger.return_value = danger
         error = StepError(Step(action), [Problem("app2", "it fails", stays=stays)])
         list(recovery.Recovery(run, runner_for).recover(failed, error))
@@ -69,3 +72,9 @@ def test_server_stays_unless_an_unfinished_run_has_given_it_this_revision(rolled
 def test_recovery_does_not_restart_sessions_into_a_redis_that_loses_keys(rolled_back):
     assert rolled_back("watch", danger="") == BACK
     assert rolled_back("watch", danger="Redis has evicted keys") == {}
+
+
+@pytest.mark.parametrize(("other", "back"), [(Profile.STICKY, BACK), (Profile.CLUSTERED, {})])
+def test_moved_sessions_never_return_to_a_mix_of_profiles(rolled_back, other, back):
+    slot = Slot("app2", "blue", state="active", profile=other)
+    assert rolled_back("watch", others=[slot]) == back
