@@ -4,6 +4,7 @@ The data comes from queries, which are small programs that the kit runs on the l
 """
 
 from collections.abc import Iterable
+from posixpath import dirname
 from time import time
 
 from roles.agent.access_log.pages import RequestGroup
@@ -12,6 +13,7 @@ from roles.agent.queries.open_requests import OpenRequests
 from roles.engine.agent import call_of
 from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
+from roles.engine.scripts import full_disk_message
 from roles.engine.steps.run import Hosts
 from roles.lb.paths import LbPaths
 
@@ -55,6 +57,8 @@ class AccessLog:
         reply = reply_in(read_log.LogPart, result)
         if isinstance(reply, NoReply):
             return reply
+        if reply.is_disk_full:
+            return NoReply(full_disk_message(self.lb.name, dirname(self.paths.access_log)))
         self.position = self.position if back else reply.position
         return requests_in(reply, time())
 

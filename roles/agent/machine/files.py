@@ -63,6 +63,10 @@ class Files:
             )
         return None
 
+    def free_bytes(self, path: str) -> int:
+        """Return the room on a file's disk for users other than root."""
+        return shutil.disk_usage(path).free
+
     def names(self, folder: str) -> list[str]:
         with suppress(*MISSING):
             return sorted(os.listdir(folder))

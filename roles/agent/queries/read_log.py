@@ -19,6 +19,7 @@ from roles.agent.machine.machine import Machine
 CHUNK, LOOKAHEAD_BYTES = 1024 * 1024, 16 * 1024
 # Limits the distinct URL paths in the output, because scanners request thousands.
 MOST_PATHS = 500
+FULL_DISK_BYTES = 1024 * 1024
 
 
 class Part(NamedTuple):
@@ -56,6 +57,8 @@ class LogPart(NamedTuple):
     groups: list[LoggedGroup]
     position: str
     now: int
+    # nginx drops the lines that it can't write.
+    is_disk_full: bool = False
 
 
 class Reader:
@@ -108,7 +111,9 @@ def main(machine: Machine, part: Part) -> LogPart:
     lines = reader.lines_until(part.until) if part.until else reader.lines()
     requests = requests_after(part.since, lines)
     groups = _aggregate(r for r in requests if not 0 < part.until <= r.time.timestamp())
-    return LogPart(groups, reader.position, int(machine.clock.now()))
+    files, log = machine.files, part.access_log
+    is_disk_full = files.exists(log) and files.free_bytes(log) < FULL_DISK_BYTES
+    return LogPart(groups, reader.position, int(machine.clock.now()), is_disk_full)
 
 
 def _aggregate(requests: Iterable[LoggedRequest]) -> list[LoggedGroup]:

@@ -164,6 +164,9 @@ def _what_has_failed(runner: Runner, error: StepError) -> str:
         return SESSION_LOST
     if error.step.action == "wait":
         return f"The run has stopped at {names}."
+    # The watch keeps a release if it has no evidence against it, as in an outage.
+    if error.step.action in ("watch", "watch_moved") and error.problems[0].stays:
+        return f"The watch failed on {names}."
     return f"{'nginx' if error.step.action == 'route' else 'The release'} failed on {names}."
 
 

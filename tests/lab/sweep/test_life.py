@@ -11,6 +11,7 @@ import signal
 from contextlib import redirect_stdout
 from functools import partial
 from itertools import cycle, islice
+from math import inf
 from random import Random, randrange
 from time import monotonic, strftime
 
@@ -112,14 +113,19 @@ class Operator:
     def _run_with_fault(self, step):
         with deploying(self.rig, *self._data(step), inventory=self._inventory(step)) as deploy:
             titles = (line for line in deploy.lines() if line.lstrip().startswith(STEP))
+            struck_at = inf
             if title := next(islice(titles, step.moment - 1, None), None):
                 # The run waits, so that the fault comes before it has measured its result.
                 deploy.process.send_signal(signal.SIGSTOP)
                 strike(self.rig, step.fault, step.victim, hits_new_jvm=step.moment % 2 == 0)
+                struck_at = monotonic()
                 deploy.process.send_signal(signal.SIGCONT)
                 deploy.printed.append(f"{STRUCK} {title}")
-            output = "".join([*deploy.printed, *deploy.lines()])
-            return deploy.finish(), output
+            output, exit_code = "".join([*deploy.printed, *deploy.lines()]), deploy.finish()
+        # A run that has begun its rollout certainly counts requests.
+        for run in agreement.RUNS:
+            run.first = min(run.first, struck_at)
+        return exit_code, output
 
     def _slots(self, step):
         return [self.rig.slots(name) for name in step.present]

@@ -2,12 +2,15 @@
 
 import subprocess
 from time import time
+from unittest.mock import Mock
 
 import pytest
 
-from roles.agent.queries.read_log import CHUNK, LogPart
-from roles.engine.scripts import script_text
-from roles.lb.access_log import requests_in
+from roles.agent.machine.files import Files
+from roles.agent.queries.read_log import CHUNK, FULL_DISK_BYTES, LogPart, Part, main
+from roles.engine.member import Member
+from roles.engine.scripts import ScriptResult, script_text
+from roles.lb.access_log import AccessLog, requests_in
 from tests.unit.doubles import replies
 from tests.unit.doubles.access_logs import line
 
@@ -153,3 +156,14 @@ def test_requests_before_an_earlier_cutover_are_found(tmp_path, name):
     (tmp_path / name).write_text(line(at=now - 99) * 900 + line(500, at=now - 50) * 2000)
     found, _ = read(tmp_path / "log", back=100 * len(line()), until=now - 60)
     assert statuses(found) == [200] * 100
+
+
+@pytest.mark.parametrize(("free_bytes", "is_known"), [(0, False), (FULL_DISK_BYTES, True)])
+def test_log_on_a_full_disk_is_no_evidence(tmp_path, free_bytes, is_known):
+    log, machine = tmp_path / "log", Mock(files=Files(), **{"clock.now.return_value": time()})
+    log.write_text(line(200))
+    machine.files.free_bytes = lambda path: free_bytes
+    lines = replies.printed(main(machine, Part(str(log), "0 0", 0, 0, 0)))
+    hosts = Mock(**{"ask.return_value": ScriptResult(True, lines), "paths.app_name": "shop"})
+    found = AccessLog(hosts, Member("lb1", "lb1"), "0 0").read()
+    assert statuses(found) == [200] if is_known else "/var/log/nginx on lb1 is full" in found.reason

@@ -73,9 +73,11 @@ def run(hosts, monkeypatch):
     return run
 
 
-def explanation(run, monkeypatch, action="start"):
+def explanation(run, monkeypatch, action="start", stays=None):
     monkeypatch.setattr(rollout, "_recover", lambda *_: [])
-    error = StepError(Step(action), [Problem("app1", "start: the app did not stay up")])
+    error = StepError(
+        Step(action), [Problem("app1", "start: the app did not stay up", stays=stays)]
+    )
     return rollout._explain_and_recover(run, Mock(), error).splitlines()[0]
 
 
@@ -124,3 +126,8 @@ def test_run_fails_if_redis_has_stopped_the_move(run):
     record_of(run).stopped_move = "Redis is full"
     with pytest.raises(RefusedError, match="Redis is full"):
         session_check.require_sessions(run)
+
+
+def test_watch_without_evidence_against_the_release_does_not_blame_it(run, monkeypatch):
+    assert explanation(run, monkeypatch, "watch") == "The release failed on app1."
+    assert explanation(run, monkeypatch, "watch", "an outage") == "The watch failed on app1."
