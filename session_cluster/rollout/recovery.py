@@ -130,7 +130,7 @@ class Recovery:
             return self._restore(failed, False, reason)
         if revisions:
             return f"Rolled back: {', '.join(revisions)}."
-        if stays:
+        if stays and (self.record.releases or self.observer.previous_revisions()):
             return f"The release stays, because {stays}."
         active = (f"{name}: {each or 'none'}" for name, each in self.observer.releases().items())
         return f"Active releases: {', '.join(active)}."

@@ -52,23 +52,27 @@ def backup_warning(cluster: Cluster, found: Found) -> str | None:
     return f"the last backup is {hours:.0f} hours old" if newest.backup_time else "no backup yet"
 
 
-def _is_held(cluster: Cluster, row: StatusRow, found: Found) -> bool:
-    """Return whether a run has routed a server's requests through the hold service.
-
-    If that run has died, the service passes the requests on as soon as the app is ready.
-    """
-    address = cluster.member(row.host).url_address
-    lbs = (facts for lb in cluster.lb if isinstance(facts := found[lb.name], HostFacts))
+def _unfinished_step(cluster: Cluster, row: StatusRow, found: Found) -> str | None:
+    """Describe a run's step during which a server is out of rotation, but serves its visitors."""
+    facts, address = found[row.host], cluster.member(row.host).url_address
+    if row.role != "app" or not isinstance(facts, HostFacts):
+        return None
+    lbs = (each for lb in cluster.lb if isinstance(each := found[lb.name], HostFacts))
     backends = (each for lb in lbs for each in lb.backends if each.host == address)
-    return row.role == "app" and any(each.state == "active" and each.held_by for each in backends)
+    old = facts.slot("draining")
+    for backend in (each for each in backends if each.state == "active"):
+        # If the run has died, the hold service passes the requests on as soon as the app is ready.
+        if backend.held_by:
+            return "a run has taken it out of rotation for a restart, and has not finished"
+        if old.listens and backend.id == old.id:
+            return "its previous JVM still gets all visitors, because a run has not finished"
+    return None
 
 
 def _rotation_problem(cluster: Cluster, row: StatusRow, found: Found) -> str | None:
     if row.in_rotation is not False:
         return None
-    if _is_held(cluster, row, found):
-        return "a run has taken it out of rotation for a restart, and has not finished"
-    return "it is out of rotation"
+    return _unfinished_step(cluster, row, found) or "it is out of rotation"
 
 
 def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Found) -> bool:
@@ -79,7 +83,7 @@ def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Foun
         if row.role == role
         and not health_of_row(cluster, row, found).outage
         and row.has_virtual_ip is not False
-        and (row.in_rotation is not False or _is_held(cluster, row, found))
+        and (row.in_rotation is not False or _unfinished_step(cluster, row, found))
     ]
     read = [each for each in found.values() if isinstance(each, HostFacts)]
     if role == "redis" and not any(each.redis_accepts_writes for each in read):

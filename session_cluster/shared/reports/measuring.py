@@ -96,6 +96,8 @@ def _read_log(
         gaps.append(f"for {count} still open on {lb.name}")
     if first.upstream and unfinished.nginx_seconds < int(time() - began) - 1:
         gaps.append(f"while nginx was down on {lb.name}")
+    if lb.name in record_of(run).full_disks:
+        gaps.append(f"while the disk of {lb.name} was full")
     refusing = record_of(run).refusing
     return classify_requests(requests, earlier, began, settings.removed_pages, refusing), gaps
 

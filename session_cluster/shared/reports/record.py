@@ -92,6 +92,8 @@ class RunRecord:
     # the health checks, but `cookies` is filled only afterwards.
     candidate_cookies: set[str] = field(default_factory=set)
     returning: ReturningResults = field(default_factory=ReturningResults)
+    # The hosts whose disk was full when a step failed.
+    full_disks: set[str] = field(default_factory=set)
     # Whether the watch has seen a crash.
     has_crashed: bool = False
     # The pages that began to return a 4xx status or a login redirect after the cutover. The report

@@ -188,6 +188,18 @@ def test_interrupted_run_has_a_last_line(hosts, caplog):
     assert "unknown on 192.0.2.1. Sessions: an unknown number in Redis, 0 ended." in caplog.text
 
 
+def test_requests_are_unknown_if_the_disk_of_the_log_was_full(hosts, caplog):
+    run = hosts.run()
+    hosts.all_facts["app1"] = SERVER
+    hosts.answers["read_log"] = printed(LogPart([], "1 1", int(time())))
+    hosts.answers["open_requests"] = printed(OpenRequests([], 0, 9999))
+    caplog.set_level(logging.INFO, "pyinfra")
+    read_hosts(run)
+    record_of(run).full_disks.add("192.0.2.1")
+    write_report(run, Outcome(HELD, None, changed_or_failed=True))
+    assert "unknown while the disk of 192.0.2.1 was full" in caplog.text
+
+
 def test_timeline_follows_an_address_from_one_release_to_the_next():
     seen = [
         requests(3, time=100),

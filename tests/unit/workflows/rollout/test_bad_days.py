@@ -98,6 +98,7 @@ def test_accident_is_not_blamed_on_the_release(run, hosts, monkeypatch, facts, r
     changed = "\n".join(facts.get(line, line) for line in hosts.all_facts["app1"])
     hosts.all_facts["app1"], hosts.answers["redis_state_here"] = changed.splitlines(), redis
     assert explanation(run, monkeypatch).startswith(headline)
+    assert ("app1" in record_of(run).full_disks) == ("is full" in headline)
 
 
 def test_crash_of_the_old_jvm_explains_a_failed_move(run, hosts, monkeypatch):

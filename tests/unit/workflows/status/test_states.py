@@ -81,18 +81,30 @@ def test_wrong_command_line_is_unknown():
 HELD = ["nginx active", "site_enabled yes", "upstream 192.0.2.11:8080 down"]
 HELD += ["backend 3fa85f6457 192.0.2.11:8080 sticky active 0 dead-run"]
 DEPLOYED = [*READY, "release r1", "whole r1", "port 8080"]
+UNROUTED = [*HELD[:2], "upstream 192.0.2.11:18080 up"]
+UNROUTED += ["backend 3fa85f6457 192.0.2.11:18080 sticky active 0"]
+DRAINING = [*DEPLOYED, "green_state draining", "green_id 3fa85f6457", "green_listens yes"]
 
 
 @pytest.mark.parametrize(
     ("facts", "state", "remedy"),
     [
         ({"192.0.2.1": HELD, "app1": DEPLOYED, "app2": []}, "warning", "session-cluster deploy"),
+        (
+            {"192.0.2.1": UNROUTED, "app1": DRAINING, "app2": []},
+            "warning",
+            "session-cluster deploy",
+        ),
+        (
+            {"192.0.2.1": UNROUTED, "app1": DEPLOYED, "app2": []},
+            "critical",
+            "session-cluster deploy",
+        ),
         ({"app1": [], "app2": []}, "critical", "session-cluster deploy"),
         ({"redis1": []}, "critical", "session-cluster deploy"),
         ({"app1": [*READY, "exposed yes"]}, "warning", "session-cluster deploy"),
         ({"app1": ["answered 503", *READY]}, "warning", "session-cluster logs"),
     ],
-    ids=["killed restart", "stopped apps", "stopped Redis", "drift", "not ready"],
 )
 def test_status_names_the_command_that_helps(facts, state, remedy):
     site = cluster()
