@@ -13,7 +13,11 @@ from roles.profile import Profile
 from roles.redis.memory import planned_room_kb
 from session_cluster.rollout.plan.model import Abilities, RedisFitness, Server, Sessions, Site, Slot
 from session_cluster.shared.cluster.facts import HostFacts
-from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
+from session_cluster.shared.cluster.redis_sessions import (
+    configured_store,
+    count_redis_sessions,
+    hosts_of_store,
+)
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
 
@@ -34,8 +38,12 @@ class Observer:
         self._obstacles: dict[str, str] = {}
 
     def read_again(self) -> None:
-        """Refresh the facts of app servers and load balancers. On failure, keep the old facts."""
-        Group().map(self.run.refresh, {*self.cluster.app, *self.cluster.lb})
+        """Refresh the facts that a new plan needs. On failure, keep the old facts."""
+        cluster = self.cluster
+        # If this run has set up Redis, its hosts' facts are from before that.
+        is_redis_unseen = not hosts_of_store(cluster, self.facts, configured_store(cluster))
+        hosts = {*cluster.app, *cluster.lb, *(cluster.redis if is_redis_unseen else ())}
+        Group().map(self.run.refresh, hosts)
 
     def inspect(self, servers: Iterable[str]) -> None:
         self.run.inspect_sessions(map(self.cluster.member, servers), self.run.decision.profile)

@@ -68,6 +68,7 @@ PLANNED_LOSSES = re.compile(r"Sessions that end: (.*)")
 # How a plan says that the number of ended sessions will be unknown.
 UNCOUNTABLE = re.compile(r"Sessions that end: .*an unknown number|are lost|outside the inventory")
 BLAMED, STRUCK = "The release failed on", "<<< The fault has struck at"
+HARMLESS_TO_SESSIONS = (*BAD_RELEASES, "lost connection")
 LOST_ON_SKIPPED = re.compile(r"Sessions in the memory of (.*) are lost")
 
 
@@ -252,6 +253,8 @@ class Life:
         seen, summary = self.journal.end_step(), agreement.SUMMARY.search(output)
         faults = list(untruths(step, exit_code, output, seen))
         is_interrupted = bool(step.interrupted_at) and exit_code == INTERRUPTED
+        if step.fault in HARMLESS_TO_SESSIONS and unannounced(self.rig, output, seen.losses):
+            faults.append(f"the recovery has ended the sessions {seen.losses}")
         if not has_fault:
             faults += harm_without_fault(self.rig, step, output, seen)
             if exit_code != 0 and not is_interrupted:

@@ -8,6 +8,7 @@ from roles.agent.steps.slot import Actions
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
 from session_cluster.commands.deploy import rollout, session_check
+from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import Goal, Problem, Step, StepError
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.reports.redis_history import EVICTED, redis_history_of
@@ -132,3 +133,9 @@ def test_run_fails_if_redis_has_stopped_the_move(run):
 def test_watch_without_evidence_against_the_release_does_not_blame_it(run, monkeypatch):
     assert explanation(run, monkeypatch, "watch") == "The release failed on app1."
     assert explanation(run, monkeypatch, "watch", "an outage") == "The watch failed on app1."
+
+
+def test_recovery_finds_the_sessions_in_a_redis_that_the_run_has_set_up(run, hosts):
+    hosts.all_facts["redis1"] = ["redis_listens 6379", "sessions_in_redis 21"]
+    Observer(run).read_again()
+    assert Observer(run).site().sessions_in_redis == 21
