@@ -12,8 +12,11 @@ WEIGHTS = {"swap": 10, "release": 6, "rollback": 4, "drain": 8, "leave": 3, "ski
 MOVE = "Move the sessions"
 INTERRUPTIONS = ("Run the health checks", "Watch", MOVE, MOVE)
 LONG_LINGER, SHORT_LINGER = "2h", "1s"
-# The share of the releases and swaps that meet a fault, and the most steps that a rollout has.
-FAULT_SHARE, ROLLOUT_STEPS = 0.6, 10
+# The share of the releases and swaps that meet a fault.
+FAULT_SHARE = 0.6
+# How many steps a blue-green rollout usually has.
+ROLLOUT_STEPS = {"swap": 10, "release": 7}
+IN_PLACE_STEPS = 5
 
 
 @dataclass(frozen=True)
@@ -65,8 +68,7 @@ def life_steps(seed: int, servers: tuple[str, ...], count: int) -> Iterator[Step
 def _with_fault(step: Step, fault: str, random: Random) -> Step:
     if fault in BAD_RELEASES:
         return replace(step, fault=fault, linger="", is_new_release=True)
-    # A restart in place has about half as many steps.
-    moment = random.randint(1, ROLLOUT_STEPS // 2 if step.in_place else ROLLOUT_STEPS)
+    moment = random.randint(1, IN_PLACE_STEPS if step.in_place else ROLLOUT_STEPS[step.action])
     linger = "" if step.linger == SHORT_LINGER else step.linger
     victim = random.choice(step.present)
     return replace(step, fault=fault, victim=victim, moment=moment, linger=linger)
