@@ -57,6 +57,9 @@ class Recovery:
 
     def _recover_slots(self, failed: Goal, error: StepError) -> Iterator[str]:
         action, stays = error.step.action, error.problems[0].stays
+        if stays and any(each.name == error.problems[0].host for each in self.run.disconnected):
+            # Without a connection, both releases seem to fail.
+            stays = "the run could not check it"
         has_had_visitors = action in ("watch", "watch_moved", "visit", "return")
         rolls_back = has_had_visitors or (
             action != "route" and self.settings.rollback_on_failure == "fleet"

@@ -33,6 +33,7 @@ def rolled_back(monkeypatch):
         server = Mock()
         server.name = "app1"
         run = Mock(cluster=Mock(app=[server], lb=[]), facts=lambda member: facts, unreadable={})
+        run.disconnected = set()
         run.decision.revision, run.settings.rollback_on_failure = "new", scope
         failed, runner_for = Mock(goal=Goal("run", PORTS), start_pages=None), Mock()
         moving = Slot("app1", "blue", takes_saved=danger is not None)
