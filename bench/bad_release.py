@@ -20,12 +20,16 @@ DATA = (*counter_data("4"), "restarts=side_by_side", "watch_seconds=10")
 BUG = 'app_environment={"COUNT_FAILS": "true"}'
 
 
+def _deploy(kit: Kit, profile: Profile, *data: str) -> commands.Outcome:
+    return commands.deploy(kit.topology, *DATA, *data, f"session_profile={profile}")
+
+
 def _seconds_of_errors(kit: Kit, profile: Profile) -> float:
     """Deploy the bad release; return the time from the first failed request to the last."""
     # The watch ignores the errors of a single address.
     sources = visitor_addresses(engine().networks.get(kit.topology.name))
     with counting(Lab(kit.topology).address("lb1"), VISITORS, 1, sources) as visitors:
-        outcome = commands.deploy(kit.topology, *DATA, BUG, f"session_profile={profile}")
+        outcome = _deploy(kit, profile, BUG)
     if "Rolled back" not in outcome.output or visitors.lost_sessions or not visitors.failures:
         raise MeasurementError(f"Expected a rollback, but found {visitors}:\n{outcome.output}")
     times = [ended for _, ended, _ in visitors.failures]
@@ -34,7 +38,8 @@ def _seconds_of_errors(kit: Kit, profile: Profile) -> float:
 
 def _rounds(kit: Kit, phases: Phases, running: Profile, other: Profile) -> list[Round]:
     with phases.phase(f"Deploy {running}"):
-        kit.deploy(*(f"--data={each}" for each in (*DATA, f"session_profile={running}")))
+        if (outcome := _deploy(kit, running)).exit_code:
+            raise MeasurementError(outcome.output)
     both = alternating(*(partial(_seconds_of_errors, kit, each) for each in (other, running)))
     return repeat(phases, f"Bad releases in {running}", ROUNDS, both)
 

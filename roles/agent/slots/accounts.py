@@ -17,6 +17,8 @@ from roles.agent.slots.slot import HostSlot, is_suspended
 from roles.profile import Profile
 
 MOST_ACCOUNTS = 30
+# Ends the name of a JVM that is down.
+DOWN = "-down"
 
 
 class Account(NamedTuple):
@@ -48,7 +50,7 @@ def name_of_jvm(machine: Machine, slot: HostSlot, process: int) -> str:
 
 
 def _down(slot: HostSlot) -> str:
-    return f"{slot.name}-down"
+    return f"{slot.name}{DOWN}"
 
 
 def running_jvm(machine: Machine, slot: HostSlot) -> str:

@@ -11,7 +11,7 @@ from roles.agent.health.judging import Health
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from session_cluster.commands.backups.stored import hosts_to_back_up
-from session_cluster.commands.status.remedies import has_live_run, remedy_for
+from session_cluster.commands.status.remedies import has_live_run, is_stopped, remedy_for
 from session_cluster.commands.status.rows import Found, StatusRow
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts, role_health
@@ -98,6 +98,12 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
     role are left to serve visitors. Other problems are warnings.
     """
     backup = backup_warning(cluster, found)
+    is_any_stopped = any(
+        is_stopped(role, facts)
+        for member in cluster.members
+        if isinstance(facts := found[member.name], HostFacts)
+        for role in cluster.roles(member)
+    )
 
     def judge(row: StatusRow) -> StatusRow:
         member, facts = cluster.member(row.host), found[row.host]
@@ -123,7 +129,8 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
             row = replace(row, health="unhealthy")
         state = "critical" if is_critical else "warning"
         if problems and isinstance(facts, HostFacts):
-            row = replace(row, remedy=remedy_for(row.role, facts, health, row.in_rotation is False))
+            remedy = remedy_for(row.role, facts, health, row.in_rotation is False, is_any_stopped)
+            row = replace(row, remedy=remedy)
         return replace(row, state=state if problems else "ok", problems=problems)
 
     return list(map(judge, rows))

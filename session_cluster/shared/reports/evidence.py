@@ -7,7 +7,7 @@ and an `Unknown` wherever the evidence is missing.
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from roles.agent.slots.accounts import Account
+from roles.agent.slots.accounts import DOWN, Account
 from roles.app.facts import AppFacts, SlotFacts
 from roles.engine.errors import UnreadableError
 from roles.engine.member import Member
@@ -62,7 +62,8 @@ def losses_in_jvms(
     """
     for jvm in crashed_jvms(before, after):
         if jvm.profile.saves_sessions or is_swapping:
-            crashed = f"the JVM of {server} ({jvm.slot}) has crashed"
+            event = "was down" if jvm.name.endswith(DOWN) else "has crashed"
+            crashed = f"the JVM of {server} ({jvm.slot}) {event}"
             yield Unknown(crashed if before.boot == after.boot else f"{server} has rebooted")
     for slot in before.slots:
         if is_swapping and slot.profile.in_redis and not (slot.listens or slot.is_suspended):

@@ -83,6 +83,7 @@ HELD += ["backend 3fa85f6457 192.0.2.11:8080 sticky active 0 dead-run"]
 DEPLOYED = [*READY, "release r1", "whole r1", "port 8080"]
 UNROUTED = [*HELD[:2], "upstream 192.0.2.11:18080 up"]
 UNROUTED += ["backend 3fa85f6457 192.0.2.11:18080 sticky active 0"]
+FAILING = [*SENDING, "symptom down lb request 500"]
 DRAINING = [*DEPLOYED, "green_state draining", "green_id 3fa85f6457", "green_listens yes"]
 
 
@@ -101,6 +102,8 @@ DRAINING = [*DEPLOYED, "green_state draining", "green_id 3fa85f6457", "green_lis
             "session-cluster deploy",
         ),
         ({"app1": [], "app2": []}, "critical", "session-cluster deploy"),
+        ({"192.0.2.1": FAILING, "redis1": []}, "critical", "session-cluster deploy"),
+        ({"192.0.2.1": FAILING, "app1": ["active activating"]}, "critical", "session-cluster logs"),
         ({"redis1": []}, "critical", "session-cluster deploy"),
         ({"app1": [*READY, "exposed yes"]}, "warning", "session-cluster deploy"),
         ({"app1": ["answered 503", *READY]}, "warning", "session-cluster logs"),
