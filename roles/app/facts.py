@@ -238,7 +238,7 @@ class AppFacts(SystemFacts):
     # The remaining facts describe the active slot.
     active: bool = flag(word="active")
     # Whether systemd is about to start the JVM again, as after a crash.
-    is_restarting: bool = flag("active", "activating")
+    is_restarting: bool = flag()
     # Whether other users of the host can read the environment file or the properties file.
     exposed: bool = flag()
     port: int | None = number()

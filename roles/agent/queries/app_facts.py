@@ -190,6 +190,8 @@ def _active(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int
     yield "release", basename(files.link_target(layout.current))
     yield "fingerprint", installed_fingerprint(files, layout, unit_file)
     yield "active", "active" if process else None
+    is_restarting = not process and machine.systemd.value(slot.unit, "ActiveState") == "activating"
+    yield "is_restarting", is_restarting
     yield "port", slot.record.port
     url = url_of(files, slot, "Readiness", asked.readiness, asked.url_address)
     yield "answered", readiness_of(files, slot, url, machine.network.ask(url)).status

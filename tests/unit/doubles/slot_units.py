@@ -153,6 +153,10 @@ class SlotUnits:
     def is_active(self, unit):
         return unit in self.running or bool(self.main_process(unit))
 
+    def value(self, unit, name):
+        assert name == "ActiveState"
+        return "activating" if unit in self._units and self._units[unit].due else "inactive"
+
     def number(self, unit, name):
         return 0
 

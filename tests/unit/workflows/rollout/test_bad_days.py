@@ -139,3 +139,11 @@ def test_recovery_finds_the_sessions_in_a_redis_that_the_run_has_set_up(run, hos
     hosts.all_facts["redis1"] = ["redis_listens 6379", "sessions_in_redis 21"]
     Observer(run).read_again()
     assert Observer(run).site().sessions_in_redis == 21
+
+
+def test_crashed_jvm_is_told_from_a_stopped_one():
+    host = site_with("sticky").hosts["app1"]
+    host.systemd.slots["blue"].crash()
+    assert host.facts().is_restarting
+    host.systemd.slots["blue"].stop()
+    assert not (host.facts().is_restarting or host.facts().active)

@@ -103,7 +103,7 @@ DRAINING = [*DEPLOYED, "green_state draining", "green_id 3fa85f6457", "green_lis
         ),
         ({"app1": [], "app2": []}, "critical", "session-cluster deploy"),
         ({"192.0.2.1": FAILING, "redis1": []}, "critical", "session-cluster deploy"),
-        ({"192.0.2.1": FAILING, "app1": ["active activating"]}, "critical", "session-cluster logs"),
+        ({"192.0.2.1": FAILING, "app1": ["is_restarting yes"]}, "critical", "session-cluster logs"),
         ({"redis1": []}, "critical", "session-cluster deploy"),
         ({"app1": [*READY, "exposed yes"]}, "warning", "session-cluster deploy"),
         ({"app1": ["answered 503", *READY]}, "warning", "session-cluster logs"),
