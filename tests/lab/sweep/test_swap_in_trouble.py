@@ -99,9 +99,9 @@ class TestAppThatDoesNotFit:
         rig.deploy_well(*COUNTER, CLUSTERED, "linger=1h")
         room = ask_redis(rig, "CONFIG GET maxmemory").split('"')[-2]
         ask_redis(rig, "CONFIG SET maxmemory 1")
-        output = rig.deploy_well(*COUNTER, CLUSTERED, script="drain.py").output
+        outcome = rig.deploy(*COUNTER, CLUSTERED, script="drain.py")
         ask_redis(rig, f"CONFIG SET maxmemory {room}")
-        assert set(returning_visitors_in(output)) == {True}
+        assert outcome.exit_code == 1 and set(returning_visitors_in(outcome.output)) == {True}
         assert rig.slots()["draining"]["store"] == "sticky" and user.is_logged_in()
 
     def test_next_deploy_moves_them(self, rig, user):

@@ -196,6 +196,8 @@ class TestOneServer:
         rig.stop_draining(STICKY)
         before, second = ports(rig), releases.light_that_runs_once_per_host(tmp_path / "second.jar")
         with regulars(rig):
+            # Two JVMs have run here before, so only the second plan announces the wait.
+            assert rig.deploy(STICKY, second).exit_code == 1
             outcome = rig.deploy_well(STICKY, second)
         assert "Port 9999" in outcome.output and ports(rig) == before
 
