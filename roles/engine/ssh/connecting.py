@@ -132,8 +132,9 @@ def _advice(name: str, route: SshRoute, error: Exception, authentication: Authen
         return f"The SSH host key of {name} is refused: {error}"
     if "No host key for" in str(error):
         return (
-            f"{name} is not in {_known_hosts_in_shell(route)}: add it (session-cluster host-keys "
-            "INVENTORY) and compare its fingerprint with the host's own before you deploy."
+            f"{name} is not in {_known_hosts_in_shell(route)}: run `session-cluster host-keys "
+            "INVENTORY` with your inventory file, and compare the fingerprint with the host's own. "
+            "Then confirm the key, or, without a terminal, repeat that command with --add."
         )
     if isinstance(error, AuthenticationException):
         if locked := authentication.locked_files:

@@ -63,7 +63,8 @@ def write_known_hosts(folder: Path, port: int, key: PKey) -> Path:
 def test_unknown_host_key_gets_command_to_add_it(tmp_path: Path) -> None:
     with ssh_server(KEY) as port:
         message = advice(port, tmp_path / "none")
-    assert f"app1 is not in {tmp_path}/none: add it (session-cluster host-keys INV" in message
+    assert f"app1 is not in {tmp_path}/none: run `session-cluster host-keys INV" in message
+    assert "without a terminal, repeat that command with --add" in message
 
 
 def test_changed_host_key_gets_command_to_remove_old_one(tmp_path: Path) -> None:
