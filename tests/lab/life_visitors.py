@@ -18,7 +18,7 @@ class Observations:
 
     # Each one's start, end, and error or "".
     requests: list[tuple[float, float, str]] = field(default_factory=list)
-    # Each one's browser, and the address of the server that has last found the session.
+    # Each one's browser, and the address of its session's server, or "" if that is unknown.
     losses: list[tuple[str, str]] = field(default_factory=list)
     wrong_counts: list[str] = field(default_factory=list)
 
@@ -67,6 +67,10 @@ class Browser:
             self.visit()
             self._post("/logout")
             self._log_in()
+
+    def sleep_through_step(self) -> None:
+        """Forget the session's server, because the step may have moved the session to another."""
+        self._server = ""
 
     def _log_in(self) -> None:
         answer = self._post(f"/login?username={uuid4().hex}&password=secret")

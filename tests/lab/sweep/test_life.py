@@ -161,9 +161,13 @@ def announces_loss(output):
 
 
 def unannounced(rig, output, losses):
-    """Return the losses that the plan doesn't cover, by their servers and their number."""
+    """Return the losses that the plan doesn't cover, by their servers and their number.
+
+    A loss on an unknown server is covered by what the other losses leave of the plan's numbers.
+    """
     announced = PLANNED_LOSSES.findall(output) + LOST_ON_SKIPPED.findall(output)
     names = {rig.address(name): name for name in SERVERS}
+    total, left_over = len(losses), 0
     for part in ", ".join(announced).split(", "):
         if "when linger ends" in part:
             # A removed server lingers for `session_timeout`, which outlasts the life.
@@ -171,9 +175,12 @@ def unannounced(rig, output, losses):
         places = set(re.findall(r"[\w.]*\w", part))
         covered = [each for each in losses if places & {"Redis", each[1], names.get(each[1])}]
         count = part.partition(" ")[0]
-        covered = covered[: int(count)] if count.isdigit() else covered
-        losses = [each for each in losses if each not in covered]
-    return losses
+        limit = int(count) if count.isdigit() else total
+        losses = [each for each in losses if each not in covered[:limit]]
+        if places & {*names, *SERVERS}:
+            left_over += max(limit - len(covered), 0)
+    on_unknown_servers = [each for each in losses if not each[1]]
+    return [each for each in losses if each not in on_unknown_servers[:left_over]]
 
 
 def untruths(step, exit_code, output, seen):
@@ -281,8 +288,11 @@ class Life:
 
     def _visit(self, wakes_everybody):
         awake = self.random.sample(self.idle, IDLE_VISITORS // 4)
-        for browser in self.busy + (self.idle if wakes_everybody else awake):
-            browser.visit()
+        for browser in self.busy + self.idle:
+            if wakes_everybody or browser in self.busy + awake:
+                browser.visit()
+            else:
+                browser.sleep_through_step()
         # Only a login gives a browser the current profile's cookie.
         for browser in (*awake[:2], self.random.choice(self.busy)):
             browser.log_out_and_in()
