@@ -1,6 +1,7 @@
 """Control several Redis hosts of a lab: find the primary, change them, wait until healthy."""
 
 import re
+from collections import defaultdict
 from contextlib import suppress
 from dataclasses import dataclass
 
@@ -55,6 +56,15 @@ class RedisHosts:
         """Return how many full copies of its data the primary has sent to replicas."""
         (line,) = re.findall(r"sync_full:\d+", self.ask(primary, "info", "stats"))
         return str(line)
+
+    def tied_elections(self) -> int:
+        """Return the number of elections in which no two Sentinels voted for the same leader."""
+        votes = defaultdict(list)
+        for host in self.rig.members("redis"):
+            log = self.rig.run(host, f"cat {Paths.sentinel_log}")
+            for leader, epoch in re.findall(r"\+vote-for-leader (\w+) (\d+)", log):
+                votes[epoch].append(leader)
+        return sum(len(set(leaders)) == len(leaders) > 1 for leaders in votes.values())
 
     @retry(
         stop=stop_after_delay(SETTLE_SECONDS),
