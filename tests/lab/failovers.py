@@ -8,8 +8,8 @@ from tests.lab.virtual_ip import wait_for_owner
 REDIS_GOAL, LB_GOAL = 10, 3
 # How long the faults last: long enough to notice an outage that exceeds its goal.
 REDIS_FAULT_SECONDS, LB_FAULT_SECONDS = 14, 8
-# After a tied election, the Sentinels wait for twice their failover-timeout.
-TIE_SECONDS = 12
+# The Sentinels' vote can tie by chance. The fault ends before they vote again, so it is repeated.
+ELECTION_ATTEMPTS = 3
 
 
 def ends_by_itself(rig, host):
@@ -17,29 +17,24 @@ def ends_by_itself(rig, host):
 
 
 def visit_while_primary_fails(rig, site, fault, end=ends_by_itself):
-    """Return the visitors' totals."""
+    """Check that a replica takes over in time, and return the visitors' totals."""
     redis = RedisHosts(rig)
     redis.well()
-    primary, ties = redis.leading(), redis.tied_elections()
-    with site.visited(f"{fault.__name__} of the Redis primary") as traffic:
-        traffic.last(2)
-        began = traffic.elapsed
-        fault(rig, primary)
-        traffic.last(REDIS_FAULT_SECONDS)
-        end(rig, primary)
-        redis.well()
-    assert_failover(redis, primary, traffic.totals, began, earlier_ties=ties)
-    return traffic.totals
-
-
-def assert_failover(redis, old_primary, totals, began, earlier_ties):
-    """Check that a replica has taken over in time, unless the Sentinels have tied by chance."""
-    if redis.tied_elections() > earlier_ties:
-        # The old primary may have returned before the next election.
-        assert_no_failure_after(totals, began + REDIS_GOAL + TIE_SECONDS)
-    else:
-        assert_no_failure_after(totals, began + REDIS_GOAL)
-        assert redis.leading() != old_primary
+    for _ in range(ELECTION_ATTEMPTS):
+        primary, earlier_ties = redis.leading(), redis.tied_elections()
+        with site.visited(f"{fault.__name__} of the Redis primary") as traffic:
+            traffic.last(2)
+            began = traffic.elapsed
+            fault(rig, primary)
+            traffic.last(REDIS_FAULT_SECONDS)
+            end(rig, primary)
+            redis.well()
+        if redis.tied_elections() == earlier_ties:
+            assert_no_failure_after(traffic.totals, began + REDIS_GOAL)
+            assert redis.leading() != primary
+            return traffic.totals
+        assert traffic.totals.lost == 0, str(traffic.totals)
+    raise AssertionError(f"The Sentinels' vote has tied {ELECTION_ATTEMPTS} times in a row.")
 
 
 def assert_no_failure_after(totals, seconds):

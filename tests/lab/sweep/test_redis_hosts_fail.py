@@ -17,7 +17,6 @@ from tests.lab import redis_faults as faults
 from tests.lab import releases
 from tests.lab.failovers import (
     REDIS_GOAL,
-    assert_failover,
     assert_no_failure_after,
     ends_by_itself,
     visit_while_primary_fails,
@@ -129,7 +128,7 @@ def test_deploy_that_restarts_all_redis_hosts_continues_after_a_kill(rig, site, 
 @pytest.mark.in_place
 def test_release_succeeds_although_the_primary_is_killed_meanwhile(rig, site, redis, tmp_path):
     primary, release = redis.leading(), releases.release(tmp_path / "next.jar")
-    ties = redis.tied_elections()
+    earlier_ties = redis.tied_elections()
     with site.visited("the primary is killed during a release") as traffic:
         with deploying(rig, release) as deploy:
             assert any(step.startswith("Start: app1") for step in deploy.operations())
@@ -139,7 +138,9 @@ def test_release_succeeds_although_the_primary_is_killed_meanwhile(rig, site, re
             assert deploy.finish() == 0, output
         redis.well()
     assert (traffic.totals.wrong, traffic.totals.lost) == (0, 0), str(traffic.totals)
-    assert_failover(redis, primary, traffic.totals, killed_at, earlier_ties=ties)
+    assert_no_failure_after(traffic.totals, killed_at + REDIS_GOAL)
+    # After a tied vote, systemd restarts the primary before the Sentinels vote again.
+    assert redis.leading() != primary or redis.tied_elections() > earlier_ties
     assert rig.deploy_well(release).changed == {}
 
 
