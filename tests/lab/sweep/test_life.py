@@ -164,6 +164,7 @@ def unannounced(rig, output, losses):
     """Return the losses that the plan doesn't cover, by their servers and their number.
 
     A loss on an unknown server is covered by what the other losses leave of the plan's numbers.
+    If the plan ends a removed server's sessions, it covers all losses on unknown servers.
     """
     announced = PLANNED_LOSSES.findall(output) + LOST_ON_SKIPPED.findall(output)
     names = {rig.address(name): name for name in SERVERS}
@@ -177,7 +178,9 @@ def unannounced(rig, output, losses):
         count = part.partition(" ")[0]
         limit = int(count) if count.isdigit() else total
         losses = [each for each in losses if each not in covered[:limit]]
-        if places & {*names, *SERVERS}:
+        is_counted_on_server = count.isdigit() and places & set(SERVERS)
+        # The plan names a removed server by its address, and can't count its sessions.
+        if is_counted_on_server or places & set(names):
             left_over += max(limit - len(covered), 0)
     on_unknown_servers = [each for each in losses if not each[1]]
     return [each for each in losses if each not in on_unknown_servers[:left_over]]
