@@ -5,7 +5,7 @@ import shlex
 
 from session_cluster.shared.startup.inputs import parse_data_options
 
-ASSIGNMENT = re.compile(r'\b([a-z_]+)(?:=| = )("[^"]*"|\[[^]]*]|[\w.:-]*\w|)')
+ASSIGNMENT = re.compile(r'\b([a-z_]+)(?:=| = )("[^"]*"|\[[^]]*]|[\w.:,-]*\w|)')
 
 
 def command_in(refusal: str, name: str, **placeholders: object) -> list[str]:

@@ -229,6 +229,8 @@ class AppFacts(SystemFacts):
     rolled_back: tuple[str, ...] = all_of("rolled-back")
 
     slots: tuple[SlotFacts, ...] = facts(_slots)
+    # The Redis hosts to which a slot connects without TLS, with IPv6 addresses in brackets.
+    redis_in_clear: tuple[str, ...] = all_of()
     accounts: tuple[Account, ...] = all_of("account", parse_account)
     # Whether the last attempt to start a second JVM next to the first has succeeded.
     runs_side_by_side: bool = flag()

@@ -140,6 +140,9 @@ class RedisFacts(SystemFacts):
     found_folder: str | None = text()
     # Configuration files of Redis and Sentinel that come from neither the kit nor the package.
     found_settings: tuple[str, ...] = all_of()
+    # The IP addresses of the setting redis_address, as an app server resolves it. They are read
+    # only if the app connects without TLS.
+    external_redis_addresses: tuple[str, ...] = all_of("external_redis_address")
     sessions_in_redis: int | None = number()
     # The memory that is left until Redis reaches maxmemory.
     redis_room_kb: int | None = number()

@@ -111,7 +111,7 @@ class StartPageCheck:
         """
         if self._is_settled:
             return
-        began, accepted = monotonic(), self.observer.cluster.settings.accept_differences.split(",")
+        began, accepted = monotonic(), self.observer.cluster.settings.accepted_differences
         failures = self._lasting_failures()
         found = {lb: [each.difference for each in failed] for lb, failed in failures.items()}
         problems = problems_with(found, accepted)

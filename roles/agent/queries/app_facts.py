@@ -131,7 +131,8 @@ def _running(
     remaining, is_restarting = staying(files, slot), is_suspended(files, slot)
     # Read the session store from the slot's last revision that passed the health checks. The
     # installed environment file may belong to a newer revision, which may still be rolled back.
-    store = session_store_in(files.text(f"{slot.files}/environment"))
+    checked_environment = files.text(f"{slot.files}/environment")
+    store = session_store_in(checked_environment)
     slot_facts = {
         **slot.record._asdict(),
         "state": slot.state,
@@ -163,6 +164,9 @@ def _running(
         "listens": machine.network.listens(slot.record.port),
     }
     yield from ((f"{slot.name}_{name}", value) for name, value in slot_facts.items())
+    if value_in(checked_environment, "SPRING_DATA_REDIS_SSL_ENABLED") != "true":
+        for place in redis_places(checked_environment):
+            yield "redis_in_clear", place.rpartition(":")[0]
     if slot.state == "active":
         yield from (("fresh", is_fresh), ("sessions_in_memory", counts.real))
         yield from _active(machine, slot, asked, process)

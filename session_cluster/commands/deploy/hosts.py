@@ -34,6 +34,7 @@ from session_cluster.features.firewall import steps as firewall
 from session_cluster.features.virtual_ip import steps as virtual_ip
 from session_cluster.features.virtual_ip.facts import PACKAGES as VIRTUAL_IP_PACKAGES
 from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.public_links import added_links_error
 from session_cluster.shared.comparison.guards import destruction_error
 from session_cluster.shared.run.run import Run
 
@@ -66,6 +67,8 @@ def _host_errors(run: Run, member: Member) -> list[str]:
     reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
     if not run.command.rolls_back:
         reasons += [virtual_ip.preflight_error(run, member), firewall.preflight_error(run, member)]
+    if run.command.installs_jar and member == run.members[0]:
+        reasons.append(added_links_error(cluster, run.facts))
     reasons += adoption_errors(run, member)
     if member in cluster.app:
         reasons.append(app.login_shell_error(run, member))

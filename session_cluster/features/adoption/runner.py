@@ -202,7 +202,7 @@ class AdoptingRunner(Runner):
         began, title = monotonic(), "Compare the new site with the old one"
         differences = self._on_each(lambda comparison: comparison.differences(), title)
         found = {each.lb: own for each, own in zip(self._comparisons, differences, strict=True)}
-        problems = problems_with(found, self._cluster.settings.accept_differences.split(","))
+        problems = problems_with(found, self._cluster.settings.accepted_differences)
         for each in self._comparisons:
             has_passed = each.lb.name not in (problem.host for problem in problems)
             self.progress.record.note_check(each.lb.name, "comparison", began, has_passed)

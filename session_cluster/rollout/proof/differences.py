@@ -6,13 +6,12 @@ Parts of a response that vary from request to request are ignored.
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from hashlib import sha256
 from urllib.parse import unquote
 
 from roles.agent.entrance.requests import DEFAULT_PORTS, ProbeRequest
 from roles.agent.machine.network import ProbeResponse
+from session_cluster.shared.cluster.accepting import accepting_option, difference_id
 
-ID_LENGTH = 6
 VARIES, HIDDEN = "*", "…"
 # The groups are the scheme, the host without user info, the path, and the query with the fragment.
 URL = re.compile(r"(?:([a-z][a-z0-9+.-]*)://(?:[^/?#]*@)?([^/?#]*))?([^?#]*)(.*)", re.I | re.DOTALL)
@@ -38,10 +37,7 @@ class Difference:
 
     @property
     def id(self) -> str:
-        digest = sha256(f"{self.request}\n{self.before}\n{self.after}".encode()).hexdigest()
-        # The user passes this ID in `--data accept_differences=ID`. Begin the ID with a letter, so
-        # that it isn't parsed as a number.
-        return "abcdef"[int(digest[-8:], 16) % 6] + digest[: ID_LENGTH - 1]
+        return difference_id(self.request, self.before, self.after)
 
     @property
     def lines(self) -> list[str]:
@@ -53,8 +49,7 @@ class Difference:
 
 
 def accepting_advice(differences: Iterable[Difference]) -> str:
-    ids = ",".join(dict.fromkeys(each.id for each in differences))
-    return f"If that is intended, add --data accept_differences={ids}"
+    return f"If that is intended, add {accepting_option(each.id for each in differences)}"
 
 
 def described(request: ProbeRequest) -> str:

@@ -95,6 +95,10 @@ class Settings(
         return [step.model_copy(update={"path": self.public_path(step.path)}) for step in steps]
 
     @property
+    def accepted_differences(self) -> list[str]:
+        return self.accept_differences.split(",") if self.accept_differences else []
+
+    @property
     def left_behind(self) -> list[str]:
         """The names of the hosts to skip, from the `without` setting."""
         return self.without.split(",") if self.without else []

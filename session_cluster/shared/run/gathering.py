@@ -127,6 +127,7 @@ def _system_variables(cluster: Cluster) -> dict[str, str]:
 
 def _app_variables(cluster: Cluster, member: Member, desired_release: str) -> dict[str, str]:
     settings, has_app = cluster.settings, member in cluster.app
+    has_plain_external_redis = cluster.uses_external_redis(member) and not settings.redis_tls
     return {
         **settings.actuator.urls,
         "url_address": member.url_address,
@@ -137,6 +138,7 @@ def _app_variables(cluster: Cluster, member: Member, desired_release: str) -> di
         "hidden_folders": " ".join(HIDDEN_FOLDERS),
         "session_namespace": settings.session_namespace,
         "redis_port": str(settings.redis_port),
+        "plain_external_redis": settings.redis_address if has_plain_external_redis else "",
     }
 
 

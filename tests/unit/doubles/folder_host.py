@@ -72,6 +72,7 @@ class FolderHost:
                 "renewal_retry_file": "letsencrypt/retry",
                 "firewall_rules": "firewall/site.nft",
                 "firewall_table": "firewall.nft",
+                "port_filter_table": "port-filter.nft",
                 "firewall_loader": "firewall.sh",
                 "firewall_unit_file": "etc/firewall.service",
                 "firewall_hook_file": "etc/nftables.conf",
@@ -110,6 +111,8 @@ class FolderHost:
         shown_at: str = "",
         firewall: str = "off",
         folders: str = "/opt /var /etc",
+        plain_external_redis: str = "",
+        private_targets: str = "",
     ) -> HostFacts:
         """Run facts.sh on the host, and return its result."""
         pages = [f"errors/{status}.html" for status in ERROR_PAGES]
@@ -139,6 +142,8 @@ class FolderHost:
             "hidden_folders": hidden_folders,
             "app_name": "site",
             "redis_port": "1",
+            "plain_external_redis": plain_external_redis,
+            "private_targets": private_targets,
             "redis_group": "sessions",
             "session_namespace": "shop",
             "test_session_ids": "",

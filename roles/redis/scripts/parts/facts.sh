@@ -167,4 +167,6 @@ print_redis_facts() {
     print_found_redis
     print_found_settings
     [ ! -e "$redis_users" ] || print_settings_and_users
+    [ -z "$plain_external_redis" ] ||
+        timeout 10 getent ahosts "$plain_external_redis" | awk '$2 == "STREAM" { print "external_redis_address", $1 }'
 }
