@@ -68,7 +68,6 @@ def _demo(topology: Topology, phases: Phases) -> None:
 def _wait_until_healthy(topology: Topology) -> None:
     """The README's next commands expect a site with both servers."""
     check = [str(BIN / "session-cluster"), "status", "--check", str(LAB_INVENTORY)]
-    check.append("--data=backup_max_hours=0")
     deadline = monotonic() + RESTART_SECONDS
     while (ended := run_process(check, lab_environment(topology))).returncode:
         if monotonic() > deadline:

@@ -120,7 +120,7 @@ for _command in COMMANDS:
 def schedule(inventory: str, time: str) -> None:
     """Add a daily backup at HH:MM local time to your crontab on this machine; `off` removes it.
 
-    The backup runs in the current folder.
+    The backup runs in the current folder. The first one is made at once.
     """
     clock = re.fullmatch(r"([01]?[0-9]|2[0-3]):([0-5][0-9])", time.strip())
     if not clock and time.strip().lower() != "off":

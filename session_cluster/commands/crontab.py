@@ -5,6 +5,7 @@ import re
 import shlex
 import subprocess
 from collections.abc import Sequence
+from os.path import basename, dirname, expanduser, realpath
 
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import KIT_COMMAND
@@ -27,8 +28,8 @@ def backup_line(hour: int, minute: int, folder: str, inventory: str, age: str | 
     `age` is the path of the encryption program age, if it is installed.
     """
     command = shlex.join([*KIT_COMMAND, "backup", inventory])
-    if age and os.path.dirname(age) not in CRON_PATH:
-        command = f'PATH="$PATH":{shlex.quote(os.path.dirname(age))} {command}'
+    if age and dirname(age) not in CRON_PATH:
+        command = f'PATH="$PATH":{shlex.quote(dirname(age))} {command}'
     # cron mails any output, so print the output only if the backup fails.
     quiet = f'output=$(cd {shlex.quote(folder)} && {command} 2>&1) || echo "$output"'
     # Escape %, which cron reads as a line break. Some cron versions also reduce two adjacent
@@ -50,6 +51,32 @@ def inventory_in(line: str) -> str | None:
     except ValueError:
         return None
     return words[0] if len(words) == 1 else None
+
+
+def job_path(inventory: str) -> str:
+    """Return an inventory's absolute path, with symlinks resolved in the directory part only.
+
+    The inventory's file name selects a settings file in group_data/. Resolving a symlinked
+    inventory file could change the name, and so select the wrong settings.
+    """
+    path = expanduser(inventory)
+    return os.path.join(realpath(dirname(path)), basename(path))
+
+
+def lines_of_inventory(lines: Sequence[str], inventory: str) -> list[str]:
+    # Previous kit versions wrote the inventory's fully resolved path into the crontab, so match
+    # that path too.
+    paths = (job_path(inventory), realpath(job_path(inventory)))
+    return [line for line in lines if inventory_in(line) in paths]
+
+
+def has_scheduled_backup(inventory: str) -> bool:
+    """Return whether `schedule` has put a backup of this inventory into the user's crontab."""
+    try:
+        return bool(lines_of_inventory(read_crontab(), inventory))
+    except RefusedError:
+        # `schedule` refuses a machine or a user without a crontab.
+        return False
 
 
 def job_environment(lines: Sequence[str]) -> dict[str, str]:

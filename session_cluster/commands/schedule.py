@@ -3,52 +3,35 @@
 import os
 import shutil
 from collections.abc import Iterator, Mapping, Sequence
-from os.path import basename, dirname, expanduser, realpath
 
 from roles.engine.errors import RefusedError
-from roles.engine.inventory_file import find_inventory, read_inventory
+from roles.engine.inventory_file import find_inventory, last_error, read_inventory, run_kit
 from roles.engine.ssh.sudo import SETTING
 from session_cluster.commands.backups.backing_up import backup_error
 from session_cluster.commands.crontab import (
     ANY_BACKUP,
     backup_line,
-    inventory_in,
     job_environment,
+    job_path,
+    lines_of_inventory,
     read_crontab,
     write_crontab,
 )
 from session_cluster.shared.cluster.cluster import build_cluster
 
 
-def _path(inventory: str) -> str:
-    """Return an inventory's absolute path, with symlinks resolved in the directory part only.
-
-    The inventory's file name selects a settings file in group_data/. Resolving a symlinked
-    inventory file could change the name, and so select the wrong settings.
-    """
-    path = expanduser(inventory)
-    return os.path.join(realpath(dirname(path)), basename(path))
-
-
-def _lines_of_inventory(lines: Sequence[str], inventory: str) -> list[str]:
-    # Previous kit versions wrote the inventory's fully resolved path into the crontab, so match
-    # that path too.
-    paths = (_path(inventory), realpath(_path(inventory)))
-    return [line for line in lines if inventory_in(line) in paths]
-
-
 def _replace(lines: Sequence[str], inventory: str, wanted: Sequence[str]) -> list[str]:
     """Replace an inventory's crontab lines with `wanted`, and return the resulting crontab."""
-    own = _lines_of_inventory(lines, inventory)
+    own = lines_of_inventory(lines, inventory)
     write_crontab([*(line for line in lines if line not in own), *wanted])
     found = read_crontab()
-    if _lines_of_inventory(found, inventory) != wanted:
+    if lines_of_inventory(found, inventory) != wanted:
         raise RefusedError("crontab reported no error, but didn't keep the change: see crontab -l.")
     return found
 
 
 def _other_backups_notice(lines: Sequence[str], inventory: str) -> Iterator[str]:
-    own = _lines_of_inventory(lines, inventory)
+    own = lines_of_inventory(lines, inventory)
     if others := [line for line in lines if ANY_BACKUP.match(line) and line not in own]:
         yield "\n".join(["These other backups stay in your crontab:", *others])
 
@@ -59,11 +42,29 @@ def start_backups(inventory: str, hour: int, minute: int) -> Iterator[str]:
     cluster, age = build_cluster(hosts), shutil.which("age")
     if error := backup_error(cluster):
         raise RefusedError(error)
-    line = backup_line(hour, minute, os.getcwd(), _path(inventory), age)
-    lines = _replace(read_crontab(), inventory, [line])
+    line = backup_line(hour, minute, os.getcwd(), job_path(inventory), age)
+    before = read_crontab()
+    lines = _replace(before, inventory, [line])
     yield from _other_backups_notice(lines, inventory)
     yield from _warnings(inventory, job_environment(lines))
+    if not lines_of_inventory(before, inventory):
+        yield _first_backup(inventory)
     yield f"Your crontab now has:\n{line}"
+
+
+def _first_backup(inventory: str) -> str:
+    """Make a backup now, and describe the result.
+
+    The hosts expect backups only after the first one. Without it, their metrics would never report
+    a job that never runs, for example because this machine is asleep every night.
+    """
+    ended = run_kit(["backup", job_path(inventory)])
+    if ended.returncode:
+        return (
+            f"The first backup has failed: {last_error(ended)}\n"
+            f"Correct that, and run `session-cluster backup {inventory}`."
+        )
+    return f"Made the first backup: {ended.stdout.strip()}"
 
 
 def _warnings(inventory: str, environment: Mapping[str, str]) -> Iterator[str]:
@@ -84,7 +85,7 @@ def _warnings(inventory: str, environment: Mapping[str, str]) -> Iterator[str]:
 def stop_backups(inventory: str) -> Iterator[str]:
     """End a site's scheduled backup, even if its inventory is gone; raises RefusedError."""
     lines = read_crontab()
-    if _lines_of_inventory(lines, inventory):
+    if lines_of_inventory(lines, inventory):
         lines = _replace(lines, inventory, [])
         yield f"Removed the backup of {inventory} from your crontab."
     else:

@@ -90,7 +90,9 @@ def samples(facts: ReportedFacts, site: MonitoredSite, expected: Expected) -> It
         yield from _redis_samples(facts, expected)
     if site.backup_hours:
         yield Sample("backup_timestamp_seconds", facts["backup_time"] or 0)
-        yield Sample("backup_max_age_seconds", round(3600 * float(site.backup_hours)))
+        # No backup is overdue on a site that has never made or tried one.
+        hours = float(site.backup_hours) if facts["backup_time"] or facts["backup_error"] else 0
+        yield Sample("backup_max_age_seconds", round(3600 * hours))
         yield Sample("backup_failed", bool(facts["backup_error"]))
 
 

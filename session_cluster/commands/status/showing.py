@@ -18,12 +18,19 @@ from roles.engine.steps.lock import read_lock
 from roles.engine.version import VERSION
 from session_cluster.commands.backups.backing_up import back_up, plan
 from session_cluster.commands.backups.stored import BackupHosts
+from session_cluster.commands.crontab import has_scheduled_backup
 from session_cluster.commands.deploy.network import site_port_error
 from session_cluster.commands.status.rows import Found, StatusRow, status_rows
-from session_cluster.commands.status.states import health_of_row, problem_lines, with_states
+from session_cluster.commands.status.states import (
+    backup_warning,
+    health_of_row,
+    problem_lines,
+    with_states,
+)
 from session_cluster.commands.status.table import status_table
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.run.run import Run
+from session_cluster.shared.startup.invocation import typed_inventory
 
 # The output width when stdout isn't a terminal. It is large so that the table's cells don't wrap.
 NON_TERMINAL_WIDTH = 180
@@ -61,7 +68,8 @@ def show_status(run: Run) -> NoReturn:
 @cache
 def _result(run: Run) -> NothingToExecuteError:
     found = {member.name: run.facts_or_error(member) for member in run.cluster.members}
-    rows = with_states(run.cluster, status_rows(run.cluster, found), found)
+    backup = backup_warning(run.cluster, found, has_scheduled_backup(typed_inventory()))
+    rows = with_states(run.cluster, status_rows(run.cluster, found), found, backup)
     rows = Group().map(lambda row: _with_reachability(run, row, found), rows)
     advice = [str(error) for error in found.values() if isinstance(error, RefusedError)]
     # Read sys.argv: click's options exist only in the main greenlet, and pyinfra runs deploy files
@@ -71,7 +79,7 @@ def _result(run: Run) -> NothingToExecuteError:
         return NothingToExecuteError(output, advice, is_for_machines=True)
     all_facts = (facts for facts in found.values() if isinstance(facts, HostFacts))
     locks = {facts.lock for facts in all_facts if facts.lock}
-    output = _page(run, rows, found, locks)
+    output = _page(run, rows, found, backup, locks)
     return NothingToExecuteError(output, advice, is_for_machines=False)
 
 
@@ -97,12 +105,14 @@ def show_backup(stored: BackupHosts) -> NoReturn:
     raise NothingToExecuteError(f"{result}\n", [], is_for_machines=False)
 
 
-def _page(run: Run, rows: Sequence[StatusRow], found: Found, locks: Iterable[str]) -> str:
+def _page(
+    run: Run, rows: Sequence[StatusRow], found: Found, backup: str | None, locks: Iterable[str]
+) -> str:
     is_terminal = sys.stdout.isatty()
     console = Console(width=None if is_terminal else NON_TERMINAL_WIDTH, force_terminal=is_terminal)
     with console.capture() as capture:
         console.print(status_table(rows))
-        for line, colour in problem_lines(run.cluster, rows, found).items():
+        for line, colour in problem_lines(run.cluster, rows, found, backup).items():
             console.print(line, markup=False, style=colour)
         for remedy in dict.fromkeys(row.remedy for row in rows if row.remedy):
             console.print(f"What to do: {remedy}", markup=False, soft_wrap=True)

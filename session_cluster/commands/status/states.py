@@ -33,16 +33,17 @@ def _warnings(facts: HostFacts | RefusedError) -> list[str]:
     return [*facts.warnings, *([unwatched] if is_unwatched else [])]
 
 
-def backup_warning(cluster: Cluster, found: Found) -> str | None:
+def backup_warning(cluster: Cluster, found: Found, is_scheduled: bool) -> str | None:
     """Return a warning if the last backup failed, is overdue or is untested.
 
     Each host in a backup records the backup's time and result. A host may have missed the latest
-    backup, so this function uses the newest record among the hosts.
+    backup, so this function uses the newest record among the hosts. A site without any record
+    is asked for a backup only if one `is_scheduled` on this machine.
     """
     all_facts = [found[member.name] for member in hosts_to_back_up(cluster)]
     read = [each for each in all_facts if isinstance(each, HostFacts)]
     newest = max(read, key=lambda each: each.backup_time, default=None)
-    if not newest:
+    if not newest or not (newest.makes_backups or is_scheduled):
         return None
     if newest.backup_error:
         return f"the last backup failed: {newest.backup_error}"
@@ -91,13 +92,14 @@ def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Foun
     return len(serving) < (cluster.redis_group.majority if role == "redis" else 1)
 
 
-def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> list[StatusRow]:
+def with_states(
+    cluster: Cluster, rows: Sequence[StatusRow], found: Found, backup: str | None = None
+) -> list[StatusRow]:
     """Return the rows with `problems` and `state` filled in.
 
     A row with problems is critical if a certificate has expired, or if too few hosts of the row's
-    role are left to serve visitors. Other problems are warnings.
+    role are left to serve visitors. Other problems are warnings, as is the `backup` warning.
     """
-    backup = backup_warning(cluster, found)
     is_any_stopped = any(
         is_stopped(role, facts)
         for member in cluster.members
@@ -136,9 +138,10 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
     return list(map(judge, rows))
 
 
-def problem_lines(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> dict[str, str]:
+def problem_lines(
+    cluster: Cluster, rows: Sequence[StatusRow], found: Found, backup: str | None = None
+) -> dict[str, str]:
     """Return the lines below the table, each with its colour: all problems other than drift."""
-    backup = backup_warning(cluster, found)
     lines = {f"Backups: {backup}": "yellow"} if backup else {}
     for row in rows:
         facts = found[row.host]

@@ -93,6 +93,11 @@ class HostFacts(
     # has a checksum for each printed notice, so that later deploys don't repeat the notice.
     named_overrides: tuple[str, ...] = all_of("named_override")
 
+    @property
+    def makes_backups(self) -> bool:
+        """Whether a backup of this host has ever been made or tried."""
+        return bool(self.backup_time or self.backup_error)
+
 
 # A function that returns a host's latest facts, or raises RefusedError if they can't be read.
 FactsOf = Callable[[Member], HostFacts]

@@ -132,6 +132,11 @@ def kit_command() -> str:
     return shlex.join(["session-cluster", Path(files[0]).stem, inventory])
 
 
+def typed_inventory() -> str:
+    """Return the inventory's path, as it is on the command line."""
+    return _inventory[0]
+
+
 def command_for(script: str, *options: str) -> str:
     """Return the command line that runs `script` on the current inventory, for use in messages."""
     return shlex.join(["session-cluster", script, *_inventory, *options])

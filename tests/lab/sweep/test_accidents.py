@@ -200,7 +200,7 @@ class TestOneAppServer:
         assert f"cookies with {APP}" in rig.deploy_well(*other, flags=["--dry"]).output
 
 
-MONITORED = (f"metrics_folder={prometheus.FOLDER}", "backup_max_hours=0")
+MONITORED = (f"metrics_folder={prometheus.FOLDER}",)
 HOSTS = ["lb1", "app1", "app2", "redis1"]
 FOUR_PACKAGES = f"{TOOLS}for each in a b c d; do build lab-$each 1; done; dpkg -i lab-*_1.deb\n"
 ONE_FIX = f"{FOUR_PACKAGES}build lab-a 2; offer fixes Debian-Security lab-a_2.deb"

@@ -55,7 +55,6 @@ SETTINGS = (
     f"{JAVA_OPTS} -XX:+UseSerialGC -Xms128m -XX:CompileThresholdScaling=4"
     " -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote",
     "session_timeout=2h",
-    "backup_max_hours=0",
     "keep_releases=2",
     "drain_timeout=10",
     "smoke_timeout=60",

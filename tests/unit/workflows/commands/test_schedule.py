@@ -5,7 +5,7 @@ import sys
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.commands.crontab import backup_line, inventory_in
+from session_cluster.commands.crontab import backup_line, has_scheduled_backup, inventory_in
 from tests.unit.doubles.own_folder import UNREACHED, OwnFolder
 
 slow = pytest.mark.thorough
@@ -79,6 +79,23 @@ def test_job_of_an_earlier_version_ignores_own_python_files(site):
     for name in ("secrets", "json", "click", "roles", "brotli"):
         site.write(f"{name}.py", "raise SystemExit('shadowed')")
     assert UNREACHED in site.run_job(old_line(site))
+
+
+@slow
+def test_only_a_new_job_begins_with_a_backup(site):
+    code, output = site.run("schedule", "production.py", "02:17")
+    assert code == 0 and "The first backup has failed" in output and UNREACHED in output
+    assert "first backup" not in site.run("schedule", "production.py", "03:17")[1]
+
+
+def test_status_learns_of_this_inventorys_job_only(site, monkeypatch):
+    for name in ("PATH", "TABLE"):
+        monkeypatch.setenv(name, site.environment[name])
+    monkeypatch.chdir(site.path)
+    site.table.write_text(f"{old_line(site)}\n")
+    assert has_scheduled_backup("production.py") and not has_scheduled_backup("staging.py")
+    monkeypatch.setenv("PATH", str(site.path))
+    assert not has_scheduled_backup("production.py")
 
 
 def test_job_finds_age_where_homebrew_installs_it():

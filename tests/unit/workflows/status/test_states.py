@@ -5,10 +5,11 @@ from time import time
 
 import pytest
 
+from roles.agent.queries.metrics import MonitoredSite, Sample, samples
 from session_cluster.commands.monitoring import summary
 from session_cluster.commands.status.rows import status_rows
-from session_cluster.commands.status.states import problem_lines, with_states
-from session_cluster.shared.cluster.facts import parse_facts
+from session_cluster.commands.status.states import backup_warning, problem_lines, with_states
+from session_cluster.shared.cluster.facts import expected_of, parse_facts
 from tests.unit.doubles.examples import SENDING, cluster
 from tests.unit.doubles.forked import run_forked
 
@@ -50,8 +51,9 @@ HEALTHY = {"192.0.2.1": SENDING, "app1": READY, "app2": READY, "redis1": BACKED_
         ({}, {"virtual_ip": "192.0.2.9"}, "critical 192.0.2.1: keepalived"),
         ({"app1": [], "redis1": []}, {}, "critical redis1: Redis does not answer"),
         ({"redis1": []}, {"session_profile": "sticky"}, "ok"),
-        ({"redis1": REDIS}, {}, "warning redis1: no backup yet"),
-        ({"redis1": REDIS}, {"backup_max_hours": 0}, "ok"),
+        ({"redis1": REDIS}, {}, "ok"),
+        ({"redis1": [*REDIS, "backup_time 1"]}, {"backup_max_hours": 0}, "ok"),
+        ({"redis1": [*REDIS, "backup_error full"]}, {}, "warning redis1: the last backup failed"),
         ({"redis1": [*REDIS, "backup_time 1"]}, {}, "warning redis1: the last backup is "),
         (
             {"redis1": [*BACKED_UP, "backup_error full"]},
@@ -63,14 +65,29 @@ HEALTHY = {"192.0.2.1": SENDING, "app1": READY, "app2": READY, "redis1": BACKED_
 def test_state_is_critical_only_if_visitors_are_affected(facts, data, expected):
     site = cluster(**data)
     found = {name: parse_facts(lines) for name, lines in (HEALTHY | facts).items()}
-    rows = with_states(site, status_rows(site, found), found)
+    backup = backup_warning(site, found, is_scheduled=False)
+    rows = with_states(site, status_rows(site, found), found, backup)
     assert " ".join(summary(list(map(asdict, rows)))).startswith(expected)
-    lines = problem_lines(site, rows, found)
+    lines = problem_lines(site, rows, found, backup)
     assert not (lines and expected.startswith("ok"))
     for row in rows:
         for problem in row.problems:
             places = (f"{row.host}: {problem}" in lines, f"Backups: {problem}" in lines)
             assert sum(places) + (problem in row.drift) == 1
+
+
+def test_scheduled_backup_that_has_never_run_is_missed():
+    found = {"redis1": parse_facts(REDIS)}
+    assert backup_warning(cluster(), found, is_scheduled=True) == "no backup yet"
+
+
+@pytest.mark.parametrize(
+    ("record", "hours"), [([], 0), (["backup_time 1"], 26), (["backup_error full"], 26)]
+)
+def test_metrics_ask_for_backups_only_after_the_first(record, hours):
+    site, monitored = cluster(), MonitoredSite("shop", "production", "", "", "26")
+    found = samples(parse_facts(record).reported, monitored, expected_of(site, site.redis[0]))
+    assert Sample("backup_max_age_seconds", 3600 * hours) in found
 
 
 def test_wrong_command_line_is_unknown():
