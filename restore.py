@@ -1,4 +1,4 @@
-"""Restore missing sessions and certificates from a backup. Sessions keep their time to live.
+"""Restore missing sessions and certificates from a backup. Expired sessions stay expired.
 
 pyinfra -y INVENTORY restore.py --data backup=FILE [--data backup_private_key=FILE]
 """

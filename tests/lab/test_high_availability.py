@@ -6,6 +6,8 @@ shop. Then the primary is killed, a load balancer is cut off, and the operator r
 the end, only the needed ports are open, and the kit refuses to lock the operator out.
 """
 
+import re
+
 import pytest
 
 from lab import commands
@@ -126,7 +128,7 @@ def test_no_session_is_lost_when_a_load_balancer_is_cut_off(rig, shop):
     assert (totals.wrong, totals.lost) == (0, 0), str(totals)
 
 
-def test_drill_survives_its_failures_and_restores_the_last_backup(rig, shop, tmp_path):
+def test_drill_survives_its_failures_and_leaves_the_backup_to_a_restore(rig, shop, tmp_path):
     folders = (f"backup_folder={tmp_path}", f"report_folder={tmp_path}")
     redis = RedisHosts(rig)
     with visitor_with_session(shop.target) as customer:
@@ -138,9 +140,15 @@ def test_drill_survives_its_failures_and_restores_the_last_backup(rig, shop, tmp
         assert unconfirmed.exit_code == 1 and "drill_confirm=shop" in unconfirmed.output
         redis_faults.delay_next_election(rig, PORTS["Redis"])
         drill = shop.deploy_well(*folders, "staging=true", script="drill.py")
+        (file,) = tmp_path.glob("*.tar")
+        restore = shop.deploy_well(f"backup={file}", script="restore.py")
+        # The line would go on if the drill had brought back a session of the backup.
+        assert re.search(r"(?m) [1-9]\d* sessions restored$", restore.output), restore.output
         customer.look()
     exercises = report_in(drill.output)["exercises"]
     assert [(each["passed"], each["sessions_lost"]) for each in exercises] == [(True, 0)] * 4
+    assert "a test session was deleted, and restored" in exercises[-1]["result"]
+    assert file.name in exercises[-1]["result"]
 
 
 def is_needed(way):

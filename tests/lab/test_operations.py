@@ -55,11 +55,11 @@ SITE = (
     f'spring_properties={{"site.password": "{SECRET}"}}',
     f"app_env_file={FOLDER}/app.env",
     f'app_files={{"keys/key.pem": "{FOLDER}/key.pem"}}',
-    "backup_max_hours=0",
 )
 SERVER_NAMES = f"server_names={json.dumps(NAMES)}"
 CERTIFICATE = (f"tls_certificate={FOLDER}/site.pem", f"tls_key={FOLDER}/site.key")
 HTTPS_SITE = (*SITE, SERVER_NAMES, "tls=files", *CERTIFICATE)
+EXPIRING = "spring:session:sessions:expiring"
 MOST_OUTPUT = ("--diff", "-vvv", "--debug")
 
 PROPERTIES = f"/etc/{APP}/application.yml"
@@ -306,6 +306,9 @@ def test_encrypted_backup_restores_sessions_and_keeps_newer_ones(rig, tmp_path):
     with rig.client() as early, rig.client() as late:
         early.post(rig.page, content="before the backup")
         rig.run("redis1", f"{REDIS_CLI} set others:old then")
+        rig.run("redis1", f"{REDIS_CLI} hset {EXPIRING} sessionAttr:note short")
+        rig.run("redis1", f"{REDIS_CLI} expire {EXPIRING} 600")
+        expiry = int(rig.run("redis1", f"{REDIS_CLI} expiretime {EXPIRING}"))
         settings = (f"backup_folder={folder}", f"backup_public_key={key}.pub")
         backup = commands.backup(rig.topology, *SITE, *settings)
         assert backup.exit_code == 0, backup.output
@@ -323,6 +326,8 @@ def test_encrypted_backup_restores_sessions_and_keeps_newer_ones(rig, tmp_path):
         rig.deploy_well(*restore, f"backup_private_key={key}", script="restore.py")
         assert early.get(rig.page).text == "before the backup"
         assert late.get(rig.page).text == "after the loss"
+    assert int(rig.run("redis1", f"{REDIS_CLI} expiretime {EXPIRING}")) - expiry in (0, 1)
+    rig.run("redis1", f"{REDIS_CLI} del {EXPIRING}")
     assert rig.run("redis1", f"{REDIS_CLI} mget others:old others:new").splitlines() == ["", "now"]
     assert existing(rig, "redis1", f"{Paths.redis_state}/restore*", "/var/lib/redis/*.rdb") == []
 

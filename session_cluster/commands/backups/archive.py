@@ -39,9 +39,11 @@ class Snapshot(BaseModel):
     format: Annotated[str, StringConstraints(pattern=r"^REDIS[0-9]{4}$")]
     redis: str
     memory: int
-    # The number of sessions found when the snapshot was restored as a test. None if that test was
-    # skipped.
+    # The number of sessions that were alive at the snapshot's time, according to a test restore.
+    # None if that test was skipped.
     restored: int | None = None
+    # The sessions that were already over. Spring Session's indexed repository keeps them a while.
+    ended: int = 0
 
 
 class Manifest(BaseModel):
@@ -70,6 +72,7 @@ def read_snapshot(host: str, lines: list[str]) -> Snapshot:
             "redis": fields["redis-ver"],
             "memory": int(fields["used-mem"]),
             "restored": fields.get("sessions"),
+            "ended": fields.get("ended", 0),
         }
     )
 

@@ -85,7 +85,7 @@ def _sessions(stored: BackupHosts) -> Iterator[tuple[Snapshot | None, Readable |
             raise RefusedError(f"Can't read the sessions on {source.name}: {reason}.")
         snapshot = read_snapshot(source.name, lines)
         live = stored.facts(source).sessions_in_redis or 0
-        if snapshot.restored == 0 and live > MAX_EXPIRED_SESSIONS:
+        if snapshot.restored == 0 and live - snapshot.ended > MAX_EXPIRED_SESSIONS:
             raise RefusedError(
                 f"{source.name} has {live} sessions, but none could be restored from its snapshot: "
                 "see Redis's log there."

@@ -1,7 +1,7 @@
 """Restores sessions and certificates from a backup.
 
 A session or certificate that already exists on a host is kept, because the host's copy may be newer
-than the backup.
+than the backup. A restored session ends when it would have ended without another request.
 """
 
 from base64 import b64encode
@@ -16,7 +16,7 @@ from pyinfra.api import FunctionCommand, Host, State
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.scripts import ScriptResult, run_script, script_file
+from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.ssh.streaming import stderr_tail, streaming_script
 from roles.engine.steps.changes import Commands, refuse, show, step
 from roles.engine.steps.holding import under_own_lock
@@ -26,7 +26,12 @@ from roles.engine.steps.run import PLAN
 from roles.redis.run import primary_of
 from session_cluster.commands.backups.archive import Manifest, give_sessions, read_archive
 from session_cluster.commands.backups.encryption import ENCRYPTED
-from session_cluster.commands.backups.stored import BackupHosts, certificate_paths, second_redis
+from session_cluster.commands.backups.stored import (
+    BackupHosts,
+    certificate_paths,
+    moving_sessions,
+    second_redis,
+)
 from session_cluster.shared.cluster.settings import Settings
 
 # receive_sessions.sh prints READY when the upload of the Redis snapshot can begin, and WHOLE when
@@ -73,7 +78,7 @@ def _file(setting: str, path: str) -> Path:
 
 
 def upload_sessions(host: Host, settings: Settings, backup: Backup) -> dict[str, str]:
-    """Upload the backup's Redis snapshot, and return the variables to pass to restore_sessions.sh.
+    """Upload the backup's Redis snapshot, and return the variables for a script that loads it.
 
     Raises RefusedError if the upload fails.
     """
@@ -102,11 +107,7 @@ def upload_sessions(host: Host, settings: Settings, backup: Backup) -> dict[str,
         raise RefusedError(f"The connection to {host.name} was lost: {error}") from None
     if answer != WHOLE:
         raise RefusedError(f"Can't restore the sessions: {answer}.")
-    return {
-        **for_redis,
-        "taken": str(int(sessions.taken.timestamp())),
-        "move": script_file("move_sessions.lua").read_text(encoding="utf-8"),
-    }
+    return {**for_redis, "taken": str(int(sessions.taken.timestamp()))}
 
 
 @once
@@ -139,8 +140,8 @@ def _plan(stored: BackupHosts, backup: Backup) -> list[str]:
     if redis and manifest.sessions:
         taken = f"{manifest.sessions.taken:%Y-%m-%d %H:%M:%S} UTC"
         sentences.append(
-            f"Restores the sessions of {taken} on {redis.name}, with the time that they had left "
-            "then. Existing sessions stay."
+            f"Restores the sessions of {taken} on {redis.name}, unless they have expired. "
+            "Existing sessions stay. The backup can't know of later logouts, so it undoes them."
         )
     elif manifest.sessions and stored.keeps_sessions:
         sentences.append(
@@ -177,7 +178,7 @@ def _restore_sessions(state: State, host: Host, stored: BackupHosts, backup: Bac
         variables = upload_sessions(host, stored.settings, backup)
     except RefusedError as error:
         return refuse(state, host, str(error))
-    return _run(state, host, stored, "restore_sessions", variables)
+    return _run(state, host, stored, "restore_sessions", variables | moving_sessions())
 
 
 def _run(

@@ -77,9 +77,14 @@ def second_redis(settings: Settings, purpose: str) -> dict[str, str]:
     return {
         "folder": f"{settings.paths.redis_state}/{purpose}-{new_id()}",
         "sessions": settings.session_keys,
-        "renew": script_file("renew_sessions.lua").read_text(encoding="utf-8"),
+        "selection": script_file("select_sessions.lua").read_text(encoding="utf-8"),
         "port": str(settings.redis_port),
     }
+
+
+def moving_sessions() -> dict[str, str]:
+    """Return the variables for parts/moving_sessions.sh, which fills the live Redis."""
+    return {"move": script_file("move_sessions.lua").read_text(encoding="utf-8")}
 
 
 def hosts_to_back_up(cluster: Cluster) -> list[Member]:

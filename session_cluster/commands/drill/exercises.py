@@ -9,8 +9,7 @@ from dataclasses import dataclass
 from roles.engine.errors import RefusedError
 from roles.engine.steps.changes import command, required
 from roles.redis.sentinel_files import failover_timeout_ms
-from session_cluster.commands.backups.backing_up import backup_files
-from session_cluster.commands.backups.restoring import COPY_TIMEOUT, read_backup, upload_sessions
+from session_cluster.commands.drill.restoring import practise_restore
 from session_cluster.commands.status.health import lasting_problems
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.visitor import Visitor
@@ -31,12 +30,14 @@ class Exercise:
     """One failure of a drill.
 
     `act` causes the failure and returns a description of the outcome. `skipped` is the reason why
-    the exercise can't run on this site, or "".
+    the exercise can't run on this site, or "". With `pauses_first_visitor`, only `act` sends
+    requests for that visitor.
     """
 
     name: str
     act: Callable[[Run, Sequence[Visitor]], str]
     skipped: str = ""
+    pauses_first_visitor: bool = False
 
 
 def exercises(run: Run) -> list[Exercise]:
@@ -57,9 +58,10 @@ def exercises(run: Run) -> list[Exercise]:
             "" if has_spare_lb else "no shared virtual_ip",
         ),
         Exercise(
-            "Restore the last backup",
-            _restore,
+            "Restore a test session",
+            practise_restore,
             "" if has_sessions else "this site's backups contain no sessions",
+            pauses_first_visitor=True,
         ),
     ]
 
@@ -112,17 +114,3 @@ def _move_virtual_ip(run: Run, visitors: Sequence[Visitor]) -> str:
     if (new := _holder(run)) == old:
         raise RefusedError(f"No load balancer took over from {old}: see keepalived's log.")
     return f"the address has moved from {old} to {new}"
-
-
-def _restore(run: Run, visitors: Sequence[Visitor]) -> str:
-    settings, primary = run.settings, run.redis.primary()
-    known = backup_files(settings, map(run.facts, run.members))
-    file = settings.backup or max(known, default=None)
-    if file is None:
-        raise RefusedError(f"{settings.backup_folder} has no backup of this site: make one first.")
-    backup = read_backup(settings.model_copy(update={"backup": str(file)}))
-    if backup.manifest.sessions is None:
-        raise RefusedError(f"{file} contains no sessions: make a new backup.")
-    variables = upload_sessions(run.host(primary), settings, backup)
-    lines = required(run, primary, "restore_sessions", variables, COPY_TIMEOUT)
-    return f"{backup.file.name}: {'; '.join(lines)}"

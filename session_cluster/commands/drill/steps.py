@@ -25,17 +25,18 @@ def refuse_unconfirmed(run: Run) -> None:
     is_staging = settings.staging or all("staging" in each.groups for each in run.inventory)
     if not is_staging and settings.drill_confirm != settings.app_name:
         raise RefusedError(
-            "A drill kills servers and brings back ended sessions, and this is not a staging "
-            "inventory (staging.py, or staging = True). To run it here anyway, add --data "
-            f"drill_confirm={settings.app_name}."
+            "A drill kills servers, and this is not a staging inventory (staging.py, or staging = "
+            f"True). To run it here anyway, add --data drill_confirm={settings.app_name}."
         )
 
 
 def _practise(state: State, host: Host, run: Run, exercise: Exercise) -> bool:
     noticed, began, passed = VisitorImpact(), monotonic(), True
     try:
-        with visitors_with_sessions(run) as visitors, watching(run.settings, visitors) as noticed:
-            result = f"{exercise.act(run, visitors)}."
+        with visitors_with_sessions(run) as visitors:
+            active = visitors[1:] if exercise.pauses_first_visitor else visitors
+            with watching(run.settings, active) as noticed:
+                result = f"{exercise.act(run, visitors)}."
         if not noticed.recovered:
             raise RefusedError(f"{result} But visitors still get errors.")
         if noticed.sessions_lost and run.decision.profile.in_redis:

@@ -3,7 +3,7 @@
 Each visitor completes the journey (a script of requests), then keeps repeating its last step.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from itertools import cycle, islice
@@ -142,6 +142,23 @@ def _reload_page(visitor: Visitor) -> None:
         visitor.look()
 
 
+def has_kept_session(settings: Settings, visitor: Visitor, session: Mapping[str, str]) -> bool:
+    """Reload the page, and return whether the session with these cookies has served it.
+
+    Raises StepFailedError if a retry may still find the session.
+    """
+    try:
+        _reload_page(visitor)
+    except StepFailedError as error:
+        if error.is_retryable:
+            raise
+        return False
+    # The default journey only requests the start page, which loads even after the session is lost.
+    # With that journey, only a new session cookie reveals the loss.
+    is_new = session != session_cookies(settings, visitor.cookies)
+    return not (is_new and isinstance(settings.journey[-1], StartPageStep))
+
+
 def _keep_reloading(
     settings: Settings, visitor: Visitor, impact: VisitorImpact, is_over: Event
 ) -> None:
@@ -150,13 +167,9 @@ def _keep_reloading(
         is_last, waiting_since = is_over.is_set(), waiting_since or monotonic()
         impact.requests += 1
         try:
-            _reload_page(visitor)
-            # The default journey only requests the start page, which loads even after the session
-            # is lost. With that journey, only a new session cookie reveals the loss.
-            is_new = session != session_cookies(settings, visitor.cookies)
-            has_failed, is_lost = False, is_new and isinstance(settings.journey[-1], StartPageStep)
-        except StepFailedError as error:
-            has_failed, is_lost = error.is_retryable, not error.is_retryable
+            has_failed, is_lost = False, not has_kept_session(settings, visitor, session)
+        except StepFailedError:
+            has_failed, is_lost = True, False
         if has_failed:
             impact.failed += 1
         if is_lost:

@@ -2,6 +2,7 @@
 
 from datetime import UTC, datetime
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from pyinfra.context import ctx_host
@@ -16,6 +17,7 @@ from session_cluster.commands.backups import backing_up, restoring
 from session_cluster.commands.backups.archive import Manifest, Snapshot
 from session_cluster.commands.backups.restoring import Backup
 from session_cluster.commands.backups.stored import BackupHosts
+from session_cluster.commands.drill import restoring as drill
 from session_cluster.commands.drill.exercises import exercises
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import inventory
@@ -52,7 +54,7 @@ def fail_over(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def back_up_and_restore(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Back up the sessions and certificates of a site, and restore them."""
+    """Back up the sessions and certificates of a site, restore them, and test the backup."""
     stored = BackupHosts(inventory(tls="self_signed", server_names=["shop.example"]))
     hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "redis sum", "redis_replication master"]
     lb, redis_host = stored.cluster.lb[0], stored.cluster.redis[0]
@@ -81,6 +83,9 @@ def back_up_and_restore(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) 
         with ctx_host.use(host):
             (step,) = operation._inner(stored=stored, member=member)
             step.execute(host.state, host, {})
+    monkeypatch.setattr(drill, "read_backup", lambda settings: backup)
+    hosts.answers |= {"restore_test_session": ["0 0"], "count_saved_sessions": ["1 0"]}
+    drill.practise_restore(hosts.run("drill", backup="site.tar"), [SimpleNamespace(cookies={})])
 
 
 def renew(hosts: AnsweringHosts, jar: str) -> None:

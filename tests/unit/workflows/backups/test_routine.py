@@ -52,6 +52,10 @@ def test_hosts_learn_of_a_failure(back_up, hosts, tmp_path, output):
     assert {file.name for file in tmp_path.iterdir()} == FILES
 
 
+def test_backup_is_good_if_its_sessions_had_just_ended(back_up):
+    assert "recovered 0 sessions" in back_up(f"sessions 0\nended 9\n{SNAPSHOT}", 0)
+
+
 def test_backups_that_the_hosts_do_not_know_are_named(back_up, tmp_path):
     (tmp_path / "shop-admin-20240101T000000Z.tar").touch()
     said = back_up(f"sessions 3\n{SNAPSHOT}", 2)

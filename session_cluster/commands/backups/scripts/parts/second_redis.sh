@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154
+# shellcheck shell=sh disable=SC2154,SC2034
 # Functions that load $folder/sessions.rdb into a second, temporary Redis, which runs beside the live Redis and listens
 # only on a private Unix socket.
 
@@ -31,17 +31,18 @@ as_redis() { setpriv --reuid "$redis_account" --regid "$redis_account" --clear-g
 
 ask_temporary_redis() { as_redis "$redis_cli" -s "$folder/socket" "$@" 2>&1; }
 
-# Starts the temporary Redis, and waits until it has loaded the backup.
+# Starts the temporary Redis, and waits until it has loaded the backup of the Unix time TAKEN. That Redis then holds the
+# unexpired sessions among WANTED, which is "all", "none" or a list of keys. Sets `alive_count` and `ended_count` to the
+# numbers of the backup's sessions that were alive and over at TAKEN.
 #
-# If Redis loaded the backup as a plain snapshot, it would drop the sessions that have expired since the backup was
-# taken. But Redis expires no keys while it replays an append-only file. So this function builds an append-only file of
-# two parts. The first is the snapshot. The second is a Lua script that postpones each expiry by the age of the backup.
-load() {
+# If Redis loaded the backup as a plain snapshot, it would drop the expired sessions before they are counted. But Redis
+# expires no keys while it replays an append-only file. So this function builds an append-only file of two parts: the
+# snapshot, and select_sessions.lua.
+load() { # load TAKEN WANTED
     mkdir "$folder/appendonlydir"
     mv "$folder/sessions.rdb" "$folder/appendonlydir"
-    as_redis_writes_it EVAL "$renew" 0 "$sessions" "$((($(now) - taken) * 1000))" \
-        >"$folder/appendonlydir/renew.aof"
-    printf 'file %s seq 1 type %s\n' sessions.rdb b renew.aof i \
+    as_redis_writes_it EVAL "$selection" 0 "$sessions" "$1" "$2" >"$folder/appendonlydir/select.aof"
+    printf 'file %s seq 1 type %s\n' sessions.rdb b select.aof i \
         >"$folder/appendonlydir/appendonly.aof.manifest"
     chown -R "$redis_account:$redis_account" "$folder"
     # The OOM score makes the kernel kill this temporary Redis first if the host runs out of memory.
@@ -56,4 +57,10 @@ load() {
             give_up "Redis can't load the backup: $(as_redis tail -n 5 "$folder/log")"
         poll_sleep
     done
+    alive_count=$(ask_temporary_redis -n 1 get session-cluster:alive)
+    ended_count=$(ask_temporary_redis -n 1 get session-cluster:ended)
+    case "$alive_count" in
+    [0-9]*) ;;
+    *) give_up "Redis can't read the sessions in the backup: $(as_redis tail -n 5 "$folder/log")" ;;
+    esac
 }
