@@ -29,8 +29,10 @@ def deploy(run: Run, member: Member) -> None:
     """pyinfra runs this once for each host, the `member`. The settings are in group_data/."""
     roles = run.cluster.roles(member)
     lock_and_check(run, member)
+    system.exclude_from_needrestart(run, member, unit_patterns(run.cluster, member))
+    close_ports(run, member)
     install_packages(run, member)
-    connect_hosts(run, member)
+    network.check_connections(run, member)
     if "lb" in roles:
         prepare_nginx(run, member)
     set_up_redis(run, member)
@@ -48,16 +50,15 @@ def lock_and_check(run: Run, member: Member) -> None:
     hosts.check(run, member)
 
 
+def close_ports(run: Run, member: Member) -> None:
+    """Only the site's own hosts may reach the app and Redis, from before either listens."""
+    firewall.install_nftables(run, member)
+    firewall.prepare_ports(run, member)
+
+
 def install_packages(run: Run, member: Member) -> None:
     """Install nginx, Redis or Java, whichever the host's roles need."""
-    system.exclude_from_needrestart(run, member, unit_patterns(run.cluster, member))
     hosts.install_packages(run, member)
-
-
-def connect_hosts(run: Run, member: Member) -> None:
-    firewall.allow_new_hosts(run, member)
-    network.check_connections(run, member)
-    firewall.protect_new_redis(run, member)
 
 
 def prepare_nginx(run: Run, member: Member) -> None:
@@ -107,10 +108,12 @@ def clean_up(run: Run, member: Member) -> None:
 
 def secure_and_monitor(run: Run, member: Member) -> None:
     """Apply the optional features that need a running site."""
-    if "lb" in run.cluster.roles(member):
+    is_lb = "lb" in run.cluster.roles(member)
+    if is_lb:
         virtual_ip.apply(run, member)
-        certificates.request_from_ca(run, member)
     firewall.block_other_hosts(run, member)
+    if is_lb:
+        certificates.request_from_ca(run, member)
     baseline.apply(run, member)
     monitoring.apply(run, member)
 

@@ -25,7 +25,7 @@ else:
     rollout.print_new_plan(run, member)
     hosts.check(run, member)
     hosts.install_packages(run, member)
-    firewall.allow_new_hosts(run, member)
+    firewall.prepare_ports(run, member)
 
     load_balancers.prepare(run, member)
     if member in run.cluster.app:

@@ -119,7 +119,8 @@ replace_site = False
 # A deploy compares the site's responses before and after the change. A difference, such as status
 # 404 instead of 200, can make the deploy roll back. The deploy then prints an ID for each
 # difference. If the difference is intended, deploy again with its ID: --data
-# accept_differences=c41f07.
+# accept_differences=c41f07. A deploy that is refused because of a public address between two hosts
+# prints such an ID too.
 accept_differences = ""
 
 # Shell commands (hooks) that run on this machine; "" runs nothing. before_roll runs before a
@@ -174,9 +175,9 @@ staging = False
 drill_confirm = ""
 
 # Whether each host gets a firewall that allows only what the cluster needs (docs/firewall.md). "on"
-# adds it to every host, "off" to none. "auto" doesn't add it to a host with a conflict, such as
-# another firewall or an unknown network service. The deploy's plan lists those hosts and the
-# reasons.
+# adds it to every host, "off" to none. On a host with a conflict, such as another firewall or an
+# unknown network service, "auto" filters only the ports of the app and of Redis. The deploy's plan
+# lists those hosts and the reasons.
 firewall = "auto"
 
 # Further ports to open, such as for monitoring, with the networks that may connect: {"9100":

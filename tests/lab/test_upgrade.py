@@ -9,13 +9,15 @@ import pytest
 
 from roles.engine.version import VERSION
 from session_cluster.shared.cluster.paths import Paths
+from tests.lab import knocking
 from tests.lab.earlier_kits import CLUSTERED, NO_WATCH, ONE_OF_EACH, ONE_VM, Site, hosts
+from tests.lab.other_service import start_mail_server
 from tests.lab.regulars import regulars
 from tests.lab.rig import APP, STICKY
 
 pytestmark = pytest.mark.thorough
 
-LAST_RELEASE = "228ce051"
+LAST_RELEASE = "0d7eebce"
 FIRST_WITH_BACKUPS = "7b47fce"
 
 
@@ -26,6 +28,12 @@ def site(request, rig, tmp_path_factory):
 
 def this_version_has_deployed(rig):
     return f'"{VERSION}"' in rig.run("app1", f"cat {Paths(APP).audit_log}")
+
+
+def clients_of_the_app(rig):
+    ports = {"app": 8080}
+    tried = knocking.ways(rig, ["lb1", "redis1"], ["app1"], ports)
+    return {source for source, *_ in knocking.open_ways(rig, tried, ports)}
 
 
 class TestStickySite:
@@ -75,8 +83,10 @@ class TestClusteredSite:
             yield rig
 
     def test_last_release_deploys_the_site(self, rig, site):
+        start_mail_server(rig, "app1")
         site.run_earlier("deploy.py", site.release("1.jar"), CLUSTERED)
         assert not this_version_has_deployed(rig)
+        assert clients_of_the_app(rig) == {"lb1", "redis1"}
 
     def test_upgrade_restarts_nothing_and_the_earlier_backup_is_restored(self, rig, site):
         settings, started = (site.release("1.jar"), CLUSTERED), rig.started()
@@ -85,6 +95,7 @@ class TestClusteredSite:
             site.run("deploy.py", *settings)
         assert this_version_has_deployed(rig)
         assert rig.started() == started
+        assert clients_of_the_app(rig) == {"lb1"}
 
         site.lose_sessions()
         site.run("restore.py", backup, *settings)

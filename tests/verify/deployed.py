@@ -51,12 +51,13 @@ class Deployed:
         )
 
 
+def read_facts(target: Target, member: Member) -> HostFacts:
+    variables = target.paths.variables | fact_variables(target.cluster, member)
+    return parse_facts(target.ask(member, "facts", variables))
+
+
 def read_deployed(target: Target) -> Deployed:
     cluster = target.cluster
-
-    def read(server: Member) -> tuple[str, HostFacts]:
-        variables = target.paths.variables | fact_variables(cluster, server)
-        return server.name, parse_facts(target.ask(server, "facts", variables))
-
     with ThreadPoolExecutor(len(cluster.app)) as pool:
-        return Deployed(cluster.settings.session_profile, dict(pool.map(read, cluster.app)))
+        servers = pool.map(lambda server: (server.name, read_facts(target, server)), cluster.app)
+        return Deployed(cluster.settings.session_profile, dict(servers))

@@ -1,64 +1,54 @@
 """Each host's firewall has the configured rules, also after a reboot."""
 
 from dataclasses import replace
-from shlex import quote
 
 from roles.engine.member import Member
-from roles.engine.scripts import script_part
 from roles.profile import Profile
-from session_cluster.features.firewall.files import ENABLED_BY_MARKER, render_rules
+from session_cluster.features.firewall.files import (
+    ENABLED_BY_MARKER,
+    render_closings,
+    render_rules,
+)
 from session_cluster.features.firewall.paths import FirewallPaths
+from session_cluster.features.firewall.port_filter import private_ports
 from session_cluster.features.firewall.services import services_of
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.verify.target import Target
+from tests.verify.deployed import read_facts
 from tests.verify.evidence import Evidence, check
 
-# The functions with which a deploy reads a host's firewall.
-FACTS = "".join(f"{name}={quote(value)}\n" for name, value in Paths("").variables.items())
-FACTS += script_part("features/firewall/scripts/parts/loaded.sh")
-FACTS += script_part("system/scripts/parts/sockets.sh")
-FACTS += script_part("system/scripts/parts/network.sh")
 SHOW_RULES = "sudo nft list table inet session_cluster"
 
 
 def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
     target: Target, cluster: Cluster, member: Member, evidence: Evidence
 ) -> None:
-    host = target.host(member)
-    if not host.file(FirewallPaths.firewall_table).exists:
-        has_none = "has no firewall from this kit"
-        check(
-            member.name,
-            'it has a firewall (only firewall = "auto" may leave it out)',
-            expected=True,
-            found=cluster.settings.firewall == "auto" or has_none,
-            command=SHOW_RULES,
-        )
-        evidence.skip(member.name, f"{has_none}; the plan of a deploy shows the reason")
+    facts = read_facts(target, member)
+    found = facts.firewall
+    if found.files is None:
+        _check_port_filter(cluster, member, facts, evidence)
     check(
         member.name,
         "its firewall is active, unchanged and enabled at boot",
         expected=True,
-        found=host.run(f"{FACTS}\nis_firewall_loaded").succeeded,
+        found=found.is_loaded,
         command=f"systemctl status {FirewallPaths.firewall_unit}; {SHOW_RULES}",
     )
-    facts = host.run(f"{FACTS}\nports= && print_listeners '' && print_ssh").stdout.split("\n")
-    ports = sorted({int(line.split()[1]) for line in facts if line.startswith("ssh_port ")})
-    rules = str(host.file(target.paths.firewall_rules).content_string).splitlines()
+    closings = render_closings(cluster.settings.app_name, found.closed_ports)
+    rules = [rule for rule in found.rules if rule not in closings]
     asks = bool(rules) and rules[0].startswith(ENABLED_BY_MARKER)
-    records = host.run(f"cat {target.paths.slots}/*/checked/record").stdout
-    second_port = str(cluster.settings.second_port)
-    if f"slot_port={second_port}\n" in records and any(second_port in rule for rule in rules):
-        # After a change of the session profile, the old JVM drains next to the new JVM. That needs
-        # the second port even with restarts = "in_place".
+    second_port = cluster.settings.second_port
+    uses_second_port = any(slot.port == second_port for slot in facts.slots)
+    if uses_second_port and any(str(second_port) in rule for rule in rules):
+        # A JVM from an earlier blue-green deploy needs its port even with restarts = "in_place".
         two_ports = cluster.settings.model_copy(update={"restarts": "auto"})
         cluster = replace(cluster, settings=two_ports)
-    expected = render_rules(cluster.settings, services_of(cluster, member), ports, asks)
+    expected = render_rules(cluster.settings, services_of(cluster, member), found.ssh_ports, asks)
     # Neither a rollback to sticky nor the end of draining closes Redis's port.
     clustered = cluster.settings.model_copy(update={"session_profile": Profile.CLUSTERED})
     earlier = services_of(replace(cluster, settings=clustered), member)
-    before_switch = render_rules(clustered, earlier, ports, asks)
+    before_switch = render_rules(clustered, earlier, found.ssh_ports, asks)
     if rules == before_switch and rules != expected:
         expected = before_switch
         until = "until a deploy finds that no slot uses it"
@@ -70,4 +60,35 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
         found=rules,
         command=f"cat {target.paths.firewall_rules}",
     )
-    evidence.saw(member.name, f"its firewall is active, with {len(rules) - 1} rules for the app")
+    if found.files is None:
+        ports = ", ".join(map(str, sorted(found.closed_ports)))
+        evidence.saw(member.name, f"it has no general firewall, and filters port {ports}")
+    else:
+        evidence.saw(
+            member.name, f"its firewall is active, with {len(rules) - 1} rules for the app"
+        )
+
+
+def _check_port_filter(
+    cluster: Cluster, member: Member, facts: HostFacts, evidence: Evidence
+) -> None:
+    """Check a host without a general firewall; skip the rest if the host has nothing to close."""
+    has_none = "has no firewall from this kit"
+    check(
+        member.name,
+        'it has a firewall (only firewall = "auto" may leave it out)',
+        expected=True,
+        found=cluster.settings.firewall == "auto" or has_none,
+        command=SHOW_RULES,
+    )
+    closed = facts.firewall.closed_ports
+    unfiltered = sorted(private_ports(cluster, member, facts) - closed)
+    check(
+        member.name,
+        "only the site's hosts can reach the ports of the app and of Redis",
+        expected=True,
+        found=not unfiltered or f"port {', '.join(map(str, unfiltered))} is open: deploy again",
+        command=SHOW_RULES,
+    )
+    if not closed:
+        evidence.skip(member.name, f"{has_none}; the plan of a deploy shows the reason")

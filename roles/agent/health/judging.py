@@ -117,7 +117,7 @@ def _drift(role: str, facts: ReportedFacts, expected: Expected) -> Iterator[str]
         yield from _lb_drift(facts, expected)
     else:
         yield from _app_drift(facts) if role == "app" else _redis_drift(facts)
-    if facts["firewall_files"] and not facts["firewall_loaded"]:
+    if (facts["firewall_files"] or facts["port_filter_files"]) and not facts["firewall_loaded"]:
         yield "the firewall is not what the last deploy loaded"
 
 

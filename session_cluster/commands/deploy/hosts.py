@@ -66,7 +66,8 @@ def _host_errors(run: Run, member: Member) -> list[str]:
     upload = None if run.decision.release in facts.whole else run.decision.artifact
     reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
     if not run.command.rolls_back:
-        reasons += [virtual_ip.preflight_error(run, member), firewall.preflight_error(run, member)]
+        reasons.append(virtual_ip.preflight_error(run, member))
+        reasons += firewall.preflight_errors(run, member)
     if run.command.installs_jar and member == run.members[0]:
         reasons.append(added_links_error(cluster, run.facts))
     reasons += adoption_errors(run, member)
@@ -190,8 +191,7 @@ def missing_packages(
 @step("Install the packages of each host's role")
 def install_packages(run: Run, member: Member) -> Commands:
     facts = run.facts(member)
-    more = [*firewall.packages(run, member)]
-    more += missing_libraries(run.settings, facts) if member in run.cluster.app else []
+    more = missing_libraries(run.settings, facts) if member in run.cluster.app else []
     java = choose_java(run.settings, facts, run.decision.artifact)
     if missing := missing_packages(run.cluster, member, facts.packages, more, java.package):
         services = ("nginx", redis.SERVER_PACKAGE, redis.SENTINEL_PACKAGE)

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from roles.agent.facts import Found
-from roles.engine.facts import by_name, facts, flag
+from roles.engine.facts import by_name, fact, facts
 from roles.engine.paths import AppPath, EnginePaths
 
 
@@ -27,7 +27,7 @@ class AdoptionFacts:
     # The running apps by port, and the memory in MB that each stopped app has used.
     old_apps: dict[int, FoundApp] = facts(found_apps)
     old_stopped: dict[str, int] = by_name(read=int)
-    is_firewall_loaded: bool = flag("firewall_loaded")
+    has_general_firewall: bool = fact(bool, "firewall_files")
 
 
 class AdoptionPaths(EnginePaths):

@@ -69,7 +69,7 @@ def announced_open_ports(run: Run) -> Iterator[str]:
     ports = [
         f"port {each.port} on {each.member.name}"
         for each in old_apps(run.cluster)
-        if run.facts(each.member).is_firewall_loaded
+        if run.facts(each.member).has_general_firewall
     ]
     if ports and run.command.installs_jar and is_done(run) and not running_apps(run):
         yield (

@@ -5,14 +5,16 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from ipaddress import IPv4Network, IPv6Network, collapse_addresses, ip_network
 
 from roles.engine.templates import render
+from session_cluster.features.firewall.facts import CLOSED_CHAIN
 from session_cluster.features.firewall.paths import FirewallPaths
 from session_cluster.features.firewall.plan import Service
 from session_cluster.features.firewall.settings import FirewallSettings
 
-# Each app has a rules file, whether or not the app enables the firewall. If the app does enable it,
-# the file starts with this marker. The kit's shell scripts load the rules of all apps on the host
-# if at least one file has the marker.
+# Each app has a rules file, whether or not the app enables the general firewall. If the app does
+# enable it, the file starts with this marker. The kit's shell scripts keep the general firewall
+# while at least one file has the marker.
 ENABLED_BY_MARKER = "# Asked for by "
+NOT_ENABLED = "# In case another app asks for a firewall"
 # The script that loads the firewall raises nf_conntrack_max to at least this value. Tracking that
 # many connections takes up to 80 MB of memory.
 CONNECTIONS = 262_144
@@ -52,17 +54,23 @@ def render_rules(
             for port, networks in settings.firewall_open.items()
         ),
     ]
-    head = (
-        f"{ENABLED_BY_MARKER}{settings.app_name}"
-        if asks
-        else "# In case another app asks for a firewall"
-    )
+    head = f"{ENABLED_BY_MARKER}{settings.app_name}" if asks else NOT_ENABLED
     return [head] + [
         f"add rule inet session_cluster input {source}{protocol} accept "
         f'comment "{settings.app_name}: {setting}"'
         for setting, protocol, networks in allowed
         for source in _sources(networks)
     ]
+
+
+def render_closings(app_name: str, ports: Collection[int]) -> list[str]:
+    """Return the lines that close ports in the port filter, unless a rule accepts the sender."""
+    closings = [
+        f'add rule {CLOSED_CHAIN} tcp dport {port} drop comment "{app_name}"'
+        for port in sorted(ports)
+    ]
+    # The general firewall's table reads these lines too, and lacks the chain.
+    return [f"add chain {CLOSED_CHAIN}", *closings] if closings else []
 
 
 def with_sources(
@@ -80,19 +88,24 @@ def with_sources(
     return list(dict.fromkeys(changed))
 
 
-def shared_firewall_files() -> dict[str, str]:
-    """Return the files that all apps on a host share, by path.
+def firewall_table() -> str:
+    return render("session-cluster/firewall.nft.j2", rules_folder=FirewallPaths.firewall_folder)
 
-    The files are the nftables table, the script that loads the table, the script's systemd unit,
+
+def port_filter_files() -> dict[str, str]:
+    """Return the files that a host has with and without the general firewall, by path.
+
+    The files are the port filter's table, the script that loads a table, the script's systemd unit,
     and a drop-in for nftables.service.
     """
     return {
-        FirewallPaths.firewall_table: render(
-            "session-cluster/firewall.nft.j2", rules_folder=FirewallPaths.firewall_folder
+        FirewallPaths.port_filter_table: render(
+            "session-cluster/port-filter.nft.j2", rules_folder=FirewallPaths.firewall_folder
         ),
         FirewallPaths.firewall_loader: render(
             "session-cluster/firewall.sh.j2",
             table_file=FirewallPaths.firewall_table,
+            port_filter_file=FirewallPaths.port_filter_table,
             note=FirewallPaths.firewall_note,
             connections=CONNECTIONS,
         ),

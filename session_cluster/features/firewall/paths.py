@@ -8,7 +8,9 @@ class FirewallPaths(EnginePaths):
 
     firewall_folder = "/etc/session-cluster/firewall"
     firewall_rules = AppPath("/etc/session-cluster/firewall/{app}.nft")
+    # The general firewall's table. While that file is missing, the port filter's table is loaded.
     firewall_table = "/etc/session-cluster/firewall.nft"
+    port_filter_table = "/etc/session-cluster/port-filter.nft"
     firewall_loader = "/etc/session-cluster/firewall.sh"
     firewall_unit = "session-cluster-firewall.service"
     firewall_unit_file = "/etc/systemd/system/session-cluster-firewall.service"

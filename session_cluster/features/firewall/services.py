@@ -30,8 +30,10 @@ def services_of(cluster: Cluster, member: Member) -> list[Service]:
         Service(name, f"{port}/tcp", sources[name]) for name, port in cluster.ports(member).items()
     ]
     # Keep the old apps' ports open, so that their existing clients can still connect.
+    # Once an old app has stopped, the settings may give its port to the deployed app.
     old = dict.fromkeys(old_ports(cluster, member))
-    found += [Service("adopt_apps", f"{port}/tcp", []) for port in old]
+    unused = (port for port in old if port not in cluster.ports(member).values())
+    found += [Service("adopt_apps", f"{port}/tcp", []) for port in unused]
     if member in cluster.lb:
         own, known = cluster.settings.own_site, {each.port for each in found}
         found += [

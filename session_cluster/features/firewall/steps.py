@@ -1,10 +1,10 @@
 """The firewall's steps in the scripts.
 
-The firewall changes in two steps. Before the rollout, `allow_new_hosts` adds rules for the
-connections that the new configuration needs. After the rollout, `block_other_hosts` blocks every
-connection that the new configuration doesn't need.
+The firewall changes in two steps. Before any service is installed, `prepare_ports` closes the ports
+of the app and of Redis, and admits the connections that the new configuration needs. After the
+rollout, `block_other_hosts` removes the obsolete rules, and installs the general firewall.
 
-`rollback`, `drain` and `rotate` don't apply the settings, so they close no port. They do add and
+`rollback`, `drain` and `rotate` don't apply the settings, so they remove no rule. They do add and
 remove app servers, and therefore update who may connect to Redis.
 """
 
@@ -17,26 +17,47 @@ from pyinfra.api.state import State, StateStage
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, step
+from roles.system import steps as system
 from session_cluster.features.firewall import rules as firewall
 from session_cluster.features.firewall.facts import PACKAGES
 from session_cluster.features.firewall.files import with_sources
 from session_cluster.features.firewall.plan import has_firewall, lockout_error
+from session_cluster.features.firewall.port_filter import (
+    REDIS_PORTS,
+    former_ports,
+    private_ports,
+    source_errors,
+)
 from session_cluster.features.firewall.services import services_of
 from session_cluster.shared.run.run import Run
 
-REDIS_PORTS = ("redis_port", "redis_tls_port", "sentinel_port")
+
+def preflight_errors(run: Run, member: Member) -> list[str | None]:
+    return [
+        lockout_error(run.settings, services_of(run.cluster, member), run.facts(member)),
+        *source_errors(run.cluster, member, run.facts),
+    ]
 
 
-def preflight_error(run: Run, member: Member) -> str | None:
-    return lockout_error(run.settings, services_of(run.cluster, member), run.facts(member))
+@step("Install nftables")
+def install_nftables(run: Run, member: Member) -> Commands:
+    """Install nftables before the other packages, so that their ports can be closed first.
+
+    Debian's Sentinel, for example, starts at the next boot on every address and without a password.
+    """
+    cluster, facts = run.cluster, run.facts(member)
+    is_needed = (
+        private_ports(cluster, member, facts)
+        or former_ports(cluster, member, facts)
+        or has_firewall(run.settings, services_of(cluster, member), facts)
+    )
+    if is_needed and (missing := [each for each in PACKAGES if each not in facts.packages]):
+        yield from system.install(run, missing, ())
+        # Only nft shows the rules of other firewalls.
+        yield FunctionCommand(_forget_facts, (run, member), {})
 
 
-def packages(run: Run, member: Member) -> tuple[str, ...]:
-    is_needed = has_firewall(run.settings, services_of(run.cluster, member), run.facts(member))
-    return PACKAGES if is_needed else ()
-
-
-def allow_new_hosts(run: Run, member: Member) -> None:
+def prepare_ports(run: Run, member: Member) -> None:
     cluster = run.cluster
     # Reading `run.decision.profile` raises RefusedError if there is no release to roll back to.
     # Ignore that error, because the preflight checks report it.
@@ -47,31 +68,15 @@ def allow_new_hosts(run: Run, member: Member) -> None:
             # which would leave the port closed.
             restored = cluster.settings.model_copy(update={"session_profile": run.decision.profile})
             cluster = replace(cluster, settings=restored)
-    firewall.allow_new_hosts(run, member, services_of(cluster, member))
+    firewall.prepare_ports(run, member, services_of(cluster, member))
 
 
 @step("Close the firewall to all other hosts")
 def block_other_hosts(run: Run, member: Member) -> Commands:
-    if not (_draining_slot_needs_redis(run, member) or _still_needs_second_port(run, member)):
+    if run.stage == StateStage.Execute and _may_have_left_a_port(run, member):
+        run.refresh(member)
+    if not (_draining_slot_needs_redis(run, member) or _draining_needs_former_port(run, member)):
         yield from firewall.install_final_rules(run, member)
-
-
-@step("Install the firewall of new Redis hosts")
-def protect_new_redis(run: Run, member: Member) -> Commands:
-    """Install the firewall before Redis starts, because Redis keeps running if the rollout fails.
-
-    A host that may already serve someone gets its first firewall only after the rollout.
-    """
-    facts, roles = run.facts(member), run.cluster.roles(member)
-    is_in_use = facts.redis or facts.release or facts.lb_installed or run.settings.adopt_redis
-    if "redis" not in roles or is_in_use:
-        return
-    # Before the first release, a load balancer or an app server may run a hand-made site.
-    if roles != ["redis"] and not any(run.facts(each).release for each in run.cluster.app):
-        return
-    if command := firewall.first_installation(run, member):
-        yield command
-        yield FunctionCommand(_forget_facts, (run, member), {})
 
 
 def _forget_facts(state: State, host: Host, run: Run, member: Member) -> None:
@@ -110,22 +115,22 @@ def _may_need_removed_redis_hosts(run: Run) -> bool:
     return any(primaries) and not (len(addresses) > 1 and primaries <= addresses)
 
 
-def _still_needs_second_port(run: Run, member: Member) -> bool:
-    """Return whether a draining JVM keeps the firewall from closing the second app port.
+def _may_have_left_a_port(run: Run, member: Member) -> bool:
+    """Return whether the final rules depend on a JVM or Redis that the rollout may have stopped."""
+    has_former_ports = former_ports(run.cluster, member, run.facts(member))
+    return bool(has_former_ports and list(firewall.install_final_rules(run, member)))
 
-    With restarts = "in_place", the firewall normally closes the second port. But a JVM from an
-    earlier blue-green deploy may still be draining there.
+
+def _draining_needs_former_port(run: Run, member: Member) -> bool:
+    """Return whether a JVM drains while a slot has a port that the settings no longer give it.
+
+    That happens after a change of `app_port`, or with restarts = "in_place", which normally closes
+    the second port.
     """
-
-    def is_draining() -> bool:
-        return run.facts(member).slot("draining").state == "draining"
-
-    if run.settings.restarts != "in_place" or not is_draining():
-        return False
-    if run.stage == StateStage.Execute:
-        # Refresh the facts, because the rollout may have stopped the draining JVM.
-        run.refresh(member)
-    return is_draining()
+    facts = run.facts(member)
+    slot_ports = {slot.port for slot in facts.slots if slot.state != "empty"}
+    is_draining = member in run.cluster.app and facts.slot("draining").state == "draining"
+    return is_draining and not slot_ports.isdisjoint(former_ports(run.cluster, member, facts))
 
 
 def _draining_slot_needs_redis(run: Run, member: Member) -> bool:

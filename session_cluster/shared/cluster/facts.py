@@ -76,8 +76,8 @@ class HostFacts(
     # Whether an app that the kit didn't start serves the site, and the ports of those that drain.
     has_old_app: bool = fact(bool, "old_app")
     old_draining: tuple[int, ...] = all_of(read=int)
-    # Whether a firewall of the kit is installed, for this app or another one.
-    has_kits_firewall: bool = fact(bool, "firewall_files")
+    # Whether the kit's firewall or port filter is active, for this app or another one.
+    has_kits_firewall: bool = flag("firewall_loaded")
     # The Unix time of the last backup, and the error if the last attempt failed.
     backup_time: int = number(0)
     backup_error: str | None = text()

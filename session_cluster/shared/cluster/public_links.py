@@ -59,7 +59,8 @@ def _is_in_use(link: Link, cluster: Cluster, source: HostFacts) -> bool:
     if link.content == REDIS_PASSWORD:
         return url_address(link.target) in source.redis_in_clear
     # The nginx of a hand-made site already connects to the apps in `adopt_apps`.
-    servers = (each.address for each in (*source.backends, *source.upstream))
+    servers = [each.address for each in source.backends]
+    servers += [each.address for each in source.upstream]
     endpoints = (*servers, *cluster.settings.adopt_apps)
     return url_address(link.target) in {each.rpartition(":")[0] for each in endpoints}
 

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from itertools import chain
 
+from roles.agent.slots.names import second_port_of
 from roles.app import steps as app
 from roles.app.java import DEVICE_LIBRARIES, FONT_LIBRARIES, OPENJDK, VERSIONS
 from roles.engine.errors import UnreachableError, UnreadableError
@@ -19,6 +20,7 @@ from roles.system import steps as system
 from session_cluster.features.adoption.old_apps import old_ports
 from session_cluster.features.certificates import facts as certificates
 from session_cluster.features.firewall import facts as firewall
+from session_cluster.features.firewall.port_filter import private_targets
 from session_cluster.features.virtual_ip import facts as virtual_ip
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts, parse_facts
@@ -86,6 +88,7 @@ def fact_variables(
         **certificates.fact_variables(settings, member in cluster.lb),
         **virtual_ip.fact_variables(settings.virtual_ip if member in cluster.lb else ""),
         "firewall": settings.firewall,
+        "private_targets": " ".join(each.address for each in private_targets(cluster, member)),
         "old_ports": " ".join(map(str, old_ports(cluster, member))),
     }
 
@@ -110,6 +113,7 @@ def _system_variables(cluster: Cluster) -> dict[str, str]:
     ports = {settings.http_port, settings.https_port, settings.app_port, settings.actuator.port}
     ports |= {
         settings.second_port,
+        second_port_of(settings.actuator.port),
         settings.redis_port,
         settings.redis_tls_port,
         settings.sentinel_port,

@@ -2,8 +2,8 @@
 # Installs an app's firewall rules.
 #   action=open  installs the rules at once. Used for changes that can't lock anyone out, because they don't
 #                restrict SSH any further.
-#   action=try   loads the rules on trial. The kit must confirm the change through a new SSH connection within
-#                trial_seconds, or the host reverts the change.
+#   action=try   loads the general firewall with the rules on trial. The kit must confirm the change through a new SSH
+#                connection within trial_seconds, or the host reverts the change.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . features/firewall/scripts/parts/firewall.sh
@@ -24,6 +24,14 @@ if [ "$action" = open ]; then
     else
         rm -f "$firewall_rules"
     fi
+    if is_firewall_used; then
+        place "$port_filter_table" 0644 "$port_filter_text"
+        place "$firewall_loader" 0644 "$loader_text"
+        place "$firewall_unit_file" 0644 "$unit_text"
+        place "$firewall_hook_file" 0644 "$hook_text"
+        systemctl daemon-reload
+        systemctl enable --quiet "$firewall_unit"
+    fi
     update_firewall
     exit 0
 fi
@@ -31,11 +39,12 @@ fi
 whole_table >"$work/firewall.nft"
 nft -c -f "$work/firewall.nft"
 begin_trial "$trial" "$trial_seconds" \
-    "nft -f $firewall_table || nft delete table inet session_cluster" \
+    "sh $firewall_loader || nft delete table inet session_cluster" \
     "set -e
     cd $trial.over
     install -D -m 0644 rules $firewall_rules
     install -D -m 0644 table $firewall_table
+    install -D -m 0644 port-filter $port_filter_table
     install -D -m 0644 loader $firewall_loader
     install -D -m 0644 unit $firewall_unit_file
     install -D -m 0644 hook $firewall_hook_file
@@ -44,6 +53,7 @@ begin_trial "$trial" "$trial_seconds" \
     systemctl reload-or-restart $firewall_unit"
 place "$trial/rules" 0644 "$rules"
 place "$trial/table" 0644 "$table_text"
+place "$trial/port-filter" 0644 "$port_filter_text"
 place "$trial/loader" 0644 "$loader_text"
 place "$trial/unit" 0644 "$unit_text"
 place "$trial/hook" 0644 "$hook_text"

@@ -6,7 +6,11 @@ import pytest
 from pyinfra.api.state import StateStage
 
 from roles.lb.paths import nginx_default_file
-from session_cluster.features.firewall.files import shared_firewall_files
+from session_cluster.features.firewall.files import (
+    firewall_table,
+    port_filter_files,
+    render_closings,
+)
 from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.retired_host import BLOG, SITE, RetiredHost
 
@@ -165,7 +169,7 @@ def test_nginx_shutdown_timeout_depends_on_the_remaining_apps(
 
 
 def test_firewall_is_removed_with_the_last_app_that_uses_it(host: RetiredHost) -> None:
-    shared = shared_firewall_files()
+    shared = port_filter_files() | {Paths.firewall_table: firewall_table()}
     for path, text in shared.items():
         host.write(path, text)
     (host.folder / "active" / Paths.firewall_unit).touch()
@@ -175,6 +179,12 @@ def test_firewall_is_removed_with_the_last_app_that_uses_it(host: RetiredHost) -
     assert host.retire() == ""
     assert host.files() == {*DATA - {f"{SITE.app_state}/data"}, BLOG.firewall_rules, *shared}
     assert host.commands == [f"reload-or-restart {Paths.firewall_unit}"]
+
+    host.write(SITE.firewall_rules, "# Asked for by site\n")
+    host.write(BLOG.firewall_rules, "\n".join(render_closings("blog", [8081])))
+    assert host.retire() == ""
+    assert host.commands[-1] == f"reload-or-restart {Paths.firewall_unit}"
+    assert host.files() & set(shared) == set(port_filter_files())
 
     host.write(SITE.firewall_rules, "# Asked for by site\n")
     host.write(BLOG.firewall_rules, "# In case another app asks for a firewall\n")

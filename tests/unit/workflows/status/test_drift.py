@@ -26,6 +26,7 @@ from tests.unit.doubles.examples import cluster
         ("app", "active active", "changed since its JVM started"),
         ("app", "old_app 8080 300; adoption done", "before the adoption"),
         ("app", "firewall_files a", "the firewall"),
+        ("app", "port_filter_files a", "the firewall"),
         ("redis", "redis a; redis_files a", ""),
         ("redis", "redis a; redis_files b", "Redis' files"),
         ("redis", "redis_room stopped", "caches may take"),

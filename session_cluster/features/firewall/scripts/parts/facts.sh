@@ -31,8 +31,9 @@ print_other_firewalls() {
 }
 
 # Prints a line `other_app NAME STATE` for each other app that the kit has deployed on this host. STATE is one of:
-#   asks     the app enables the firewall
-#   allows   the app has a file with firewall rules, but doesn't enable the firewall
+#   asks     the app enables the general firewall
+#   closes   the app only closes its own ports
+#   allows   the app has a file with firewall rules, but closes nothing
 #   unknown  the app has no such file
 print_other_apps() {
     for folder in "${state%/*}"/*/; do
@@ -43,6 +44,8 @@ print_other_apps() {
         if [ -e "$rules" ]; then
             if grep -q '^# Asked for by ' "$rules"; then
                 echo "other_app $other_app asks"
+            elif grep -q '^add chain inet session_cluster closed' "$rules"; then
+                echo "other_app $other_app closes"
             else
                 echo "other_app $other_app allows"
             fi
@@ -56,9 +59,16 @@ print_other_apps() {
 
 print_other_apps
 [ ! -e "$firewall_rules" ] || sed 's/^/firewall_rule /' "$firewall_rules"
+[ ! -e "$port_filter_table" ] ||
+    print_sum port_filter_files "$port_filter_table" "$firewall_loader" "$firewall_unit_file" "$firewall_hook_file"
+if [ -e "$firewall_loader" ] && is_firewall_loaded; then
+    echo "firewall_loaded yes"
+fi
+# shellcheck disable=SC2086
+[ -z "$private_targets" ] || printf 'route get %s\n' $private_targets | ip -o -force -batch - 2>/dev/null |
+    sed -n 's/^\(local \)*\([0-9a-f.:]*\) .* src \([0-9a-f.:]*\).*/sender \2 \3/p'
 if [ -e "$firewall_table" ]; then
-    print_sum firewall_files "$firewall_table" "$firewall_loader" "$firewall_unit_file" "$firewall_hook_file"
-    ! is_firewall_loaded || echo "firewall_loaded yes"
+    print_sum firewall_files "$firewall_table"
 elif [ "$firewall" != off ]; then
     print_other_firewalls
     print_tunnels | sort -u -V

@@ -16,17 +16,24 @@ lock_firewall() {
     done
 }
 
-is_firewall_used() { grep -qs '^# Asked for by ' "${firewall_rules%/*}"/*.nft; }
+is_general_firewall_used() { grep -qs '^# Asked for by ' "${firewall_rules%/*}"/*.nft; }
 
-# Loads the apps' current rules, or removes the firewall if no app uses it. Open connections stay open.
+is_firewall_used() {
+    is_general_firewall_used || grep -qs '^add chain inet session_cluster closed' "${firewall_rules%/*}"/*.nft
+}
+
+# Loads the apps' current rules, and removes the parts that no app uses. Open connections stay open.
 update_firewall() {
-    [ -e "$firewall_table" ] || return 0
+    [ -e "$firewall_loader" ] || return 0
     if is_firewall_used; then
-        systemctl reload-or-restart "$firewall_unit"
-        return
+        is_general_firewall_used || rm -f "$firewall_table"
+        systemctl reload-or-restart "$firewall_unit" && return
+        say "The firewall rules could not be loaded: $(journalctl --no-pager --output=cat --lines=3 _SYSTEMD_UNIT="$firewall_unit")"
+        say 'If the kernel lacks nftables, close the ports of the app and of Redis in another way, and set firewall = "off".'
+        return 1
     fi
     systemctl disable --quiet --now "$firewall_unit"
-    rm -f "$firewall_table" "$firewall_loader" "$firewall_unit_file" "$firewall_hook_file" \
-        "$firewall_note"
+    rm -f "$firewall_table" "$port_filter_table" "$firewall_loader" "$firewall_unit_file" \
+        "$firewall_hook_file" "$firewall_note"
     systemctl daemon-reload
 }

@@ -134,7 +134,7 @@ def test_later_release_keeps_the_copy_of_the_old_upstream(adoption, monkeypatch)
 
 @pytest.mark.parametrize(("port", "is_said"), [(8000, False), (8001, True)])
 def test_plan_names_the_open_port_of_a_stopped_old_app(adoption, port, is_said):
-    run = adoption(["adoption done"], ["firewall_loaded yes"], adopt_apps=[f"192.0.2.11:{port}"])
+    run = adoption(["adoption done"], ["firewall_files sum"], adopt_apps=[f"192.0.2.11:{port}"])
     assert (f"port {port} on app1 open" in "".join(announced_open_ports(run))) == is_said
 
 

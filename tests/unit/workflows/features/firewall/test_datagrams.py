@@ -4,8 +4,7 @@ import sys
 
 import pytest
 
-from session_cluster.features.firewall.files import shared_firewall_files
-from session_cluster.features.firewall.paths import FirewallPaths
+from session_cluster.features.firewall.files import firewall_table
 from tests.unit.doubles.own_network import run_in_own_network
 
 # Arguments: the table, and the neighbour's command. Each end of the link has its own namespace.
@@ -43,7 +42,7 @@ while refused := select.select(sent, [], [], 2)[0]:
 
 @pytest.mark.thorough
 def test_only_dhcp_gets_in() -> None:
-    table = shared_firewall_files()[FirewallPaths.firewall_table].partition("include ")[0]
+    table = firewall_table().partition("include ")[0]
     # The address and the port. DHCPv6 comes from a global address and any port here.
     wanted = {"fe80::1%neighbour 546"}
     others = {"fd76::1 546", "10.76.0.1 53", "10.76.0.1 5353", "fd76::1 5355"}

@@ -65,20 +65,3 @@ def test_only_the_clients_of_redis_follow_the_inventory(
     hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), *installed, *facts]
     monkeypatch.setattr(steps, "set_rules", lambda _, changed: changed)
     assert list(step._inner(run, run.cluster.member("redis1"))) == ([rules(after)] if after else [])
-
-
-@pytest.mark.parametrize(
-    ("facts", "data", "protected"),
-    [
-        ([], {}, ["redis1"]),
-        ([], {"firewall": "off"}, []),
-        ([], {"adopt_redis": True}, []),
-        (["redis sum"], {}, []),
-        (["firewall_files sum"], {}, []),
-    ],
-)
-def test_new_redis_host_gets_its_firewall_before_the_rollout(serving, facts, data, protected):
-    serving.all_facts["redis1"] = [*FRESH_HOST.splitlines(), *facts]
-    run = serving.run(**data)
-    early = [each.name for each in run.members if [*firewall.protect_new_redis._inner(run, each)]]
-    assert early == protected

@@ -3,6 +3,7 @@
 import pytest
 
 from session_cluster.features.firewall.facts import FirewallFacts
+from session_cluster.features.firewall.files import render_closings
 from session_cluster.features.firewall.plan import blocked_services
 from session_cluster.features.firewall.settings import FirewallSettings
 from tests.unit.doubles.folder_host import FolderHost
@@ -163,14 +164,21 @@ def test_other_firewall_counts_only_if_it_filters_incoming_traffic(
 
 
 def test_firewall_use_of_other_apps_is_reported(host: FolderHost) -> None:
-    for app in ("asking", "allowing", "unknown", "nginx"):
+    for app in ("asking", "closing", "allowing", "unknown", "nginx"):
         host.write(f"{app}/lock", "")
     host.write("firewall/asking.nft", "# Asked for by asking\n")
     host.write("firewall/allowing.nft", "# In case another app asks for a firewall\n")
+    host.write("firewall/closing.nft", "\n".join(render_closings("closing", [8081])))
     host.write("etc/unknown.env", "")
     others = host.facts().firewall.other_apps
     assert others["asking"] == "asks" and others["allowing"] == "allows"
+    assert others["closing"] == "closes"
     assert others["unknown"] == "unknown" and "nginx" not in others
+
+
+def test_host_reports_the_address_from_which_it_sends(host: FolderHost) -> None:
+    senders = host.facts(private_targets="127.0.0.2 127.0.0.3").firewall.senders
+    assert senders == {"127.0.0.2": "127.0.0.1", "127.0.0.3": "127.0.0.1"}
 
 
 # Output of iptables-save: Docker's ports, one of Kubernetes, and a rule that is the host's own.

@@ -3,7 +3,7 @@
 import subprocess
 from pathlib import Path
 
-from session_cluster.features.firewall.files import render_rules, shared_firewall_files
+from session_cluster.features.firewall.files import firewall_table, port_filter_files, render_rules
 from session_cluster.features.firewall.paths import FirewallPaths
 from session_cluster.features.firewall.plan import Service
 from session_cluster.features.firewall.settings import FirewallSettings
@@ -40,11 +40,7 @@ def nft(folder: Path, *apps: list[str]) -> subprocess.CompletedProcess[str]:
     for number, app in enumerate(apps):
         (folder / f"{number}.nft").write_text("".join(f"{rule}\n" for rule in app))
     table = folder / "table"
-    table.write_text(
-        shared_firewall_files()[FirewallPaths.firewall_table].replace(
-            FirewallPaths.firewall_folder, str(folder)
-        )
-    )
+    table.write_text(firewall_table().replace(FirewallPaths.firewall_folder, str(folder)))
     load = f"nft -f {table}"
     return run_in_own_network(f"{load} && {load} && nft list table inet session_cluster")
 
@@ -74,7 +70,7 @@ def test_nftables_rejects_invalid_rule(tmp_path: Path) -> None:
 
 def test_systemd_accepts_unit_without_warnings(tmp_path: Path) -> None:
     unit = tmp_path / Path(FirewallPaths.firewall_unit_file).name
-    unit.write_text(shared_firewall_files()[FirewallPaths.firewall_unit_file])
+    unit.write_text(port_filter_files()[FirewallPaths.firewall_unit_file])
     verified = subprocess.run(
         ["systemd-analyze", "verify", "--recursive-errors=no", "--man=no", str(unit)],
         capture_output=True,

@@ -10,10 +10,11 @@ from roles.engine.member import Member
 from roles.engine.steps import changes
 from session_cluster.features.firewall import rules as firewall
 from session_cluster.features.firewall.facts import FirewallFacts
-from session_cluster.features.firewall.files import render_rules, shared_firewall_files
+from session_cluster.features.firewall.files import firewall_table, port_filter_files, render_rules
 from session_cluster.features.firewall.plan import Service
 from session_cluster.features.firewall.rules import announced_firewall
 from session_cluster.features.firewall.settings import FirewallSettings
+from session_cluster.shared.catalog import DEPLOY
 from tests.unit.doubles.recorded_scripts import Calls, record_scripts
 from tests.unit.doubles.role import OneRole, role_facts, role_settings
 
@@ -34,6 +35,10 @@ def calls(monkeypatch: pytest.MonkeyPatch) -> Calls:
 @pytest.fixture(autouse=True)
 def same_services(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(firewall, "services_of", lambda cluster, member: SERVICES)
+    # test_port_filter.py covers the closed ports.
+    for ports in ("private_ports", "former_ports"):
+        monkeypatch.setattr(firewall, ports, lambda cluster, member, facts: set())
+    monkeypatch.setattr(firewall, "_announced_port_filters", lambda run: ())
 
 
 def deploy(*lines: str, **data: object) -> OneRole:
@@ -41,14 +46,15 @@ def deploy(*lines: str, **data: object) -> OneRole:
     found = dict.fromkeys(HOSTS, role_facts(FirewallFacts))
     found[APP1] = role_facts(FirewallFacts, "ssh_port 22", *lines)
     run = OneRole(role_settings(FirewallSettings, **data), found)
-    run.cluster, run.members = None, HOSTS
+    run.cluster, run.members, run.command = None, HOSTS, DEPLOY
     return run
 
 
 def installed(rules: Sequence[str], *, loaded: bool = True) -> list[str]:
     found = [f"firewall_rule {rule}" for rule in rules]
-    files = checksum(*shared_firewall_files().values())
-    return [*found, f"firewall_files {files}", *(["firewall_loaded yes"] * loaded)]
+    found.append(f"firewall_files {checksum(firewall_table())}")
+    found.append(f"port_filter_files {checksum(*port_filter_files().values())}")
+    return [*found, *(["firewall_loaded yes"] * loaded)]
 
 
 def run_steps(
@@ -56,7 +62,7 @@ def run_steps(
 ) -> list[tuple[str, list[str]]]:
     """Run the steps for app1 before and after the rollout; return each action with its rules."""
     host, actions = run.host(APP1), []
-    before = firewall.allow_new_hosts._inner(run, APP1, SERVICES)
+    before = firewall.prepare_ports._inner(run, APP1, SERVICES)
     after = [] if is_postponed else firewall.install_final_rules(run, APP1)
     with ctx_host.use(host):
         for step in (*before, *after):
@@ -105,8 +111,8 @@ def test_plan_lists_hosts_with_and_without_new_firewall() -> None:
         "New firewall on lb1, app2: it allows only needed connections, and SSH from anywhere."
     )
     assert skipped == (
-        "No firewall on app1: it would block node_exporter at 9100: add what is needed to "
-        'firewall_open. Set firewall="on" to enable it anyway, or "off" to hide this message.'
+        "No general firewall on app1: it would block node_exporter at 9100: add what is needed to "
+        'firewall_open. Set firewall="on" to enable it anyway.'
     )
     _, blocked = announced_firewall(deploy(service, firewall="on"))
     assert blocked.startswith("The firewall will block node_exporter at 9100 on app1: ")
