@@ -49,6 +49,7 @@ def check(
     try:
         with showing_refusals():
             from session_cluster.commands.check.checking import check_app
+            from session_cluster.commands.check.mail_sink import mail_sink
             from session_cluster.commands.check.settings import checked_site, own_inventory
             from session_cluster.features.migrations.check.previous import try_previous
 
@@ -62,10 +63,12 @@ def check(
             for number in (signal.SIGTERM, signal.SIGHUP):
                 # Treat the signal like Ctrl-C, so that no processes or temporary files remain.
                 signal.signal(number, signal.default_int_handler)
-            site = checked_site(jar, inventory, data, allow_database)
-            old = checked_site(previous, inventory, data, allow_database) if previous else None
-            servers = len(site.app) if inventory else 0
-            report = check_app(site.settings, servers, old.settings if old else None, try_previous)
+            with mail_sink() as mail_port:
+                options = (inventory, data, allow_database, mail_port)
+                site = checked_site(jar, *options)
+                old = checked_site(previous, *options).settings if previous else None
+                servers = len(site.app) if inventory else 0
+                report = check_app(site.settings, servers, old, try_previous)
     except click.ClickException as error:
         error.show()
         sys.exit(NOT_CHECKED)

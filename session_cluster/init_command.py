@@ -19,7 +19,11 @@ list_option = partial(
 @click.option("--jar", help="The app's executable JAR or WAR.")
 @click.option("--name", help="A short name for the app's service, user and folders.")
 @list_option("--domain", help='The site\'s host names. Pass "" to accept any name.')
-@click.option("--tls", help="The site's HTTPS mode: acme (Let's Encrypt), self_signed or off.")
+@click.option(
+    "--tls",
+    help="The site's HTTPS mode: acme (Let's Encrypt), self_signed or off. Without a terminal, "
+    "--domain needs this option.",
+)
 @click.option(
     "--adopt",
     is_flag=True,

@@ -10,6 +10,7 @@ from roles.app.documents import INDEX, Document
 from roles.app.spring import canonical, flattened
 
 INCLUDE, GROUP = canonical("spring.profiles.include"), canonical("spring.profiles.group")
+DEFAULT = "spring.profiles.default"
 
 
 @dataclass(frozen=True)
@@ -47,7 +48,8 @@ def active_profiles(
         entries[canonical(re.sub(r"[][]", "", INDEX.sub("", each.name)))].append(each)
     # Unlike other lists, spring.profiles.include is merged from all documents.
     included = list_elements(entries[INCLUDE])
-    profiles = [*filter(None, spring_profiles.split(",")), *included] or ["default"]
+    fallback = list_elements(_of_last_document(entries[canonical(DEFAULT)])) or ["default"]
+    profiles = [*filter(None, spring_profiles.split(",")), *included] or fallback
     # The loop also visits the profiles that it appends, because a group may contain other groups.
     for profile in profiles:
         profiles += list_elements(_of_last_document(entries.pop(GROUP + canonical(profile), [])))

@@ -79,7 +79,7 @@ def test_shop_and_wiki_are_set_up_by_hand(rig, shop):
 
 def test_plain_init_deploy_and_retire_refuse_to_touch_the_shop(rig, tmp_path):
     plain, before = Move.of(rig, tmp_path), rig.files()
-    site = (f"--jar={PROJECT / JAR_BOOT4}", "--name=shop", f"--domain={NAME}")
+    site = (f"--jar={PROJECT / JAR_BOOT4}", "--name=shop", f"--domain={NAME}", "--tls=off")
     redis = f"--redis=app1=admin@{rig.address('app1')}"
 
     refusals = plain.init(*site, redis, exit_code=1), plain.run("deploy", exit_code=1)

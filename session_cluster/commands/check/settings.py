@@ -10,15 +10,24 @@ from os.path import expanduser
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+import click
+
 from roles.agent.slots.names import second_port_of
 from roles.app.artifact import Artifact, read_artifact
+from roles.app.settings import DEFAULT_PROFILE
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import Member
 from roles.profile import Profile
+from session_cluster.commands.check.messaging import (
+    LocalPorts,
+    replacement_notice,
+    site_servers,
+    without_servers,
+)
 from session_cluster.commands.check.processes import LOOPBACK, reserve, unused_port
 from session_cluster.commands.check.scratch import safe_settings
-from session_cluster.commands.init.app import is_fixed, own_profiles, packaged_url_properties
+from session_cluster.commands.init.app import fixed_url_properties, is_fixed, own_profiles
 from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
 from session_cluster.shared.cluster.settings import Settings
 
@@ -54,12 +63,9 @@ def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
         return build_cluster(read_inventory(inventory, data))
     artifact = _artifact(jar or "")
     profiles = own_profiles(artifact)
-    url_properties = {
-        name: value for name, value in packaged_url_properties(artifact).items() if is_fixed(value)
-    }
     host_data = {
         "spring_profiles": profiles if profiles and is_fixed(profiles) else None,
-        "spring_properties": url_properties,
+        "spring_properties": fixed_url_properties(artifact, profiles or DEFAULT_PROFILE),
         "tls": "self_signed",
         "server_names": [SITE_NAME],
     }
@@ -69,22 +75,28 @@ def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
         return build_cluster(read_inventory(str(file), data))
 
 
-def checked_site(jar: str | None, inventory: str, data: Sequence[str], allows: bool) -> Cluster:
+def checked_site(
+    jar: str | None, inventory: str, data: Sequence[str], allows: bool, mail_port: int
+) -> Cluster:
     """Return the site, with its settings adjusted for the `check` command.
 
     Raises RefusedError if the app could use the deployed site's database. `allows` is true if the
-    user passed --allow-database.
+    user passed --allow-database. The app's mail goes to `mail_port` on this machine.
     """
     # A --data option may replace the database URL. `safe_settings` needs the original URL too, to
     # recognise the deployed site's database. So read the site with and without such options.
     checked, site_data = _read_site(jar, inventory, data), _without_app_overrides(data)
     site = checked if site_data == [*data] else _read_site(jar, inventory, site_data)
     safe = safe_settings(site.settings, checked.settings, bool(inventory), allows)
-    return replace(checked, settings=safe)
+    servers = site_servers(site.settings, checked.settings)
+    for server in servers:
+        click.echo(replacement_notice(server), err=True)
+    ports = LocalPorts(mail=mail_port, closed=unused_port())
+    return replace(checked, settings=without_servers(safe, servers, ports))
 
 
 def _without_app_overrides(data: Sequence[str]) -> list[str]:
-    """Return the --data options, except for the settings that can override a database URL."""
+    """Return the --data options, except for the settings that can override a server's address."""
     overrides = ("spring_properties=", "app_environment=", "app_java_opts=")
     return [item for item in data if not item.startswith(overrides)]
 

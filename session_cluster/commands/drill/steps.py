@@ -8,11 +8,13 @@ from pyinfra.api import FunctionCommand, Host, State, operation
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
+from roles.engine.pyinfra_internals import file_of
 from roles.engine.steps.changes import Commands, refuse
 from roles.engine.steps.run import PLAN
 from session_cluster.commands.drill.exercises import Exercise, exercises
 from session_cluster.commands.drill.visitors import VisitorImpact, visitors_with_sessions, watching
 from session_cluster.commands.status.health import refuse_unhealthy
+from session_cluster.shared.cluster.staging import is_staging
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
@@ -20,10 +22,8 @@ from session_cluster.shared.run.run import Run
 def refuse_unconfirmed(run: Run) -> None:
     """Raise RefusedError unless this is a staging site, or the user has confirmed the drill."""
     settings = run.settings
-    # An inventory file named staging.py also marks a staging site. pyinfra puts all hosts into a
-    # group named after the inventory file, so check for the group "staging".
-    is_staging = settings.staging or all("staging" in each.groups for each in run.inventory)
-    if not is_staging and settings.drill_confirm != settings.app_name:
+    is_allowed = is_staging(settings, file_of(run.inventory))
+    if not is_allowed and settings.drill_confirm != settings.app_name:
         raise RefusedError(
             "A drill kills servers, and this is not a staging inventory (staging.py, or staging = "
             f"True). To run it here anyway, add --data drill_confirm={settings.app_name}."

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from os import environ
+from pathlib import Path
 
 import click
 
@@ -26,6 +27,7 @@ from session_cluster.commands.init.database import (
     missing_database,
     unlocked_job_warnings,
 )
+from session_cluster.commands.init.profiles import undecided_profiles
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions
@@ -34,6 +36,13 @@ from session_cluster.shared.cluster.redis_use import (
     data_without_redis,
     forced_redis_sessions,
     redis_warnings,
+)
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.cluster.staging import (
+    inherited_servers,
+    inherited_servers_error,
+    is_on_own_host,
+    is_staging,
 )
 from session_cluster.shared.comparison.overrides import example_environment, overrides_of
 
@@ -102,17 +111,28 @@ def _unset_variables(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
         )
 
 
-def app_errors(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
+def _staging_errors(artifact: Artifact, settings: Settings, inventory: Path) -> Iterator[str]:
+    if not is_staging(settings, inventory):
+        return
+    inherited = inherited_servers(artifact, settings, {}, Settings.model_fields)
+    # Whether localhost is production's host is left to the dry run, which knows the addresses.
+    if servers := [each for each in inherited if not is_on_own_host(each)]:
+        yield inherited_servers_error(servers, inventory)
+
+
+def app_errors(artifact: Artifact, cluster: Cluster, inventory: Path) -> Iterator[str]:
     """Yield what to change in the app, in its settings and in this machine's environment."""
     yield from missing_libraries(
         artifact, missing_session_starters(artifact) if cluster.redis else ()
     )
-    yield from placeholder_advice(artifact)
+    yield from undecided_profiles(artifact, cluster.settings)
+    yield from placeholder_advice(artifact, cluster.settings.active_profiles)
     try:
         refuse_packaged_contradictions(artifact, cluster.settings)
     except RefusedError as error:
         yield str(error)
     yield from redis_warnings(artifact, cluster.settings)
+    yield from _staging_errors(artifact, cluster.settings, inventory)
     for name in variables(cluster.settings.journey):
         if name not in environ:
             yield f"Put the test user's password into the variable {name}."

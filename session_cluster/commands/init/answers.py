@@ -33,6 +33,10 @@ class Answers:
     def __init__(self, typed: Mapping[str, str | None]) -> None:
         self._typed = typed
 
+    @property
+    def can_ask(self) -> bool:
+        return can_ask()
+
     def is_given(self, name: str) -> bool:
         return self._typed.get(name) is not None
 
@@ -53,7 +57,7 @@ class Answers:
         there is no default. An option that fails `check` also raises RefusedError.
         """
         typed = self._typed.get(name)
-        if typed is None and not can_ask():
+        if typed is None and not self.can_ask:
             if default is None:
                 raise RefusedError(
                     f"--{name.replace('_', '-')} is missing, and there is no terminal to ask: "
@@ -107,7 +111,7 @@ def _several_jars_message(jars: Iterable[Path]) -> str:
 def ask_name(answers: Answers, default: str, check: Callable[[str], None] = lambda _: None) -> str:
     def valid(name: str) -> None:
         accepts = Settings.model_fields["app_name"].description
-        _check(
+        check_type(
             AppName,
             name,
             f"The name can't be {name!r}: expected {accepts}, and no name of another "
@@ -127,13 +131,13 @@ def ask_domains(answers: Answers) -> list[str]:
 def ask_tls(answers: Answers, domains: Sequence[str]) -> str:
     """Return the `tls` setting. The user is prompted only if the site has a host name.
 
-    The default is "acme" if the user can be prompted and all host names are public. Otherwise the
-    default is "off".
+    The prompt suggests "acme" if all host names are public. There is no other default: plain HTTP,
+    and a request to Let's Encrypt, need the operator's decision.
     """
     if not domains and not answers.is_given("tls"):
         return "off"
     is_public = not any(NOT_PUBLIC.search(domain) for domain in domains)
-    default = "acme" if is_public and can_ask() else "off"
+    default = "acme" if is_public and answers.can_ask else None
     question = "HTTPS: acme (Let's Encrypt; DNS must point at the site), self_signed or off"
     return answers.ask("tls", question, default, _valid_tls)
 
@@ -145,10 +149,10 @@ def _valid_tls(text: str) -> None:
 
 def _valid_domains(text: str) -> None:
     for domain in text.replace(",", " ").split():
-        _check(ServerName, domain, f"{domain!r} is no host name: write it as in shop.example.")
+        check_type(ServerName, domain, f"{domain!r} is no host name: write it as in shop.example.")
 
 
-def _check(kind: Any, value: str, error: str) -> None:
+def check_type(kind: Any, value: str, error: str) -> None:
     """Validate `value` against the pydantic type `kind`; raise RefusedError if it is invalid."""
     try:
         TypeAdapter(kind).validate_python(value)
@@ -206,11 +210,11 @@ def ask_journey(answers: Answers, places: Mapping[str, str]) -> list[dict[str, o
 
 
 def _valid_path(path: str) -> None:
-    _check(PagePath, path, f"{path!r} is no path of a page: write it as in /account.")
+    check_type(PagePath, path, f"{path!r} is no path of a page: write it as in /account.")
 
 
 def valid_variable(name: str) -> None:
-    _check(
+    check_type(
         EnvironmentName,
         name,
         # Don't print the value, because the user may have typed the password itself.

@@ -25,9 +25,9 @@ def own_profiles(artifact: Artifact) -> str:
     return ",".join(list_elements(effective(active_properties(artifact.documents, ""), ACTIVE)))
 
 
-def packaged_url_properties(artifact: Artifact) -> dict[str, str]:
+def packaged_url_properties(artifact: Artifact, profiles: str) -> dict[str, str]:
     """Return the JAR's properties that determine the URLs of the site and of Actuator."""
-    properties = active_properties(artifact.documents, own_profiles(artifact) or "prod")
+    properties = active_properties(artifact.documents, profiles)
     found = {name: effective(properties, name) for name in HEALTH_URL_PROPERTIES}
     return {name: str(entries[-1].value) for name, entries in found.items() if entries}
 
@@ -37,15 +37,19 @@ def is_fixed(value: str) -> bool:
     return "${" not in value
 
 
-def placeholder_advice(artifact: Artifact) -> Iterator[str]:
-    """Yield advice for each profile or URL property in the JAR that contains a placeholder."""
-    for name, value in {
-        ACTIVE: own_profiles(artifact),
-        **packaged_url_properties(artifact),
-    }.items():
+def fixed_url_properties(artifact: Artifact, profiles: str) -> dict[str, str]:
+    found = packaged_url_properties(artifact, profiles)
+    return {name: value for name, value in found.items() if is_fixed(value)}
+
+
+def placeholder_advice(artifact: Artifact, profiles: str) -> Iterator[str]:
+    """Yield advice for each URL property in the JAR that contains a placeholder."""
+    for name, value in packaged_url_properties(artifact, profiles).items():
         if not is_fixed(value):
-            setting = "spring_profiles" if name == ACTIVE else f"{name} in spring_properties"
-            yield f"The JAR has {name}={shortened(value)}: set {setting} in group_data/."
+            yield (
+                f"The JAR has {name}={shortened(value)}: set {name} in spring_properties in "
+                "group_data/."
+            )
 
 
 def missing_libraries(artifact: Artifact, wanted: Sequence[str]) -> Iterator[str]:

@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from ipaddress import ip_address
 from pathlib import Path
 from shlex import quote
 
@@ -100,14 +101,18 @@ class LoginFacts(SystemFacts):
 
 
 def choose_addresses(found: Mapping[str, SystemFacts], blocked: Collection[str]) -> dict[str, str]:
-    """Choose each host's address, preferring one that is unique and that all hosts can reach."""
+    """Choose each host's address, preferring one that is unique and that all hosts can reach.
+
+    Among those, a private network or a VPN wins, because traffic between hosts isn't encrypted.
+    """
     options = {name: candidates(facts) for name, facts in found.items()}
     owners = Counter(address for addresses in options.values() for address in addresses)
-    return {
-        name: min(addresses, key=lambda address: (owners[address] > 1, address in blocked))
-        for name, addresses in options.items()
-        if addresses
-    }
+
+    def rank(address: str) -> tuple[bool, ...]:
+        crosses_public_network = len(found) > 1 and ip_address(address).is_global
+        return owners[address] > 1, address in blocked, crosses_public_network
+
+    return {name: min(addresses, key=rank) for name, addresses in options.items() if addresses}
 
 
 def find_addresses(inventory: Path) -> dict[str, str]:

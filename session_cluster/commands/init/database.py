@@ -41,7 +41,7 @@ class Database:
     scratch: dict[str, str] = field(default_factory=dict)
 
 
-def ask_database(answers: Answers, artifact: Artifact, profiles: str) -> Database:
+def ask_database(answers: Answers, artifact: Artifact, profiles: str, is_staging: bool) -> Database:
     """Ask for the database settings; raises RefusedError.
 
     Asks nothing unless the JAR has a database driver, or the user passed --database or
@@ -50,10 +50,10 @@ def ask_database(answers: Answers, artifact: Artifact, profiles: str) -> Databas
     is_given = answers.is_given("database") or answers.is_given("scratch_database")
     if not is_given and not has_library(artifact, *DRIVERS):
         return Database()
-    properties = active_properties(artifact.documents, profiles or "prod")
+    properties = active_properties(artifact.documents, profiles)
     others = [each.name for each in properties if BYPASSING.fullmatch(each.name)]
     packaged = effective(properties, DATASOURCE) or others
-    instead = "as in the JAR" if packaged else "set it later"
+    instead = "as in the JAR" if packaged and not is_staging else "set it later"
     question = f"The JDBC URL of the site's database (empty: {instead})"
     url = answers.ask("database", question, "", _valid_url)
     site = (

@@ -12,6 +12,7 @@ from roles.engine.member import Member
 from session_cluster.commands.deploy.preflight import preflight_errors
 from session_cluster.shared.cluster.connections import blocked_from, opening_advice
 from session_cluster.shared.cluster.facts import HostFacts, parse_facts
+from session_cluster.shared.cluster.public_links import added_links_error
 from session_cluster.shared.run.gathering import fact_variables
 from session_cluster.shared.visits.site import connection_error
 from session_cluster.verify.target import Target, open_target
@@ -70,9 +71,12 @@ def _obstacles(target: Target, member: Member, artifact: Artifact) -> Iterator[s
 
 def _network_errors(target: Target) -> Iterator[str]:
     cluster = target.cluster
+    facts = {member: _facts(target, member) for member in cluster.members}
+    if refusal := added_links_error(cluster, facts.__getitem__):
+        yield f"With this inventory, {refusal}"
     # Don't test connections to hosts on which the kit has installed its firewall for another app.
     # That firewall may still block the new site's ports. The deploy will open and test these ports.
-    members = [each for each in cluster.members if not _facts(target, each).has_kits_firewall]
+    members = [each for each in cluster.members if not facts[each].has_kits_firewall]
     for source in cluster.members:
         yield from (each.advice for each in blocked_from(target.ask, cluster, source, members))
     port = cluster.settings.visitor_port

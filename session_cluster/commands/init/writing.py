@@ -12,6 +12,7 @@ from roles.app.built_jars import VERSION, for_any_version
 from roles.app.configuration import Configuration
 from roles.app.dependencies import keeps_own_sessions, missing_session_starters
 from roles.app.own_values import can_be_copied, own_settings
+from roles.app.settings import DEFAULT_PROFILE
 from roles.app.spring import canonical, configured_names
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
@@ -28,9 +29,7 @@ from session_cluster.commands.init.answers import (
 )
 from session_cluster.commands.init.app import (
     description,
-    is_fixed,
-    own_profiles,
-    packaged_url_properties,
+    fixed_url_properties,
     public_endpoints,
     suggested_name,
 )
@@ -38,7 +37,9 @@ from session_cluster.commands.init.checking import check_hosts
 from session_cluster.commands.init.database import ask_database
 from session_cluster.commands.init.files import NewSite, write_draft, write_files
 from session_cluster.commands.init.hosts import NamedHosts
+from session_cluster.commands.init.profiles import ask_profiles
 from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
+from session_cluster.shared.cluster.staging import STAGING
 from session_cluster.shared.comparison.overrides import overrides_of
 
 
@@ -64,10 +65,10 @@ def write_site(answers: Answers, inventory: Path, adds_keys: bool) -> tuple[NewS
     """
     artifact = ask_artifact(answers)
     click.echo(description(artifact))
-    site = _ask_site(answers, artifact)
+    site = _ask_site(answers, artifact, is_staging=inventory.stem == STAGING)
     with TemporaryDirectory(prefix="site-") as folder:
         site, cluster = complete_and_validate(site, artifact, Path(folder, inventory.name))
-    to_do = list(app_errors(artifact, cluster))
+    to_do = list(app_errors(artifact, cluster, inventory))
     write_and_report(site, cluster, inventory)
     if not site.groups["redis"] and not answers.is_given("redis"):
         explain_sticky(artifact, cluster)
@@ -111,7 +112,7 @@ def ask_login(answers: Answers, site: NewSite) -> NewSite:
     return replace(site, ssh_user=user, ssh_key=ask_ssh_key(answers))
 
 
-def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
+def _ask_site(answers: Answers, artifact: Artifact, is_staging: bool) -> NewSite:
     name, domains = ask_name(answers, suggested_name(artifact)), ask_domains(answers)
     tls, hosts = ask_tls(answers, domains), NamedHosts()
     hosts.ask(answers, uses_redis=not missing_session_starters(artifact))
@@ -124,19 +125,18 @@ def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
     site = NewSite(
         name=name, jar=str(jar), hosts=hosts.by_name, groups=hosts.groups, domains=domains, tls=tls
     )
-    site, profiles = ask_login(answers, site), own_profiles(artifact)
-    url_properties = {
-        name: value for name, value in packaged_url_properties(artifact).items() if is_fixed(value)
-    }
+    site, profiles = ask_login(answers, site), ask_profiles(answers, artifact)
+    active_profiles = profiles or DEFAULT_PROFILE
+    url_properties = fixed_url_properties(artifact, active_profiles)
     journey = ask_journey(answers, url_properties)
     return replace(
         site,
         has_chosen_name=answers.is_given("name"),
         public_endpoints=public_endpoints(artifact),
-        spring_profiles=profiles if is_fixed(profiles) else "",
+        spring_profiles=profiles,
         spring_properties=url_properties,
         journey=journey,
-        database=ask_database(answers, artifact, profiles),
+        database=ask_database(answers, artifact, active_profiles, is_staging),
     )
 
 

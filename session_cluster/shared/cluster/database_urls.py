@@ -12,14 +12,16 @@ MONGO_DRIVER = "mongodb-driver"
 EMBEDDED_DRIVERS = ("h2-", "hsqldb-", "derby-", "sqlite-jdbc")
 DATASOURCE = "spring.datasource.url"
 EMBEDDED_DATABASE = re.compile(
-    r"jdbc:(h2|hsqldb|derby|sqlite|duckdb):(?!(\w+:)?//|tcp:|ssl:)|r2dbc:h2:(mem|file):"
+    r"jdbc:(h2|hsqldb|derby|sqlite|duckdb):(?!(\w+:)?//|tcp:|ssl:)|r2dbc:(pool:)?h2:(mem|file):"
 )
-URL = re.compile(r"\b(jdbc|r2dbc):\w|\b(mongodb(\+srv)?|postgres(ql)?|mysql|mariadb|neo4j|bolt)://")
+URL = re.compile(
+    r"\b(jdbc|r2dbc):\w|\b(mongodb|postgres(ql)?|mysql|mariadb|neo4j|bolt|couchbases?)(\+\w+)?://"
+)
 # Matches the name of a property or variable that holds a database host. The name must first be
 # normalized with `canonical`, which turns DB_HOST into dbhost.
 SERVER = re.compile(
     r"(db|database|datasource|datasourceproperties|pg|postgres|sql|mongo|cassandra|elasticsearch)"
-    r"(host|hostname|server|servername|uris?|contactpoints)$"
+    r"(host|hostname|server|servername|uris?|contactpoints)(\[\d+\])?$|couchbaseconnectionstring$"
 )
 PASSWORD = re.compile(r"(?:password|pwd)=([^&;]+)|//[^/:@]*:([^/]+)@|thin:[^/@]*/(.+)@", re.I)
 LOGIN = re.compile(r"(//[^/=]*|thin:.*)@(//)?")
@@ -73,6 +75,11 @@ def is_jdbc_url(url: str) -> bool:
 def password_in(url: str) -> str:
     found = PASSWORD.search(url)
     return "".join(found.groups("")) if found else ""
+
+
+def without_login_and_options(url: str) -> str:
+    """Return the parts of a URL or an address that select a server and a database."""
+    return re.split("[?;]", LOGIN.sub("//", url))[0] + "".join(NAME_OPTION.findall(url))
 
 
 def _server_and_path(url: str) -> tuple[str, str]:

@@ -1,4 +1,4 @@
-"""Refuses to replace a site that another inventory deployed, or to erase a secret in use."""
+"""Refuses to replace another inventory's site or use its servers, or to erase a secret in use."""
 
 from functools import cache
 
@@ -11,6 +11,7 @@ from session_cluster.shared.comparison.app_changes import AppChange
 from session_cluster.shared.comparison.front import desired_front, running_front
 from session_cluster.shared.comparison.inventories import Deployed, is_another_site, name_of
 from session_cluster.shared.comparison.reading import app_changes
+from session_cluster.shared.comparison.staging import staging_error
 from session_cluster.shared.run.run import Run
 
 
@@ -29,7 +30,11 @@ def _cached_error(run: Run, stage: StateStage) -> Once[str]:
             return _another_site_error(run, has_other_configuration=True)
         changes = app_changes(run)
         differs = any(each.has_other_configuration for each in changes)
-        return _another_site_error(run, differs) or _emptied_secrets_error(run, changes)
+        return (
+            _another_site_error(run, differs)
+            or _emptied_secrets_error(run, changes)
+            or staging_error(run)
+        )
 
     return Once(decide)
 

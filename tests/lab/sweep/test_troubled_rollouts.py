@@ -219,9 +219,8 @@ def init(kit, rig, name):
     """Write an inventory for a site on the lab's VM, and return the output."""
     host, key = f"admin@{rig.address('app1')}", rig.topology.state / "id_ed25519"
     login = (f"--host={host}", f"--ssh-key={key}", "--add-host-keys")
-    return kit.run(
-        "init", f"--inventory={name}.py", f"--domain={name}.localhost", "--redis=", *login
-    )
+    site = (f"--inventory={name}.py", f"--domain={name}.localhost", "--tls=off", "--redis=")
+    return kit.run("init", *site, *login)
 
 
 def answers_for(rig, name):
@@ -256,7 +255,7 @@ class TestSecondInventory:
 
     def test_recipe_puts_staging_beside_production(self, rig, kit):
         reader = Reader.on(rig, kit)
-        reader.names["staging.shop.example"] = "staging.localhost"
+        reader.names["staging.shop.example --tls acme"] = "staging.localhost --tls off"
         reader.follow("recipes#Staging beside production")
         assert answers_for(rig, "production.localhost") and answers_for(rig, "staging.localhost")
 

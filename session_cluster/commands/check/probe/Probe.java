@@ -34,6 +34,9 @@ public class Probe implements ApplicationContextInitializer<GenericApplicationCo
         if (!(context instanceof WebApplicationContext)) {
             return;
         }
+        if (context.getEnvironment().containsProperty("probe.without-pulsar")) {
+            context.getBeanFactory().addBeanPostProcessor(new PulsarListeners());
+        }
         Watcher watcher = new Watcher(context);
         context.getBeanFactory().registerSingleton(Watcher.class.getName(), watcher);
         context.addApplicationListener(event -> {

@@ -69,7 +69,7 @@ def _adopt(answers: Answers, login: NewSite, inventory: Path, adds_keys: bool) -
         found.files.write(Path(folder))
         site, cluster = complete_and_validate(found.site, None, Path(folder, inventory.name))
         artifact = read_artifact(cluster.settings.jar)
-        to_do = [*found.to_do, *app_errors(artifact, cluster)]
+        to_do = [*found.to_do, *app_errors(artifact, cluster, inventory)]
         notes = [*found.notes, *site_warnings(artifact, cluster)]
         found.files.write(inventory.parent)
         write_and_report(site, cluster, inventory)

@@ -78,7 +78,7 @@ def messages_about(path: Path) -> list[str]:
         (address(url) + database_name(url)).encode()
     "".join(packaged_exclusions(artifact, SETTINGS)).encode()
     read_migrations(artifact, configuration)
-    found = [*placeholder_advice(artifact), *other_profiles(artifact, SETTINGS)]
+    found = [*placeholder_advice(artifact, "prod"), *other_profiles(artifact, SETTINGS)]
     try:
         refuse_packaged_contradictions(artifact, SETTINGS)
     except RefusedError as error:

@@ -45,7 +45,7 @@ def init(given: Mapping[str, str], typed: str | None = None) -> Result:
 @pytest.mark.thorough
 def test_site_without_questions_can_be_deployed(folder: Path) -> None:
     login = {"login": "smoke", "password_from": "SMOKE_PASSWORD", "shows": "Log out"}
-    result = init({**APP, **HOSTS, **login, "domain": "shop.example"})
+    result = init({**APP, **HOSTS, **login, "domain": "shop.example", "tls": "off"})
     assert result.exit_code == 1, result.output
     assert "Put the test user's password into the variable SMOKE_PASSWORD." in result.output
     assert result.output.endswith("Then deploy: session-cluster deploy production.py\n")
@@ -112,15 +112,63 @@ def test_front_end_of_jhipster_gets_its_endpoint(folder, library, public):
         assert target.cluster.settings.public_endpoints == public
 
 
+def settings_text(folder: Path) -> str:
+    return (folder / "group_data/production.py").read_text()
+
+
+NO_OTHER_QUESTION = {**APP, **HOSTS, "name": "shop", "domain": "", "ssh_key": "", "login": ""}
+PROFILE_FILES = {
+    "application-dev": "server.servlet.context-path=/trial",
+    "application-prod": "server.servlet.context-path=/shop",
+}
+
+
 def test_settings_of_the_jar_are_copied(folder: Path) -> None:
-    text = "spring.profiles.active=secure\nserver.servlet.context-path=/shop\n"
-    build(folder, *LIBRARIES, application=text)
+    build(folder, *LIBRARIES, application="spring.profiles.active=prod", **PROFILE_FILES)
     init({**APP, **HOSTS, "login": "smoke"})
     with open_target(str(folder / "production.py")) as target:
         settings = target.cluster.settings
-    assert settings.spring_profiles == "secure"
+    assert settings.spring_profiles == "prod"
     assert settings.actuator.readiness == "/shop/actuator/health/readiness"
     assert settings.journey[-1].path == "/shop/"
+
+
+@pytest.mark.parametrize(
+    ("line", "is_open"),
+    [
+        ("active=dev", True),
+        ("active=prod,dev", True),
+        ("active=@activatedProperties@", True),
+        ("active=${PROFILE:dev}", True),
+        # The kit's default, prod, replaces Spring's fallback.
+        ("default=dev", False),
+    ],
+)
+def test_developers_profile_is_not_copied_without_a_terminal(folder, line, is_open):
+    build(folder, *LIBRARIES, application=f"spring.profiles.{line}", **PROFILE_FILES)
+    result = init({**APP, **HOSTS})
+    assert (result.exit_code, 'spring_profiles = "prod"' in result.output) == (is_open, is_open)
+    assert "spring_profiles" not in settings_text(folder) and "/trial" not in settings_text(folder)
+
+
+@pytest.mark.parametrize(
+    ("line", "files", "typed", "chosen"),
+    [
+        ("active=dev", PROFILE_FILES, "\n", "prod"),
+        ("default=dev", PROFILE_FILES, "\n", "prod"),
+        ("active=dev", PROFILE_FILES, "dev\n", "dev"),
+        ("active=dev", {}, "\n@x@\nlive\n", "live"),
+    ],
+)
+def test_profile_is_asked_for_and_enter_never_chooses_the_developers(
+    folder, monkeypatch, line, files, typed, chosen
+):
+    monkeypatch.setattr(answers, "can_ask", lambda: True)
+    build(folder, *LIBRARIES, application=f"spring.profiles.{line}", **files)
+    result = init(NO_OTHER_QUESTION, typed)
+    assert result.exit_code == 0, result.output
+    assert f'spring_profiles = "{chosen}"' in settings_text(folder)
+    assert ("/trial" in settings_text(folder)) == (chosen == "dev")
 
 
 @pytest.mark.thorough
@@ -250,22 +298,26 @@ def test_jobs_are_named(folder, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("domain", "has_terminal", "is_on"),
+    ("domain", "typed", "tls"),
     [
-        ("shop.example.org", True, True),
-        ("shop.example.org", False, False),
-        ("shop.local", True, False),
+        ("shop.example.org", "\n", "acme"),
+        ("shop.example.org", "off\n", "off"),
+        ("shop.local", "\nself_signed\n", "self_signed"),
     ],
 )
-@pytest.mark.thorough
-def test_https_is_the_default_for_a_public_name_if_someone_is_asked(
-    folder, monkeypatch, domain, has_terminal, is_on
-):
-    monkeypatch.setattr(answers, "can_ask", lambda: has_terminal)
-    result = init({**APP, **HOSTS, "domain": domain}, "\n" * 10)
+def test_enter_never_chooses_plain_http_for_a_domain(folder, monkeypatch, domain, typed, tls):
+    monkeypatch.setattr(answers, "can_ask", lambda: True)
+    result = init({**NO_OTHER_QUESTION, "domain": domain}, typed)
     assert result.exit_code == 0, result.output
-    assert ('tls = "acme"' in (folder / "group_data/production.py").read_text()) == is_on
-    assert ("The site will use plain HTTP" in result.output) != is_on
+    assert (f'tls = "{tls}"' in settings_text(folder)) == (tls != "off")
+    assert ("The site will use plain HTTP" in result.output) == (tls == "off")
+
+
+@pytest.mark.parametrize("domain", ["shop.example.org", "shop.local"])
+def test_domain_needs_a_decision_about_https_without_a_terminal(folder, domain):
+    result = init({**APP, **HOSTS, "domain": domain})
+    assert result.exit_code == 1 and "--tls is missing" in result.output
+    assert not (folder / "production.py").exists()
 
 
 @pytest.mark.thorough
@@ -301,3 +353,13 @@ def test_timeout_of_the_session_store_counts_and_the_other_is_named(folder, redi
     )
     assert f'set session_timeout = "{other}"' in init({**APP, **HOSTS, "redis": redis}).output
     assert f'session_timeout = "{used}"' in (folder / "group_data/production.py").read_text()
+
+
+def test_staging_site_must_name_its_own_servers(folder):
+    build(
+        folder, *LIBRARIES, application=f"spring.datasource.url={LIVE}\nspring.mail.host=a.example"
+    )
+    result = init({**APP, **HOSTS, "inventory": "staging.py", "database": SCRATCH})
+    assert result.exit_code == 1 and "the mail server of spring.mail.host" in result.output
+    assert "spring.datasource.url" not in result.output
+    assert "a.example" not in (folder / "group_data/staging.py").read_text()
