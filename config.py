@@ -20,7 +20,14 @@ hide_own_modules()
 
 from pyinfra import config, logger, state
 
-from roles.engine.pyinfra_internals import accept_any_text, before_connecting, cache_calculations
+from roles.engine.known_secrets import masked_failure
+from roles.engine.masked_output import mask_failures, print_exception
+from roles.engine.pyinfra_internals import (
+    accept_any_text,
+    before_connecting,
+    cache_calculations,
+    replace_exception_output,
+)
 from roles.engine.steps.failures import (
     keep_unreached_hosts,
     prepare_shell_connections,
@@ -50,6 +57,8 @@ RUN_AGAIN = "Finished steps stay in effect: run the same deploy again to continu
 # A host that fails ends the run before the next operation.
 config.FAIL_PERCENT = 0
 
+mask_failures()
+replace_exception_output(masked_failure, print_exception)
 refuse_unsafe_invocation()
 replace_pyinfra_readers()
 accept_any_text()

@@ -11,6 +11,7 @@ import click
 
 from roles.engine.command import Command
 from roles.engine.folders import KIT
+from roles.engine.masked_output import mask_failures
 from session_cluster.check_command import check
 from session_cluster.commands.manual import docs, settings
 from session_cluster.commands.monitoring import prometheus, show_status
@@ -192,4 +193,5 @@ def host_keys(arguments: Sequence[str]) -> None:
 
 
 def main() -> None:
+    mask_failures()
     cli(prog_name="session-cluster")

@@ -4,10 +4,10 @@ import re
 from collections.abc import Iterable
 from itertools import groupby
 from posixpath import dirname, splitext
-from urllib.parse import quote
 
 from roles.app.passwords import without_url_passwords
 from roles.app.redis_needs import KEEP_REDIS
+from roles.engine.known_secrets import without_secrets
 
 # With these limits, a failure fits on one screen.
 LOG_LINES, LINE_LENGTH, CAUSE_LENGTH = 5, 160, 400
@@ -108,13 +108,9 @@ def root_cause(log: str) -> str:
 
 def masked(text: str, secrets: Iterable[str]) -> str:
     """Return log text with its secrets masked and its control characters escaped."""
-    # Mask each line of a multi-line secret separately, because the log may have split the secret.
-    lines = {line.strip() for secret in secrets for line in secret.splitlines()}
-    for secret in sorted(filter(None, lines), key=len, reverse=True):
-        text = text.replace(secret, "***").replace(quote(secret), "***")
     # Also mask every password in a URL, because `secrets` may be incomplete. For example, a
     # password may come from a file inside the JAR, or from older settings after a rollback.
-    return printable(without_url_passwords(text))
+    return printable(without_url_passwords(without_secrets(text, secrets)))
 
 
 def printable(text: str) -> str:

@@ -268,6 +268,18 @@ def accept_any_text() -> None:
     prints.json_encode = encode_any
 
 
+def replace_exception_output(mask: Callable[[str], str], show: Callable[..., None]) -> None:
+    """Control how pyinfra and gevent report an unexpected exception, which may quote a secret.
+
+    `mask` edits the text that pyinfra prints and writes to pyinfra-debug.log. `show` has the
+    parameters of sys.excepthook, and replaces gevent's report, which lists a greenlet's arguments.
+    """
+    unexpected = _module("pyinfra_cli.exceptions").UnexpectedMixin
+    describe = unexpected.get_exception
+    unexpected.get_exception = lambda error: mask(describe(error))
+    _module("gevent.hub").Hub.print_exception = lambda hub, context, *error: show(*error)
+
+
 def replace_password_prompt(refuse: Callable[[str], NoReturn]) -> None:
     """Replace pyinfra's prompt for the sudo password, which appears even without a terminal."""
     _module("pyinfra.connectors.util").getpass = refuse

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection
 from gevent import Greenlet, spawn
 from pyinfra.api.state import StateStage
 
+from roles.engine.known_secrets import remember
 from roles.engine.member import Member
 from roles.engine.steps.run import RoleRun
 from roles.redis.facts import RedisFacts
@@ -111,4 +112,6 @@ class RedisRun:
     def _read_redis_passwords(self, primary: Member) -> list[str]:
         result = self.run.ask(primary, "redis_password")
         # After a failure the lines are an error message.
-        return result.lines if result.succeeded else []
+        passwords = result.lines if result.succeeded else []
+        remember(passwords)
+        return passwords

@@ -5,6 +5,7 @@ is left. On the app servers, they install a service that makes the app reconnect
 """
 
 from roles.engine.errors import RefusedError
+from roles.engine.known_secrets import remember
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, script_step, step
 from roles.redis.run import RedisRun
@@ -50,6 +51,7 @@ def shared_secrets(redis: RedisRun, member: Member) -> dict[str, str]:
         return NO_SECRETS
     result = redis.run.ask(primary, "redis_secrets", timeout=30)
     found = dict(line.split(" ", 1) for line in result.lines if "_password " in line)
+    remember(found.values())
     if not result.succeeded or len(found) < 2:
         raise RefusedError(
             f"{primary.name}: can't read the passwords that the Redis hosts share from "

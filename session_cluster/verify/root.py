@@ -26,7 +26,8 @@ class SshWithPassword(SshBackend):  # type: ignore[misc]
         ended = subprocess.run(
             encoded,
             shell=True,
-            input=self.encode(f"{self._password}\n"),
+            # `self.encode` would run a command to learn the host's encoding, and so never end.
+            input=f"{self._password}\n".encode(),
             capture_output=True,
             check=False,
         )

@@ -8,7 +8,7 @@ import pytest
 from hypothesis.internal.conjecture import providers
 from hypothesis.internal.constants_ast import Constants
 
-from roles.engine import inventory_file
+from roles.engine import inventory_file, known_secrets
 from tests.unit.doubles.fake_app_server import FakeAppServer
 from tests.unit.doubles.forked import run_kit
 
@@ -27,6 +27,13 @@ def _same_examples_in_every_run(monkeypatch: pytest.MonkeyPatch) -> None:
     """Despite a seed, Hypothesis would parse all imported modules, and draw their constants."""
     monkeypatch.setattr(providers, "_get_local_constants", Constants)
     providers.CONSTANTS_CACHE.cache.clear()
+
+
+@pytest.fixture(autouse=True)
+def _no_known_secrets(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep one test's secrets from being masked in another test's messages."""
+    monkeypatch.setattr(known_secrets, "_secrets", set())
+    monkeypatch.setattr(known_secrets, "_public", set())
 
 
 @pytest.fixture

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from roles.engine.errors import RefusedError
+from roles.engine.known_secrets import masked_failure
 from roles.engine.member import Member
 from roles.engine.ssh.prompts import ssh_folder
 from roles.lb.own_routes import visitors_path
@@ -16,7 +17,7 @@ from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.site import connection_error
 from session_cluster.verify.report import FINDING_PROPERTY
 from session_cluster.verify.target import Target, read_target
-from tests.verify import inventory_hosts
+from tests.verify import inventory_hosts, masking
 from tests.verify.deployed import Deployed, read_deployed
 from tests.verify.evidence import Evidence
 from tests.verify.inventory_hosts import TARGET
@@ -43,6 +44,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     """Read the inventory, so that errors in it are reported before any check runs."""
+    config.pluginmanager.register(masking)
     inventory = config.getoption("--inventory")
     if inventory is None:
         raise pytest.UsageError("tests/verify needs --inventory, such as inventory/lab.py.")
@@ -55,7 +57,7 @@ def pytest_configure(config: pytest.Config) -> None:
         config.stash[TARGET] = target
     except RefusedError as error:
         folder.cleanup()
-        raise pytest.UsageError(str(error)) from None
+        raise pytest.UsageError(masked_failure(str(error))) from None
     config.pluginmanager.register(inventory_hosts)
 
 

@@ -6,6 +6,7 @@ Unlike a conftest.py, a plugin also reaches users' checks in other folders (docs
 import pytest
 from testinfra.host import Host
 
+from roles.engine.known_secrets import masked_failure
 from session_cluster.shared.cluster.cluster import GROUPS
 from session_cluster.verify.target import Target
 
@@ -36,7 +37,7 @@ def target(pytestconfig: pytest.Config) -> Target:
     """Return the cluster, with connections to all hosts."""
     target = pytestconfig.stash[TARGET]
     if errors := target.connect() or target.root_errors():
-        pytest.exit("\n".join(errors), returncode=1)
+        pytest.exit(masked_failure("\n".join(errors)), returncode=1)
     return target
 
 

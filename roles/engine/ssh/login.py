@@ -14,6 +14,7 @@ from tempfile import TemporaryFile, mkstemp
 from typing import Any
 
 from roles.engine.folders import BASE
+from roles.engine.known_secrets import remember
 from roles.engine.member import InventoryHost
 from roles.engine.ssh.authentication import inventory_key
 from roles.engine.ssh.prompts import (
@@ -55,6 +56,7 @@ def write_login(host: InventoryHost, config: Path, sudo_password: str | None = N
         key = inventory_key(data)
         files = [_ssh_safe_path(Path(key), folder)] if key else route.paths("identityfile")
         PROMPTS.answers.update(dict.fromkeys(map(passphrase_prompt, files), passphrase))
+    remember(PROMPTS.answers.values())
     config.write_bytes(os.fsencode(_render_config(host, route, folder)))
     return SshLogin(route, data.get("ssh_user"), config, sudo_password)
 

@@ -18,6 +18,7 @@ from socketserver import StreamRequestHandler, UnixStreamServer
 from tempfile import TemporaryDirectory
 from threading import Lock, Thread
 
+from roles.engine.known_secrets import remember
 from roles.engine.ssh.route import SshRoute
 
 # Matches OpenSSH's prompts for passphrases and passwords. Only the answers to these prompts are
@@ -49,6 +50,7 @@ class Prompts:
             elif can_prompt():
                 self.times_asked += 1
                 answer = _ask_user(prompt)
+                remember([answer])
             else:
                 return ""
             self._answered.add((login, prompt))

@@ -14,6 +14,7 @@ from pyinfra.api.exceptions import ConnectError
 from pyinfra.connectors.util import CommandOutput, make_unix_command
 
 from roles.engine.errors import RefusedError
+from roles.engine.known_secrets import remember
 from roles.engine.pyinfra_internals import RunCallbacks, replace_connector, wrap_shell_commands
 from roles.engine.scripts import SudoPasswordRequiredError
 from roles.engine.text_files import is_one_line
@@ -85,6 +86,7 @@ def sudo_password(
             f"{SETTING} of {name} is {variable!r}, but this environment variable is not set or not "
             "a single line: export it before the run."
         )
+    remember([password])
     return password
 
 
@@ -124,6 +126,7 @@ def _run(
     # `_sudo_password` is set if pyinfra's command line has prompted for the password.
     prompted = options.pop("_sudo_password", None)
     password = configured or prompted
+    remember([prompted or ""])
     if password and options.get("_sudo"):
         control = {key: options.pop(key) for key in CONNECTOR_ONLY_KEYS & options.keys()}
         command = as_root(command, **options)

@@ -10,6 +10,7 @@ from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
 
 from roles.engine.errors import RefusedError
+from roles.engine.known_secrets import masked_failure
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import RunCallbacks, on_failed_hosts, skip_steps
 from roles.engine.steps.changes import Commands, refuse, step
@@ -88,7 +89,7 @@ class ReleaseOnFailure(RunCallbacks):
         failure = self.holding.run.failure
         names = " and ".join(sorted(str(host.name) for host in self.failed))
         reason = f"{failure.host}: {failure.reason}" if failure else f"{names}: {self.step}"
-        self.holding.release(state, reason)
+        self.holding.release(state, masked_failure(reason))
 
 
 # The following functions are called once per host. Caching gives all hosts of a run the same

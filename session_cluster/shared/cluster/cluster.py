@@ -14,6 +14,7 @@ from roles.redis.group import RedisGroup
 from roles.redis.settings import redis_hosts_error
 from session_cluster.shared.cluster.contradictions import shared_port_error, skipped_hosts_error
 from session_cluster.shared.cluster.host_data import data_error
+from session_cluster.shared.cluster.secrets import remember_inventory
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import (
     build_settings,
@@ -97,6 +98,7 @@ class Cluster:
 def build_cluster(hosts: Iterable[InventoryHost]) -> Cluster:
     """Build the cluster of an inventory; raises RefusedError for the first error."""
     hosts = list(hosts)
+    remember_inventory(hosts)
     for host in hosts:
         host_data = {key: value for key, value in host.data.items() if not is_cluster_setting(key)}
         if error := data_error(host_data):

@@ -6,18 +6,23 @@ A file is public if it is in the folder that nginx serves to visitors (the setti
 import filecmp
 import os
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
 from urllib.parse import unquote
 
 from roles.app.host_limits import host_limit_errors
 from roles.app.own_files import missing_file_error, read_app_files
-from roles.app.passwords import SECRET_NAME, secrets_in_text
+from roles.app.passwords import SECRET_NAME, passwords_in_urls, secrets_in_text
 from roles.app.settings import AppSettings
 from roles.app.spring import application_json, flattened, reserved_property_error
 from roles.engine.errors import RefusedError
+from roles.engine.known_secrets import NO_SECRET, remember, remember_public
+from roles.engine.member import InventoryHost
+from roles.engine.pyinfra_data import SSH_PASSWORDS
 from roles.engine.text_files import is_one_line
+from roles.engine.value_limits import beyond_limits
 from roles.lb.static_files import StaticFolder
 from session_cluster.shared.cluster.journey import JourneyStep, variables
 from session_cluster.shared.cluster.settings import Settings
@@ -26,10 +31,6 @@ from session_cluster.shared.cluster.settings import Settings
 # least this many characters. Masking shorter values, such as "prod" or "1", would make a log
 # unreadable.
 MIN_MASKED_LENGTH = 8
-# Matches values that are unlikely to be secrets, even if the property's name suggests a secret.
-# These values are booleans, as in password-policy.enabled=true, and texts of up to three
-# characters.
-NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
 PRIVATE = ("app_env_file", "nginx_site", "tls_key", "redis_tls_key", "backup_private_key")
 # Files in the setting app_files normally count as private, and must not be in static_folder. These
 # file types are exempt, because the app and the browser may need the same file, such as a logo.
@@ -97,6 +98,42 @@ def secrets_in_settings(settings: AppSettings) -> list[str]:
     # Also mask the percent-decoded values, because a database driver may decode the password in a
     # URL before logging it.
     return [*secrets, *likely, *map(unquote, likely)]
+
+
+def remember_inventory(hosts: Iterable[InventoryHost]) -> None:
+    """Note the secrets of an inventory, so that no failure prints them."""
+    for host in hosts:
+        remember_public([host.name, *host.groups])
+        remember_unvalidated(host.data)
+
+
+def remember_unvalidated(data: Mapping[str, Any]) -> None:
+    """Note the secrets in settings of any type, because an error may quote an invalid one."""
+    for key, value in data.items():
+        items = value if isinstance(value, list) else [value]
+        texts = [each for each in items if isinstance(each, str)]
+        if key == "app_secrets" or str(key).endswith("_password_from"):
+            remember(os.environ.get(name, "") for name in texts)
+        elif key in SSH_PASSWORDS:
+            remember(texts)
+        elif key in ("app_environment", "spring_properties"):
+            remember(_secrets_among(value))
+        elif not SECRET_NAME.search(str(key)):
+            remember_public(texts)
+
+
+def _secrets_among(properties: object) -> list[str]:
+    if beyond_limits(properties, allows_any_text=True):
+        return []
+    pairs = flattened(properties) if isinstance(properties, dict) else ()
+    named = [str(value) for name, value in pairs if SECRET_NAME.search(str(name))]
+    return [*named, *secrets_in_text(str(properties))]
+
+
+def remember_settings(settings: Settings) -> None:
+    """Note the secrets that valid settings lead to, in files and in this machine's environment."""
+    remember(os.environ.get(name, "") for name in variables(settings.journey))
+    remember([*secrets_in_settings(settings), *passwords_in_urls(settings.scratch_database_url)])
 
 
 def refuse_served_secrets(

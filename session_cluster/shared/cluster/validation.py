@@ -19,6 +19,7 @@ from roles.lb.own_settings import implied_settings
 from session_cluster.shared.cluster.contradictions import contradiction
 from session_cluster.shared.cluster.host_data import data_error
 from session_cluster.shared.cluster.journey import Journey, StartPageStep, read_journey
+from session_cluster.shared.cluster.secrets import remember_settings, remember_unvalidated
 from session_cluster.shared.cluster.setting_errors import setting_sentence, unknown_setting_sentence
 from session_cluster.shared.cluster.settings import Settings
 
@@ -56,6 +57,7 @@ def build_settings(data: dict[str, Any]) -> Settings:
 
     Raises RefusedError with one sentence that names the key, the value and what is accepted.
     """
+    remember_unvalidated(data)
     if problem := data_error(data):
         raise RefusedError(problem)
     refuse_newer_inventory(data.get("minimum_version", ""))
@@ -70,6 +72,7 @@ def build_settings(data: dict[str, Any]) -> Settings:
     # Validate the Actuator settings. Reading `settings.actuator` raises RefusedError if they
     # contradict each other.
     _ = settings.actuator
+    remember_settings(settings)
     if not settings.journey:
         return settings.model_copy(update={"journey": default_journey(settings)})
     return settings

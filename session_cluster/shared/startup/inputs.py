@@ -31,8 +31,9 @@ from roles.engine.short_messages import short_refusals
 from roles.engine.ssh.connecting import connect, refuse_other_connectors
 from roles.engine.ssh.route import ssh_alias
 from roles.engine.value_limits import TOO_DEEP
+from session_cluster.shared.cluster.secrets import remember_inventory, remember_unvalidated
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.run.hosts import cluster_of
+from session_cluster.shared.run.hosts import cluster_of, inventory_hosts
 from session_cluster.shared.startup.invocation import deploys_a_jar, needs_ssh
 from session_cluster.shared.startup.local_files import (
     KNOWN_HOSTS,
@@ -72,6 +73,9 @@ def _groups(inventory: str) -> dict[str, Any]:
     stray = prepared(stray_settings(names))
     _stray.update((name, (inventory, value)) for name, value in stray.items())
     groups = groups_of(Path(inventory), names)
+    for group in groups.values():
+        if isinstance(group, tuple) and group and isinstance(group[-1], dict):
+            remember_unvalidated(group[-1])
     return {name: resolve_group_file_paths(_folder(), group) for name, group in groups.items()}
 
 
@@ -98,11 +102,15 @@ def _group_data(folder: str) -> dict[str, dict[str, Any]]:
     Those files are skipped, because `_add_defaults` loads them later.
     """
     has_defaults = Path(folder).resolve() == DEFAULTS.resolve()
-    return {
+    data = {
         group: resolve_file_paths(_folder(), settings)
         for group, settings in _settings_in(Path(folder))
         if not (has_defaults and group in ROLES)
     }
+    # With --debug, pyinfra logs each group's data before the inventory is complete.
+    for settings in data.values():
+        remember_unvalidated(settings)
+    return data
 
 
 def _add_defaults(inventory: Inventory) -> None:
@@ -165,6 +173,7 @@ def replace_pyinfra_readers() -> None:
     replace_readers(_groups, _group_data, _command_line_data)
     replace_ssh(connect, ssh_alias)
     after_reading_inventory(_add_defaults)
+    after_reading_inventory(lambda inventory: remember_inventory(inventory_hosts(inventory)))
 
 
 @short_refusals()

@@ -10,7 +10,9 @@ from traceback import extract_tb
 from types import FunctionType, ModuleType
 from typing import Any
 
+from roles.app.passwords import secrets_in_text
 from roles.engine.errors import RefusedError
+from roles.engine.known_secrets import without_secrets
 from roles.engine.pyinfra_data import CONNECTION_KEYS, EXECUTION_CONTROL_KEYS
 from roles.engine.ssh import transport
 from roles.engine.text_files import decoded, garbled_line
@@ -99,7 +101,8 @@ def _error(
 ) -> RefusedError:
     where = f", line {line}," if line else ""
     text = lines[line - 1].strip() if line and line <= len(lines) else ""
-    return RefusedError(f"{path}{where} {problem}: {text}.{hint}".replace(": .", "."))
+    explanation = without_secrets(f"{problem}: {text}.", secrets_in_text(text))
+    return RefusedError(f"{path}{where} {explanation}{hint}".replace(": .", "."))
 
 
 def _bare_annotations(tree: ast.Module) -> Iterator[tuple[int, str]]:

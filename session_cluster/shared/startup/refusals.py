@@ -5,6 +5,8 @@ from contextlib import contextmanager
 
 import click
 
+from roles.engine.known_secrets import masked_failure
+
 
 @contextmanager
 def showing_refusals() -> Iterator[None]:
@@ -15,4 +17,4 @@ def showing_refusals() -> Iterator[None]:
     try:
         yield
     except RefusedError as error:
-        raise click.ClickException(str(error)) from None
+        raise click.ClickException(masked_failure(str(error))) from None

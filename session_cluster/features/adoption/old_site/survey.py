@@ -9,8 +9,10 @@ from typing import Any
 
 from roles.agent.facts import Found, facts_in
 from roles.app.limits import CONFIGURATION_SIZE
+from roles.app.passwords import secrets_in_text
 from roles.engine.errors import RefusedError
 from roles.engine.facts import all_of, fact, facts, flag, read_facts, text
+from roles.engine.known_secrets import remember
 from roles.engine.member import Member
 from session_cluster.features.adoption.old_site.java_command import JavaCommand, parse_command
 from session_cluster.verify.target import Target
@@ -86,7 +88,9 @@ class Process:
 def _processes(found: Found) -> tuple[Process, ...]:
     def read(number: str) -> Process:
         own = {key.partition(":")[2]: found[key] for key in found if key.startswith(f"{number}:")}
-        return read_facts(Process, {**own, "id": [number]})
+        process = read_facts(Process, {**own, "id": [number]})
+        remember(secrets_in_text("\n".join([*process.environment, *process.command])))
+        return process
 
     return tuple(map(read, found.get("process", ())))
 

@@ -28,6 +28,8 @@ INTERNALS = {
         "group_data_directories",
     ),
     "pyinfra_cli.cli:disconnect_all": ("state",),
+    "pyinfra_cli.exceptions:UnexpectedMixin.get_exception": ("self",),
+    "gevent.hub:Hub.print_exception": ("self", "context", "t", "v", "tb"),
     "pyinfra_cli.prints:json_encode": ("obj",),
     "paramiko.file:u": ("s", "encoding"),
     "pyinfra.connectors.ssh:execute_command_with_sudo_retry": (

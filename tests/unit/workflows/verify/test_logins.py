@@ -34,13 +34,14 @@ def test_hosts_with_same_hostname_keep_their_ports(tmp_path: Path) -> None:
     assert {options["hostname"] for options in options_by_host.values()} == {"192.0.2.11"}
 
 
+@pytest.mark.parametrize("password", [PASSWORD, "Grüezi-4711"])
 def test_verification_passes_sudo_password_through_ssh(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, password: str
 ) -> None:
-    monkeypatch.setenv("PATH", f"{place_sudo(tmp_path, PASSWORD)}:{os.environ['PATH']}")
+    monkeypatch.setenv("PATH", f"{place_sudo(tmp_path, password)}:{os.environ['PATH']}")
     (tmp_path / "ssh").write_text('#!/bin/sh\nfor last; do :; done\nexec sh -c "$last"\n')
     (tmp_path / "ssh").chmod(0o755)
-    host = Host(SshWithPassword("app1", PASSWORD))
+    host = Host(SshWithPassword("app1", password))
     assert host.run("echo %s; cat", "it's").stdout == "it's\n"
     assert Host(SshWithPassword("app1", "another")).run("true").failed
-    assert PASSWORD not in (tmp_path / "listed").read_text()
+    assert password not in (tmp_path / "listed").read_text()
