@@ -15,22 +15,22 @@ from tests.unit.doubles.examples import INVENTORY
 from tests.unit.doubles.forked import NO_CONNECTION, run_forked
 
 # Every secret contains this text, which no escaping changes.
-MARK = "4711"
+MARK = "XKCD"
 EXPORTED = {
-    "SUDO": "Grüezi-4711",
-    "PAY": "first 'line' 4711\nsecond \"line\" 4711",
-    "TESTER": "journey\\4711",
-    "SCRATCH": "scratch-4711",
+    "SUDO": "Grüezi-XKCD",
+    "PAY": "first 'line' XKCD\nsecond \"line\" XKCD",
+    "TESTER": "journey\\XKCD",
+    "SCRATCH": "scratch-XKCD",
 }
 SETTINGS = """
 sudo_password_from, scratch_database_password_from = "SUDO", "SCRATCH"
 scratch_database_url = "jdbc:postgresql://localhost/scratch"
-ssh_password, ssh_key_password = "login-4711", "phrase-4711"
+ssh_password, ssh_key_password = "login-XKCD", "phrase-XKCD"
 app_secrets, app_env_file, app_files = ["PAY"], "app.env", {"application.yml": "app.yml"}
-spring_properties = {"mail": {"password": "property-4711"}}
+spring_properties = {"mail": {"password": "property-XKCD"}}
 journey = [{"get": "/", "login": ["tester", "{env:TESTER}"]}, {"get": "/", "shows": "tester"}]
 """
-IN_FILES = ["login-4711", "phrase-4711", "property-4711", "queue-4711", "file-4711"]
+IN_FILES = ["login-XKCD", "phrase-XKCD", "property-XKCD", "queue-XKCD", "file-XKCD"]
 FAULT = """
 import json, logging, os
 
@@ -48,7 +48,7 @@ def broken():
     fail(secrets())
 
 def test_own_exception():
-    unknown = "only a local variable " + str(4700 + 11)
+    unknown = "only a local variable " + "xkcd".upper()
     try:
         fail(secrets())
     except RuntimeError as error:
@@ -71,8 +71,8 @@ def site(tmp_path: Path) -> Path:
     files = {
         "production.py": INVENTORY.read_text(),
         "group_data/production.py": SETTINGS,
-        "app.env": "QUEUE=queue-4711",
-        "app.yml": "shop.token: file-4711",
+        "app.env": "QUEUE=queue-XKCD",
+        "app.yml": "shop.token: file-XKCD",
     }
     for name, text in files.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
@@ -106,9 +106,7 @@ def test_exception_in_a_check_of_verify(site, option):
     assert "2 failed, 1 skipped" in output
     assert_masked(output, site)
     assert_masked((site / "log").read_text(), site, "RUN")
-    report = (site / "report.xml").read_text()
-    # The report's durations and its timestamp could contain the mark.
-    assert_masked(report.partition("<testcase")[2], site)
+    assert_masked((site / "report.xml").read_text(), site)
 
 
 @pytest.mark.parametrize(
@@ -160,10 +158,10 @@ def test_exception_in_pyinfra(site, fault):
 @pytest.mark.parametrize(
     ("line", "expected"),
     [
-        ('app_environment = {"DB_PASSWORD": 47110815}', "app_environment is"),
-        ('app_environment = {"DB_PASSWORD": "a\\n4711"}', "app_environment is"),
-        ('spring_properties = ["db.password=hunter-4711"]', "spring_properties is"),
-        ('spring_properties = {"db.password": "hunter-4711" "a": 1}', "not valid Python"),
+        ('app_environment = {"DB_PASSWORD": 8150815081}', "app_environment is ***"),
+        ('app_environment = {"DB_PASSWORD": "a\\nXKCD"}', "app_environment is"),
+        ('spring_properties = ["db.password=hunter-XKCD"]', "spring_properties is"),
+        ('spring_properties = {"db.password": "hunter-XKCD" "a": 1}', "not valid Python"),
     ],
 )
 def test_mistake_in_a_setting(site, line, expected):
@@ -173,6 +171,6 @@ def test_mistake_in_a_setting(site, line, expected):
 
 def test_password_from_a_redis_host_is_known(monkeypatch):
     hosts = AnsweringHosts(monkeypatch)
-    hosts.answers["redis_password"] = ["current-4711", "next-4711"]
+    hosts.answers["redis_password"] = ["current-XKCD", "next-XKCD"]
     hosts.run().redis.password()
-    assert masked_failure("current-4711 next-4711") == "*** ***"
+    assert masked_failure("current-XKCD next-XKCD") == "*** ***"
