@@ -222,9 +222,6 @@ class AppFacts(SystemFacts):
     with_own_redis: tuple[str, ...] = all_of()
     # The path of each revision's Java executable, if that executable no longer exists.
     missing_java: dict[str, str] = by_name()
-    # For each stored revision, the names of the environment variables whose password or URL differs
-    # from the running revision's. A rollback restores the stored values, which may no longer work.
-    other_access: dict[str, str] = by_name()
     history: tuple[str, ...] = all_of()
     rolled_back: tuple[str, ...] = all_of("rolled-back")
 

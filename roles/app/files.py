@@ -6,6 +6,7 @@ slots, which are the server's two JVM instances.
 
 from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
 import yaml
 
@@ -105,11 +106,13 @@ QuotingDumper.add_representer(
 
 
 def render_properties(settings: AppSettings) -> str:
+    return properties_text(settings.spring_properties)
+
+
+def properties_text(properties: Mapping[Any, Any]) -> str:
     # Quote all strings, because Spring would mistake some of PyYAML's unquoted strings for numbers.
-    properties = yaml.dump(
-        settings.spring_properties, Dumper=QuotingDumper, sort_keys=True, width=float("inf")
-    )
-    return f"# Made by the deploy.\n{properties}"
+    text = yaml.dump(properties, Dumper=QuotingDumper, sort_keys=True, width=float("inf"))
+    return f"# Made by the deploy.\n{text}"
 
 
 def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str:

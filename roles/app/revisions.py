@@ -1,5 +1,6 @@
 """Selects the revision (a release plus its settings) that a rollback restores."""
 
+import re
 from collections.abc import Collection, Mapping, Sequence
 
 from roles.app.facts import AppFacts, Revision
@@ -72,6 +73,19 @@ def _history(all_facts: Collection[AppFacts]) -> Sequence[str]:
         (facts.history for facts in all_facts),
         key=lambda history: (sum(name in history for name in running), len(history)),
     )
+
+
+def most_recent_server(all_facts: Mapping[str, AppFacts]) -> str:
+    """Return the name of the server whose running revision was deployed last."""
+    positions: dict[str | None, int] = {
+        name: index for index, name in enumerate(_history(all_facts.values()))
+    }
+    return max(all_facts, key=lambda server: positions.get(all_facts[server].revision, -1))
+
+
+def has_same_jar(revision: str, other: str) -> bool:
+    """Compare the JAR's checksum in two revisions' names, without release_label and settings."""
+    return re.split("[-.]", revision)[0] == re.split("[-.]", other)[0]
 
 
 def has_stored_revision(facts: AppFacts, name: str) -> bool:

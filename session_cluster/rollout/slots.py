@@ -22,6 +22,7 @@ from roles.app.own_files import read_app_files
 from roles.app.spring import stop_seconds
 from roles.app.steps import install_slots
 from roles.engine.agent import call_of
+from roles.engine.known_secrets import known_secrets
 from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
 from roles.engine.steps.changes import change
@@ -167,9 +168,12 @@ class SlotController:
     def _new_revision(self, action: SlotAction, member: Member) -> NewRevision:
         """Return the release and the files that the agent needs to create a revision.
 
-        Only a deploy sends files. Other commands start a revision that the server has stored.
+        A deploy sends all files. Other commands start a revision that the server has stored, and a
+        rollback sends the files in which it has kept today's secrets.
         """
         settings, release = self.cluster.settings, self.decision.release
+        if self.how == "rollback" and action is Actions.start and self.decision.restores_revision:
+            return self._with_kept_secrets(member)
         if self.how != "deploy" or action not in (Actions.start, Actions.accept):
             return NewRevision(release)
         files = desired_migrations(self.run).files(member.name)
@@ -181,6 +185,15 @@ class SlotController:
             **files,
             file_lines=file_lines(read_app_files(settings.app_files)),
             journey=stored_text(settings.journey),
+        )
+
+    def _with_kept_secrets(self, member: Member) -> NewRevision:
+        release, restored = self.decision.release, self.decision.restoration.restored(member)
+        if not restored.kept:
+            return NewRevision(release)
+        files = restored.files
+        return NewRevision(
+            release, files.environment, files.properties, file_lines=file_lines(files.app_files)
         )
 
     def _restores_old_redis(self, slot: Slot) -> bool:
@@ -231,7 +244,8 @@ class SlotController:
         settings = self.cluster.settings
         variables = [*settings.app_secrets, *variables_of_journey(settings.journey)]
         exported = (os.environ.get(name, "") for name in variables)
-        return [self.decision.redis_password() or "", *exported, *secrets_in_settings(settings)]
+        password = self.decision.redis_password() or ""
+        return [password, *exported, *secrets_in_settings(settings), *known_secrets()]
 
     def _record_app_report(self, slot: Slot, app: Description) -> None:
         """Record the Flyway or Liquibase locations reported by a newly started release.

@@ -36,7 +36,7 @@ from roles.agent.slots.handover import is_shared, staying
 from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.into_redis import can_take
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.outdated import missing_java, other_access
+from roles.agent.slots.outdated import missing_java
 from roles.agent.slots.readiness import readiness_of
 from roles.agent.slots.revisions import (
     healthy_revision,
@@ -240,7 +240,6 @@ def _revision_facts(files: Files, layout: Layout) -> Facts:
     yield from (
         ("location", each) for each in files.text(f"{layout.healthy}/locations").splitlines()
     )
-    running = files.text(f"{layout.healthy}/environment")
     for name in visible_names(files, layout.revisions):
         folder = f"{layout.revisions}/{name}"
         if not (fingerprint := files.line(f"{folder}/fingerprint")):
@@ -260,8 +259,6 @@ def _revision_facts(files: Files, layout: Layout) -> Facts:
             yield "with_migrations", name
         if java := missing_java(files, files.text(f"{folder}/unit")):
             yield "missing_java", f"{name} {java}"
-        if names := other_access(environment, running):
-            yield "other_access", f"{name} {' '.join(names)}"
 
 
 def _release_facts(machine: Machine, layout: Layout, desired: str) -> Facts:

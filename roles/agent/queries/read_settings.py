@@ -10,11 +10,12 @@ from roles.agent.slots.layout import Layout
 class SettingsQuery(NamedTuple):
     """Selects the settings to read.
 
-    `revision` names a stored revision (a release plus its settings). An empty `revision` selects
-    the last revision that passed its health checks.
+    `revision` names a stored revision, and `slot` a slot, whose checked revision is read. If both
+    are empty, the last revision that passed its health checks is read.
     """
 
-    revision: str
+    revision: str = ""
+    slot: str = ""
 
 
 class SettingsFiles(NamedTuple):
@@ -25,8 +26,10 @@ class SettingsFiles(NamedTuple):
 
 def main(machine: Machine, layout: Layout, asked: SettingsQuery) -> SettingsFiles:
     folder = f"{layout.revisions}/{asked.revision}" if asked.revision else layout.healthy
+    if asked.slot:
+        folder = f"{layout.slots}/{asked.slot}/checked"
     paths = {name: f"{folder}/{name}" for name in ("environment", "properties", "unit")}
-    if not asked.revision:
+    if folder == layout.healthy:
         # Read the installed versions of these two files, so that manual edits are included. The
         # unit and the contents of files/ still come from the stored revision.
         paths |= {"environment": layout.environment_file, "properties": layout.properties_file}

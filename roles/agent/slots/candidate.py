@@ -48,12 +48,16 @@ def decoded_files(lines: str) -> dict[str, bytes]:
 
 
 def write_new_revision(files: Files, folder: str, new: NewRevision) -> None:
-    files.write(f"{folder}/environment", new.environment)
-    files.write(f"{folder}/properties", new.properties)
+    write_settings(files, folder, new)
     files.write(f"{folder}/unit", new.unit_text)
     files.write(f"{folder}/release", f"{new.release}\n")
     files.write(f"{folder}/journey", new.journey)
     write_migrations(files, folder, new)
+
+
+def write_settings(files: Files, folder: str, new: NewRevision) -> None:
+    files.write(f"{folder}/environment", new.environment)
+    files.write(f"{folder}/properties", new.properties)
     for name, content in decoded_files(new.file_lines).items():
         files.write(f"{folder}/files/{name}", content)
 
@@ -67,14 +71,18 @@ def write_migrations(files: Files, folder: str, new: NewRevision) -> None:
 
 
 def copy_kept_revision(
-    files: Files,
-    layout: Layout,
-    revision: str,
-    folder: str,
-    redis: CurrentRedisAccess,
-    address: str,
+    files: Files, layout: Layout, revision: str, folder: str, new: NewRevision
 ) -> None:
+    """Copy a stored revision. `new` has its settings with today's secrets, if any have changed."""
     files.copy_folder(f"{layout.revisions}/{revision}", folder)
+    if new.environment:
+        write_settings(files, folder, new)
+
+
+def adapt_to_hosts(
+    files: Files, layout: Layout, folder: str, redis: CurrentRedisAccess, address: str
+) -> None:
+    """Give the copy of a stored revision today's Redis, network and Java."""
     environment = with_redis_password(files.text(f"{folder}/environment"), redis.redis_password)
     environment = with_redis_place(environment, layout.app_name, redis.redis_place)
     running = files.text(f"{layout.healthy}/environment")

@@ -13,6 +13,7 @@ CONFIGURE_ACTIONS = (
 )
 STORE = "Session profile: |^SPRING_AUTOCONFIGURE_EXCLUDE="
 ANY_REDIS = "^SPRING_[A-Z_]*(REDIS|SESSIONCLUSTER)"
+LINE = r'(?m)^(?:\w+="(?:[^"\\]|\\[\s\S])*"$|.*)'
 REDIS_HOSTS = "REDIS_(?:HOST|PORT|SENTINEL_[A-Z]*)"
 REDIS_PLACE = (
     f"^SPRING_(DATA_{REDIS_HOSTS}|DATA_REDIS_SSL_[A-Z]*|SSL_BUNDLE_PEM_SESSIONCLUSTER_[A-Z_]*)="
@@ -141,7 +142,8 @@ def _first(pattern: str, text: str) -> str:
 
 
 def _lines(text: str) -> list[str]:
-    return [f"{line}\n" for line in text.removesuffix("\n").split("\n")] if text else []
+    """Split a text into lines, but keep a quoted value of several lines together."""
+    return [f"{line}\n" for line in re.findall(LINE, text.removesuffix("\n"))] if text else []
 
 
 def _with(pattern: str, text: str) -> list[str]:

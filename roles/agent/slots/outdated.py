@@ -13,7 +13,6 @@ from roles.agent.machine.files import Files
 from roles.agent.slots.environment import value_in, with_value, without_variable
 
 PROXIES, SECURE = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES", "SERVER_SERVLET_SESSION_COOKIE_SECURE"
-ACCESS = re.compile(r'^(?!\w*REDIS)(\w*(?:PASSWORD|SECRET|TOKEN|KEY|URL))="', re.MULTILINE)
 
 
 def with_current_network(environment: str, running: str, address: str) -> str:
@@ -42,14 +41,3 @@ def missing_java(files: Files, unit: str) -> str:
 def with_installed_java(files: Files, unit: str, running: str) -> str:
     missing, java = missing_java(files, unit), java_in(running)
     return unit.replace(f"ExecStart={missing}", f"ExecStart={java}") if missing and java else unit
-
-
-def other_access(environment: str, running: str) -> list[str]:
-    """Return the names of the credential and URL variables that differ between the two revisions.
-
-    A rollback keeps the old revision's values, because only the user knows which values are valid.
-    """
-    names = ACCESS.findall(environment)
-    return [
-        name for name in names if value_in(running, name) not in ("", value_in(environment, name))
-    ]

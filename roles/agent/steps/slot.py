@@ -13,6 +13,7 @@ from roles.agent.slots import accounts, changes, handover, into_redis, move_orde
 from roles.agent.slots.candidate import (
     CurrentRedisAccess,
     NewRevision,
+    adapt_to_hosts,
     copy_kept_revision,
     write_migrations,
     write_new_revision,
@@ -397,7 +398,8 @@ class Actions:
             remove_unused_releases(files, slot.layout, self._new.release)
         elif has_intact_revision(self._machine, slot.layout, revision):
             address = self._checks.url_address.strip("[]")
-            copy_kept_revision(files, slot.layout, revision, folder, self._redis, address)
+            copy_kept_revision(files, slot.layout, revision, folder, self._new)
+            adapt_to_hosts(files, slot.layout, folder, self._redis, address)
         else:
             self._fail(f"start: revision {revision} is missing or incomplete on this server")
         return folder

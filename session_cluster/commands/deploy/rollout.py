@@ -73,11 +73,7 @@ def _other_sections(run: Run) -> list[Section]:
     warnings = [
         *announced_app_warnings(run),
         *announced_warnings(run.cluster, run.facts),
-        *(
-            announced_old_revision(run.cluster, run.facts, run.decision.revision)
-            if run.command.rolls_back
-            else []
-        ),
+        *(announced_old_revision(run) if run.decision.restores_revision else []),
         *announced_edits(run),
     ]
     hosts = [

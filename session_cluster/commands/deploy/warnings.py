@@ -264,21 +264,21 @@ def _apps_at_same_name(settings: Settings, lb: HostFacts) -> Iterator[str]:
             yield apps[site.file]
 
 
-def announced_old_revision(cluster: Cluster, facts: FactsOf, revision: str) -> Iterator[str]:
+def announced_old_revision(run: Run) -> Iterator[str]:
     """Warn if a rollback would restore an outdated revision.
 
-    A revision is outdated if its Java runtime is no longer installed, or if it contains passwords
-    or URLs that have since been changed.
+    A revision is outdated if its Java runtime is no longer installed, or if it brings back secrets
+    or URLs that have since been changed or removed.
     """
-    for server in cluster.app:
-        if java := facts(server).missing_java.get(revision):
+    for server in run.cluster.app:
+        if java := run.facts(server).missing_java.get(run.decision.revision):
             yield (
                 f"{server.name} no longer has {java}, so the restored revision will use the same "
                 "Java as the running one."
             )
-    names = {n for each in cluster.app for n in facts(each).other_access.get(revision, "").split()}
-    if names:
+    outdated = filter(run.needs_update, run.cluster.app)
+    if names := {n for each in outdated for n in run.decision.restoration.earlier_values(each)}:
         yield (
-            f"That revision has earlier values of {', '.join(sorted(names))}. If they no longer "
-            "work, deploy its JAR with today's settings instead (--data app_jar=…)."
+            f"That revision has earlier values of {', '.join(sorted(names))}. If they have leaked "
+            "or no longer work, deploy its JAR with today's settings instead (--data app_jar=…)."
         )

@@ -1,21 +1,15 @@
 """Reads the app's running settings from the servers, and pairs them with the desired settings."""
 
-from functools import cache, partial
+from functools import partial
 
-from roles.agent.queries import read_settings
-from roles.agent.slots.candidate import decoded_files
 from roles.app.environment import plain_names
 from roles.app.own_files import read_app_files
-from roles.engine.agent import call_of
-from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.replies import NoReply, reply_in
 from roles.engine.steps.once import Once
 from roles.redis.app_environment import redis_defaults
 from session_cluster.shared.comparison.app_changes import AppChange, AppSetup, read_setup
+from session_cluster.shared.run.revision_files import RevisionFiles, running_files
 from session_cluster.shared.run.run import Run
-
-READING_TIMEOUT = 60
 
 
 def plain_variables(run: Run) -> frozenset[str]:
@@ -49,7 +43,7 @@ def _change_on(run: Run, server: Member) -> AppChange:
     # In a rollback, both the desired and the running configuration must be read from a host. `Once`
     # runs `_desired` in the background, so that the two reads overlap.
     desired = Once(partial(_desired, run, server))
-    running = _stored(run, server)
+    running = _setup(running_files(run, server))
     return AppChange(running, desired.get(), plain_variables(run), run.command.rolls_back)
 
 
@@ -57,37 +51,8 @@ def _desired(run: Run, server: Member) -> AppSetup:
     if run.command.installs_jar:
         environment, properties, unit = run.decision.revision_files(server).values()
         return read_setup(environment, properties, unit, read_app_files(run.settings.app_files))
-    revision = run.decision.revision
-    servers_with_revision = (
-        each
-        for each in (server, *run.cluster.app)
-        if any(kept.name == revision for kept in run.facts(each).revisions)
-    )
-    return _stored(run, next(servers_with_revision, server), revision)
+    return _setup(run.decision.restoration.restored(server).files)
 
 
-def _stored(run: Run, server: Member, revision: str = "") -> AppSetup:
-    return _read(run, server, revision, run.facts(server).fingerprint)
-
-
-@cache
-def _read(run: Run, server: Member, revision: str, fingerprint: str | None) -> AppSetup:
-    """Read a revision's configuration from a server.
-
-    If `revision` is "", the currently installed files are read. `fingerprint` is only a cache key,
-    so that a server is read again after it has changed.
-    """
-    call = call_of(read_settings.main, run.paths.layout, read_settings.SettingsQuery(revision))
-    reply = reply_in(read_settings.SettingsFiles, run.ask(server, *call, READING_TIMEOUT))
-    if isinstance(reply, NoReply):
-        raise RefusedError(
-            f"{server.name}: can't read the app's settings ({reply.reason}). "
-            "Nothing was changed. See `session-cluster status`, and run the command again."
-        )
-    found = decoded_files(reply.lines)
-    environment, properties, unit = (
-        found.pop(name, b"").decode(errors="replace")
-        for name in ("environment", "properties", "unit")
-    )
-    files = {name.removeprefix("files/"): content for name, content in found.items()}
-    return read_setup(environment, properties, unit, files)
+def _setup(files: RevisionFiles) -> AppSetup:
+    return read_setup(files.environment, files.properties, files.unit, files.app_files)

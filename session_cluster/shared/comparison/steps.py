@@ -48,6 +48,7 @@ def announced_changes(run: Run, routing: lb.Routing) -> list[str]:
             for each in run.cluster.lb
             for sentence in _nginx_change_sentences(run, each, routing)
         ),
+        *_kept_secrets(run),
         *_secret_warnings(run, changes),
         *_new_overrides(run),
     ]
@@ -74,6 +75,14 @@ def _nginx_change_sentences(run: Run, member: Member, routing: lb.Routing) -> It
         yield "The server blocks of nginx_site change."
     elif facts.own_site_sum and not run.settings.nginx_site:
         yield "The kit's server blocks replace those of nginx_site."
+
+
+def _kept_secrets(run: Run) -> Iterator[str]:
+    if not run.decision.restores_revision:
+        return
+    outdated = filter(run.needs_update, run.cluster.app)
+    if names := {n for each in outdated for n in run.decision.restoration.restored(each).kept}:
+        yield f"These secrets keep today's values: {', '.join(sorted(names))}."
 
 
 def _secret_warnings(run: Run, changes: list[AppChange]) -> Iterator[str]:

@@ -21,6 +21,7 @@ from roles.redis.run import RedisRun
 from roles.redis.tls_plan import trusted_ca
 from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.run.hosts import ClusterHosts
+from session_cluster.shared.run.restoration import Restoration
 
 # A dummy server for computing a revision's name. The name is a hash of the rendered configuration
 # files, and must not depend on a real server's address.
@@ -45,6 +46,7 @@ class Decision:
         self.hosts, self.redis = hosts, redis
         self.artifact, self.secrets, self.stays = artifact, secrets, stays
         self._targets: dict[StateStage, Revision] = {}
+        self._restorations: dict[StateStage, Restoration] = {}
 
     @property
     def new_artifact(self) -> Artifact:
@@ -68,6 +70,19 @@ class Decision:
                 else rollback_target_revision(all_facts, cluster.settings.release)
             )
         return self._targets[stage]
+
+    @property
+    def restores_revision(self) -> bool:
+        """Whether this is a manual rollback to a stored revision."""
+        return self.redis.run.command.rolls_back and self.hosts.settings.release != ORIGINAL
+
+    @property
+    def restoration(self) -> Restoration:
+        """The secrets of the restored revision. Use this property only if `restores_revision`."""
+        stage = self.hosts.stage
+        if stage not in self._restorations:
+            self._restorations[stage] = Restoration(self.hosts, self.kept_revision)
+        return self._restorations[stage]
 
     @property
     def release(self) -> str:
@@ -170,7 +185,9 @@ class Decision:
         if not facts.is_intact(slot) or slot.profile != self.profile:
             return False
         if self.artifact is None:
-            return slot.revision == self.revision_of(member)
+            return slot.revision == self.revision_of(member) and not (
+                self.restores_revision and self.restoration.has_replaced_secrets(member, slot)
+            )
         environment, properties, unit = self.revision_files(member).values()
         # The fingerprint is a checksum of the slot's release, configuration files and systemd unit.
         # A previous kit version (state format 2) hashed the ExecStart line instead of the whole

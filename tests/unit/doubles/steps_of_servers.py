@@ -35,9 +35,9 @@ from session_cluster.rollout.out_of_redis import list_sessions
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster.facts import parse_facts
-from session_cluster.shared.comparison import reading
 from session_cluster.shared.comparison.steps import record_site
 from session_cluster.shared.reports.redis_history import RedisHistory
+from session_cluster.shared.run.revision_files import running_files
 from session_cluster.shared.visits.in_redis import forget
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import INVENTORY, KEPT_REVISIONS
@@ -82,7 +82,7 @@ def start_a_slot(hosts: AnsweringHosts) -> None:
         command.function(run.inventory.state, run.host(server), *command.args)
     SlotController(run).act(Actions.start, Slot(server.name, "blue"))
     run._inspect(server, run.facts(server), Profile.STICKY)
-    reading._stored(run, server)
+    running_files(run, server)
     pyinfra_internals._inventory_files[run.inventory] = INVENTORY
     (record,) = record_site._inner(run, server)
     record.function(run.inventory.state, run.host(server), *record.args)

@@ -1,6 +1,6 @@
 """A rollback on a host that has changed, and what failed releases leave there."""
 
-from roles.agent.slots.outdated import PROXIES, SECURE, other_access, with_current_network
+from roles.agent.slots.outdated import PROXIES, SECURE, with_current_network
 from tests.unit.workflows.rollout.model import Model
 
 
@@ -11,11 +11,6 @@ def test_revision_gets_todays_address_proxies_and_protocol():
         f'SERVER_ADDRESS="192.0.2.2"\nOWN="old"\n{PROXIES}="a|b\\\\.c"\n'
     )
     assert with_current_network(old, old, "192.0.2.1") == old
-
-
-def test_changed_passwords_are_named():
-    text = 'DB_PASSWORD="{0}"\nSPRING_DATA_REDIS_PASSWORD="{0}"\nAPI_KEY="same"\nCOLOUR="{0}"\n'
-    assert other_access(text.format("old"), text.format("new")) == ["DB_PASSWORD"]
 
 
 def test_failed_releases_do_not_pile_up():
