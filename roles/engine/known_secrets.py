@@ -14,6 +14,11 @@ HIDDEN = "***"
 # Matches values that are unlikely to be secrets, even if their name suggests a secret: booleans, as
 # in password-policy.enabled=true, and texts of up to three characters.
 NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
+# Matches addresses and folders, which a .env file has next to its secrets. Errors must name them.
+PLACE = re.compile(
+    r"localhost|\d+(\.\d+){3}|https?://[a-z0-9.-]+(:\d+)?/?"
+    r"|/(app|data|etc|home|mnt|opt|root|run|srv|tmp|usr|var)(/[\w.-]*)*"
+)
 # A secret such as "test" is masked only as a whole word, so that "tests/verify" stays readable.
 SHORT_WORD = re.compile(r"[a-z]{1,8}")
 # Matches a secret in an environment file from a host, which this process may never have read.
@@ -43,7 +48,8 @@ _public = set[str]()
 
 
 def remember(secrets: Iterable[str]) -> None:
-    _secrets.update(line for line in _lines(secrets) if not NO_SECRET.fullmatch(line))
+    lines = _lines(secrets)
+    _secrets.update(e for e in lines if not NO_SECRET.fullmatch(e) and not PLACE.fullmatch(e))
 
 
 def remember_public(names: Iterable[str]) -> None:

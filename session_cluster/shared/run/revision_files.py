@@ -61,7 +61,7 @@ def _read(
     if isinstance(reply, NoReply):
         raise RefusedError(
             f"{server.name}: can't read the app's settings ({reply.reason}). "
-            "Nothing was changed. See `session-cluster status`, and run the command again."
+            "See `session-cluster status`, and run the command again."
         )
     found = decoded_files(reply.lines)
     environment, properties, unit = (

@@ -160,7 +160,7 @@ class TestOneAppServer:
         assert "session-cluster patch" in problems(rig, "app1")
         assert "Java was replaced" in rig.deploy_well().output
 
-    def test_rollback_works_without_its_java_and_names_an_earlier_password(self, rig, tmp_path):
+    def test_rollback_works_without_its_java_and_keeps_todays_password(self, rig, tmp_path):
         password = 'app_environment={{"DB_PASSWORD": "{}"}}'.format
         rig.run("app1", f"cp -p {JAVA} /opt/old-java")
         rig.deploy_well("java_command=/opt/old-java", password("earlier"))
@@ -168,7 +168,8 @@ class TestOneAppServer:
         rig.deploy_well(releases.light(tmp_path / "next.jar"), password("later"))
         rig.run("app1", "rm /opt/old-java")
         output = rig.deploy_well(script="rollback.py").output
-        assert "/opt/old-java" in output and "DB_PASSWORD" in output
+        assert "/opt/old-java" in output and "keep today's values: DB_PASSWORD" in output
+        assert 'DB_PASSWORD="later"' in rig.run("app1", f"cat /etc/{APP}/{APP}.env")
         assert rig.releases() == before
 
     def test_firewall_leaves_redis_open_until_the_deploy_after_the_draining(self, rig):

@@ -44,6 +44,11 @@ def test_secret_in_a_hosts_environment_file_is_masked_although_unknown():
     assert masked_failure(text) == 'SPRING_DATA_REDIS_PASSWORD="***"\nSERVER_PORT="8080"'
 
 
+def test_addresses_and_folders_stay_readable():
+    remember(places := ["127.0.0.1", "localhost", "/srv/uploads", "https://shop.example"])
+    assert masked_failure(str(places)) == str(places)
+
+
 def test_weak_secrets_leave_the_advice_readable():
     remember(["production", "password", "1", "true", ""])
     remember_public(["production"])
