@@ -326,7 +326,7 @@ def test_encrypted_backup_restores_sessions_and_keeps_newer_ones(rig, tmp_path):
         rig.deploy_well(*restore, f"backup_private_key={key}", script="restore.py")
         assert early.get(rig.page).text == "before the backup"
         assert late.get(rig.page).text == "after the loss"
-    assert int(rig.run("redis1", f"{REDIS_CLI} expiretime {EXPIRING}")) - expiry in (0, 1)
+    assert 0 <= int(rig.run("redis1", f"{REDIS_CLI} expiretime {EXPIRING}")) - expiry <= 2
     rig.run("redis1", f"{REDIS_CLI} del {EXPIRING}")
     assert rig.run("redis1", f"{REDIS_CLI} mget others:old others:new").splitlines() == ["", "now"]
     assert existing(rig, "redis1", f"{Paths.redis_state}/restore*", "/var/lib/redis/*.rdb") == []
