@@ -14,7 +14,7 @@ from session_cluster.features.firewall.settings import FirewallSettings
 # enable it, the file starts with this marker. The kit's shell scripts keep the general firewall
 # while at least one file has the marker.
 ENABLED_BY_MARKER = "# Asked for by "
-NOT_ENABLED = "# In case another app asks for a firewall"
+NOT_ENABLED = "# This app does not enable the general firewall"
 # The script that loads the firewall raises nf_conntrack_max to at least this value. Tracking that
 # many connections takes up to 80 MB of memory.
 CONNECTIONS = 262_144

@@ -10,7 +10,12 @@ from roles.engine.member import Member
 from roles.engine.steps import changes
 from session_cluster.features.firewall import rules as firewall
 from session_cluster.features.firewall.facts import FirewallFacts
-from session_cluster.features.firewall.files import firewall_table, port_filter_files, render_rules
+from session_cluster.features.firewall.files import (
+    NOT_ENABLED,
+    firewall_table,
+    port_filter_files,
+    render_rules,
+)
 from session_cluster.features.firewall.plan import Service
 from session_cluster.features.firewall.rules import announced_firewall
 from session_cluster.features.firewall.settings import FirewallSettings
@@ -100,7 +105,7 @@ def test_off_removes_firewall_unless_other_app_enables_it(calls: Calls) -> None:
     assert run_steps(calls, off) == run_steps(calls, off, is_postponed=True) == [("open", [])]
     shared_host = deploy(*installed(RULES), "other_app blog asks", firewall="off")
     (*_, (_, remaining)) = run_steps(calls, shared_host)
-    assert remaining[0].startswith("# In case") and remaining[1:] == RULES[1:]
+    assert remaining[0] == NOT_ENABLED and remaining[1:] == RULES[1:]
     assert run_steps(calls, deploy("other_app blog unknown", firewall="off")) == []
 
 
