@@ -146,7 +146,7 @@ backup_public_key = ""
 keep_backups = 0
 
 # The age of the last backup, in hours, above which `status` and the alerts report a backup as
-# overdue; 0 disables the check.
+# overdue; 0 disables the check. A site that has never made or scheduled a backup isn't checked.
 backup_max_hours = 26
 
 # For the commands `restore` and `drill`: the backup file, and the private key file that decrypts

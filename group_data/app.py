@@ -43,7 +43,7 @@ app_env_file = ""
 # Configuration and key files to upload to /etc/<app_name>/files, where only the app can read them.
 # Maps each name to a local path: {"keystore.p12": "private/keystore.p12"}. Spring loads
 # application.yml, application.properties and their profile variants from that folder. A rollback
-# restores the files along with the environment variables. See docs/apps.md.
+# restores the files along with the environment variables, except for secrets. See docs/apps.md.
 app_files: dict[str, str] = {}
 
 # Further folders that the app may write to, such as ["/srv/uploads"]. Missing folders are created
