@@ -22,6 +22,14 @@ request_certificate() { # waits while certbot's timer or another app's deploy ru
     done
 }
 
+print_refusal() {
+    grep -vE '^(Saving debug log|Ask for help|[- ]*$)' "$work/said" || true
+    # Debian 12's certbot crashes while it handles an error from the CA, and then has that error only in its log.
+    grep -q '^AttributeError' "$work/said" || return 0
+    log=$(sed -n 's/^Saving debug log to //p' "$work/said")
+    [ ! -f "$log" ] || sed -n "s/^acme\.messages\.Error: /The CA's reason: /p" "$log"
+}
+
 wait_for_other_runs "$state" "$busy_timeout"
 place_decoded "$renewal_hook" 0755 "$renewal_hook_text"
 place_decoded "$renewal_retry_file" 0644 "$renewal_retry_text"
@@ -46,7 +54,7 @@ else
     set -- "$@" --register-unsafely-without-email
 fi
 request_certificate "$@" || {
-    grep -vE '^(Saving debug log|Ask for help|[- ]*$)' "$work/said" >"$work/reason" || true
+    print_refusal >"$work/reason"
     give_up "$directory issued no certificate:" "$work/reason"
 }
 RENEWED_LINEAGE=$lineage_folder "$renewal_hook" >"$work/said" 2>&1 ||

@@ -168,6 +168,16 @@ def test_error_of_authority_is_reported_and_old_certificate_kept(lb: CertbotHost
     assert lb.served.read_text() == "before\n" and RELOAD not in lb.calls
 
 
+def test_error_of_authority_is_taken_from_the_log_if_certbot_crashes(lb: CertbotHost) -> None:
+    """The output and the log are those of Debian 12's certbot."""
+    log, crash = lb.folder / "letsencrypt.log", "AttributeError: can't set attribute\n"
+    reason = "urn:ietf:params:acme:error:rateLimited :: too many certificates"
+    log.write_text(f"Traceback (most recent call last):\nacme.messages.Error: {reason}\n\n{crash}")
+    (lb.folder / "refusal").write_text(f"Saving debug log to {log}\n{crash}")
+    code, output = lb.run("refuses")
+    assert code == 1 and f"The CA's reason: {reason}" in output
+
+
 def test_other_running_certbot_is_awaited_until_timeout(lb: CertbotHost) -> None:
     assert lb.run("busy", "busy") == (0, [])
     assert len([call for call in lb.calls if call.startswith("certbot")]) == 3
