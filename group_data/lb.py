@@ -43,8 +43,9 @@ tls_key = ""
 acme_directory = ""
 acme_email = ""
 
-# How long browsers must use HTTPS for the site (Strict-Transport-Security), in seconds. Try a short
-# time such as 300 first. 0 cancels the policy in browsers that visit the site over HTTPS again.
+# How long browsers must at least use HTTPS for the site (Strict-Transport-Security), in seconds.
+# Try a short time such as 300 first. If the app sends the header itself, a longer time and its
+# includeSubDomains stay. With 0, nginx leaves the header to the app.
 hsts_seconds = 0
 
 # The networks of proxies, CDNs and load balancers in front of the site, such as ["203.0.113.0/24"].

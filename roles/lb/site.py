@@ -12,7 +12,7 @@ from roles.engine.text_files import decoded
 from roles.lb.completing import CompletedSite, complete
 from roles.lb.inherited import resets
 from roles.lb.nginx_features import HostNginx
-from roles.lb.own_site import OwnSite, streams_bodies, with_host_files
+from roles.lb.own_site import OwnSite, public_listens, streams_bodies, with_host_files
 from roles.lb.settings import LbSettings, PageStatus
 from roles.lb.tls_paths import TlsPaths
 from roles.lb.tls_settings import TLS_CIPHERS
@@ -153,6 +153,13 @@ def _inner_values(own: OwnSite) -> dict[str, object]:
     }
 
 
+def _has_plain_port(own: OwnSite) -> bool:
+    """Return whether the operator's file serves HTTP. Behind a CDN, it may serve only HTTPS."""
+    return any(
+        "ssl" not in each.options for server in own.servers for each in public_listens(server)
+    )
+
+
 def _request_variables(settings: LbSettings) -> dict[str, str]:
     """Return the nginx variables that describe the original request, such as its scheme and host.
 
@@ -196,6 +203,7 @@ def _values(
         tls=settings.uses_tls,
         acme=settings.tls == "acme",
         acme_others=others if settings.tls == "acme" else [],
+        has_plain_port=not own or _has_plain_port(own),
         listens=site_listens(settings.visitor_port, settings.uses_tls),
         plain_listens=site_listens(settings.http_port, tls=False),
         check_listens=listens(settings, nginx, settings.http_port, is_default=False, tls=False),
@@ -210,6 +218,7 @@ def _values(
         buffer_limit=BUFFER_LIMIT,
         streams_bodies=False,
         body_limit_mb=settings.upload_limit_mb + 2 * FORM_ALLOWANCE_MB,
+        shorter_hsts=_smaller_numbers_pattern(settings.hsts_seconds),
         retry_after=RETRY_AFTER_SECONDS,
         actuators=_actuator_pattern(state.actuators, settings.public_endpoints),
         disguised_actuators=_disguised_actuator_pattern(state.actuators),
@@ -221,6 +230,18 @@ def _host_pattern(names: Collection[str]) -> str:
     """Return a regular expression for the host names that a trusted proxy may forward."""
     name = "|".join(re.escape(name).replace(r"\*", r"[\w.-]+") for name in names)
     return rf"({name or ANY_HOST})(:\d+)?"
+
+
+def _smaller_numbers_pattern(number: int) -> str:
+    """Return a regular expression for the numbers below `number`, which nginx can't compare."""
+    digits = str(number)
+    with_fewer_digits = rf"\d{{0,{len(digits) - 1}}}"
+    with_a_lower_digit = (
+        rf"{digits[:place]}[0-{int(digit) - 1}]\d{{{len(digits) - place - 1}}}"
+        for place, digit in enumerate(digits)
+        if digit != "0"
+    )
+    return "|".join([with_fewer_digits, *with_a_lower_digit])
 
 
 def _actuator_pattern(actuators: Collection[str], public: Collection[str]) -> str:

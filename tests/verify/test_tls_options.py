@@ -1,5 +1,6 @@
 """The generated nginx server block has the expected TLS versions, HTTP/2, redirects and HSTS."""
 
+import re
 import ssl
 from warnings import catch_warnings
 
@@ -93,20 +94,24 @@ def test_browsers_are_told_to_stay_with_https(
     target: Target, cluster: Cluster, lb: Member, evidence: Evidence
 ) -> None:
     settings, address = cluster.settings, target.visible_address(lb)
+    path = f"{settings.actuator.site}/"
     with lb_client(settings, address, None, SECONDS, target.certificate(lb)) as client:
-        found = client.get("/").headers.get("strict-transport-security")
-    expected = f"max-age={settings.hsts_seconds}"
-    if not settings.hsts_seconds and found not in (None, expected):
-        # Without hsts_seconds, nginx passes on the app's header. Spring Security sends one.
-        evidence.saw(lb.name, f"the app sends its own Strict-Transport-Security: {found}")
-        expected = found
+        answer = client.get(path)
+    found = answer.headers.get("strict-transport-security", "no header")
+    age = re.search(r'(?i)max-age *= *"?(\d+)', found)
+    seconds = int(age[1]) if age else 0
+    # nginx adds no header to an error.
+    if answer.is_error and settings.hsts_seconds and not age:
+        evidence.skip(lb.name, f"HSTS was not checked: {path} has the status {answer.status_code}")
+    expected = f"a max-age of at least {settings.hsts_seconds}"
     check(
         lb.name,
         "Strict-Transport-Security matches hsts_seconds",
         expected=expected,
-        found=found or "no header",
-        command=curl_command(target, lb),
+        found=expected if seconds >= settings.hsts_seconds else found,
+        command=curl_command(target, lb, path),
     )
+    evidence.saw(lb.name, f"Strict-Transport-Security: {found}")
 
 
 def test_another_name_gets_no_certificate(target: Target, cluster: Cluster, lb: Member) -> None:

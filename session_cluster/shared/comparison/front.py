@@ -1,5 +1,6 @@
 """Compares the running and the desired nginx site: host names, ports, HTTPS and limits."""
 
+import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
@@ -83,9 +84,8 @@ def _shown_settings(text: str) -> dict[str, set[str]]:
     for server in http_blocks(parse(text), "server"):
         for each in server.named(*SETTINGS):
             found.setdefault(SETTINGS[each.name], set()).add(" ".join(each.values))
-        for header in server.named("add_header"):
-            if ages := {value for value in header.values if value.startswith("max-age=")}:
-                found["hsts_seconds"] = ages
+    if ages := set(re.findall(r"max-age=[1-9]\d*", text)):
+        found["hsts_seconds"] = ages
     if checksum := comment_in(text, "Certificate"):
         found.setdefault("the certificate", set()).add(checksum)
     return found

@@ -20,7 +20,7 @@ OFFER = "SessionClusterBufferLimit"
 class EdgeApp(ThreadingHTTPServer):
     """An app that counts requests when they begin; paths that start with `lacks` get a 404.
 
-    It sets the cookies that a request names in X-Set-Cookie.
+    It sets the cookies that a request names in X-Set-Cookie, and the policy in X-Set-HSTS.
 
     A test sets `let_go` to complete the delayed responses. The app sets `held_up` if a client reads
     a large response too slowly, and `has_sent` once it has written that response. Like the kit's
@@ -96,6 +96,8 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_response(status)
         for cookie in self.headers.get_all("X-Set-Cookie", ()):
             self.send_header("Set-Cookie", cookie)
+        for policy in self.headers.get_all("X-Set-HSTS", ()):
+            self.send_header("Strict-Transport-Security", policy)
         for name, value in ({"Content-Length": str(len(body))} | (headers or {})).items():
             self.send_header(name, value)
         self.end_headers()

@@ -3,7 +3,7 @@
 import json
 import socket
 import ssl
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -13,6 +13,7 @@ from typing import Any
 import httpx
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
+from roles.engine.member import Member
 from roles.lb.backends import Backend, Balancing
 from roles.lb.nginx_features import HostNginx
 from roles.lb.settings import LbSettings
@@ -113,12 +114,14 @@ def edge(
     maintenance: bool = False,
     own: str = "",
     real_app: str = "",
+    peers: Sequence[Member] = (),
     **changes: Any,
 ) -> Iterator[Edge]:
     """Start nginx and the app servers of a site with these settings.
 
     `own` is the text of nginx_site, with PORT for its port. It serves the folder static/1/files.
-    With `real_app`, nginx proxies to that address instead of the fake app servers.
+    With `real_app`, nginx proxies to that address instead of the fake app servers. `peers` are the
+    other load balancers.
     """
     port = unused_port()
     folder.mkdir(exist_ok=True)
@@ -135,17 +138,16 @@ def edge(
             stack.callback(app.shutdown)
         servers = {app.name: real_app or f"127.0.0.1:{app.server_port}" for app in apps}
         upstream = upstream_text(settings, balancing, down, servers)
-        site = site_text(settings, on, maintenance, ["/actuator"])
+        site = site_text(settings, on, maintenance, ["/actuator"], peers)
         if own:
             state = SiteState(maintenance=maintenance, actuators=["/actuator"], static="1")
-            site = (
-                render_site(settings, (), on, state) + render_own_site(settings, (), on, state).text
-            )
+            site = render_site(settings, peers, on, state)
+            site += render_own_site(settings, peers, on, state).text
             site = site.replace(settings.paths.inner_socket, f"{folder}/inner")
             site = site.replace(settings.paths.static_releases, f"{folder}/static")
-            site = site.replace(settings.paths.acme_challenges, f"{folder}/acme")
         elif settings.server_names:
             site += "".join(render_default(settings, on, at) for at in settings.listen_ports)
+        site = site.replace(settings.paths.acme_challenges, f"{folder}/acme")
         site = site.replace(settings.paths.nginx_secrets, str(folder))
         site = site.replace(settings.paths.hold_socket, f"{folder}/hold")
         site = site.replace(settings.paths.full_disk_marker, f"{folder}/disk-is-full")

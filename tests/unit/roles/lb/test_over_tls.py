@@ -1,4 +1,4 @@
-"""Requests over TLS: protocols, ciphers, HSTS, host names in handshakes, and streamed responses."""
+"""Requests over TLS: protocols, ciphers, host names in handshakes, and streamed responses."""
 
 import os
 import socket
@@ -19,7 +19,6 @@ from tests.unit.doubles.loopback_site import Edge, edge, visitor
 NAME = "shop.example"
 PROXY = "127.0.0.2"
 TICKET_KEY_BYTES = 80
-HSTS_SECONDS = 31_536_000
 # What Mozilla's intermediate configuration offers over TLS 1.2 with an ECDSA certificate.
 MOZILLAS_CIPHERS = {
     "ECDHE-ECDSA-AES128-GCM-SHA256",
@@ -67,7 +66,6 @@ def secure(tmp_path: Path) -> Iterator[SecureSite]:
     (tmp_path / Path(LbPaths.ticket_key).name).write_bytes(os.urandom(TICKET_KEY_BYTES))
     settings: dict[str, Any] = {"server_names": [NAME], "tls": "files", "https_port": unused_port()}
     settings |= dict.fromkeys(("tls_certificate", "tls_key"), f"host:{certificate}")
-    settings["hsts_seconds"] = HSTS_SECONDS
     with edge(tmp_path, trusted_proxies=[f"{PROXY}/32"], **settings) as site:
         yield SecureSite(site, ca)
 
@@ -84,14 +82,6 @@ def test_protocols_and_ciphers_are_mozillas_intermediate_ones(secure):
         name for name in known if secure.accepts(ssl.TLSVersion.TLSv1_2, f"{name}:@SECLEVEL=0")
     }
     assert accepted == MOZILLAS_CIPHERS
-
-
-@pytest.mark.parametrize("path", ["/", "/status/500", "/vanish"])
-def test_pages_and_errors_have_the_configured_hsts_header(secure, path):
-    url = f"https://127.0.0.1:{secure.site.settings.https_port}{path}"
-    with httpx.Client(verify=False, headers={"Host": NAME}) as client:
-        response = client.get(url, extensions={"sni_hostname": NAME})
-    assert response.headers["Strict-Transport-Security"] == f"max-age={HSTS_SECONDS}"
 
 
 def test_request_for_another_name_than_in_handshake_is_refused(secure: SecureSite) -> None:

@@ -49,6 +49,11 @@ WAIVERS = (
         "nginx's own pages come from no app server, so they need no affinity cookie",
     ),
     Waiver(
+        "add_header_redefinition",
+        '"set-cookie", "strict-transport-security" dropped',
+        "on nginx's own pages, the header could replace a stronger policy of the app",
+    ),
+    Waiver(
         "try_files_is_evil_too",
         "without open_file_cache",
         "a CA sends a few requests in two months, and a cache would hide a new challenge",

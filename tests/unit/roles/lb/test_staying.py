@@ -51,7 +51,7 @@ def test_other_server_sets_no_cookie_with_an_asset(tmp_path, method, other_lacks
         assert [app.begun[f"{method} /assets/new"] for app in site.apps] == [1, 1]
     assert own.cookies["JSESSIONID"] == "2"
     assert other.status_code == status and "Set-Cookie" not in other.headers
-    assert other.headers.get_list("Strict-Transport-Security") == ["max-age=60"]
+    assert other.headers.get_list("Strict-Transport-Security") == ["max-age=60"] * (status == 200)
 
 
 @pytest.mark.parametrize(

@@ -148,10 +148,8 @@ def test_app_that_requires_https_without_a_proxy_fails_the_check(verify):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(("hsts_seconds", "exit_code"), [(0, 0), (300, 1)])
-def test_hsts_header_of_the_app_is_accepted_unless_nginx_should_replace_it(
-    verify, hsts_seconds, exit_code
-):
+@pytest.mark.parametrize(("hsts_seconds", "exit_code"), [(0, 0), (300, 0), (63_072_000, 1)])
+def test_hsts_header_must_last_at_least_hsts_seconds(verify, hsts_seconds, exit_code):
     settings = f"tls, server_names, hsts_seconds = 'self_signed', ['shop.example'], {hsts_seconds}"
     headers = {"Strict-Transport-Security": "max-age=31536000 ; includeSubDomains"}
     output = verify(
