@@ -31,6 +31,8 @@ def placed_paths(cluster: Cluster, member: Member) -> list[str]:
             Paths.nginx_conf,
             Paths.nginx_shutdown_file,
             paths.site_link,
+            _folder(Paths.needrestart_hook),
+            Paths.needrestart_hook,
         ]
     if member in cluster.app:
         result += [paths.home, paths.releases, paths.configuration]

@@ -96,6 +96,9 @@ class LbFacts(SystemFacts):
     # Whether the hold service, which delays requests during a restart, is installed but not
     # running.
     lacks_hold: bool = flag()
+    # The checksum of the kit's hook for needrestart, and whether another hook is in its place.
+    needrestart_hook: str | None = text()
+    has_foreign_needrestart_hook: bool = flag()
     site_enabled: bool = flag()
     maintenance: bool = flag()
     # Whether the site redirects to HTTPS, which it always does if the kit has set up TLS.

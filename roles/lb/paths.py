@@ -62,6 +62,8 @@ class LbPaths(TlsPaths):
     nginx_names_file = "/etc/nginx/conf.d/session-cluster-names.conf"
     # The default servers for unknown host names; * is the port.
     nginx_default_files = "/etc/nginx/conf.d/session-cluster-default-*.conf"
+    # needrestart runs this hook instead of restarting nginx.
+    needrestart_hook = "/etc/needrestart/restart.d/nginx.service"
     nginx_unit_options = "/etc/systemd/system/nginx.service.d/session-cluster.conf"
 
 

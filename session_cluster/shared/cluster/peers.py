@@ -20,10 +20,13 @@ def app_peers(cluster: Cluster, redis_password: str | None = None, redis_ca: str
 
 
 def unit_patterns(cluster: Cluster, member: Member) -> list[str]:
-    """Return regular expressions that match the site's systemd units on a host."""
+    """Return regular expressions for the site's units on a host that needrestart must not restart.
+
+    nginx isn't among them, because roles/lb/needrestart.py lets it restart without an outage.
+    """
     paths, name = cluster.settings.paths, cluster.settings.app_name
     return [
-        *(["nginx", "keepalived", f"session-cluster-{name}-hold"] if member in cluster.lb else []),
+        *(["keepalived", f"session-cluster-{name}-hold"] if member in cluster.lb else []),
         *([name, rf"{name}\@\w+"] if member in cluster.app else []),
         *([paths.redis_server, paths.sentinel_service] if member in cluster.redis else []),
     ]

@@ -42,6 +42,7 @@ class FolderHost:
                 "site_file": "nginx/site",
                 "site_link": "nginx/enabled",
                 "upstream_file": "nginx/upstream.conf",
+                "needrestart_hook": "needrestart/nginx.service",
                 "nginx_conf": "nginx/nginx.conf",
                 "state": "state",
                 "lock_file": "state/lock",

@@ -60,6 +60,11 @@ print_nginx() {
         print_line lb_loaded "$state/lb"
         edited_by_hand | sed 's/^/edited_by_hand /'
     fi
+    if grep -qs '^# Made by the deploy' "$needrestart_hook"; then
+        print_sum needrestart_hook "$needrestart_hook"
+    elif [ -e "$needrestart_hook" ]; then
+        echo "has_foreign_needrestart_hook yes"
+    fi
     [ ! -e "$own_site_file" ] || print_sum own_site_sum "$own_site_file"
     if [ -e "$static_releases" ]; then
         sed -n 's/^# Static files: /static /p' "$site_file" 2>/dev/null

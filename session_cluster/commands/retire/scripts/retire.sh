@@ -28,7 +28,12 @@ roles="$roles needrestart"
 
 has_needrestart() { [ -e "$needrestart_file" ]; }
 print_needrestart() { say "delete the exceptions for needrestart"; }
-remove_needrestart() { rm "$needrestart_file"; }
+remove_needrestart() {
+    rm "$needrestart_file"
+    # All apps on the host share the hook for nginx.
+    [ -z "$(find "${needrestart_file%/*}" -name 'session-cluster-*.conf')" ] || return 0
+    ! grep -qs '^# Made by the deploy' "$needrestart_hook" || rm "$needrestart_hook"
+}
 
 print_others() {
     for folder in "${state%/*}"/*/; do

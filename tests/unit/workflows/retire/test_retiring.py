@@ -5,6 +5,7 @@ import json
 import pytest
 from pyinfra.api.state import StateStage
 
+from roles.lb.needrestart import hook_text
 from roles.lb.paths import nginx_default_file
 from session_cluster.features.firewall.files import (
     firewall_table,
@@ -44,6 +45,17 @@ def test_retired_app_server_loses_its_redis_follower(host: RetiredHost) -> None:
     assert host.retire() == ""
     assert host.files() == DATA
     assert host.commands == ["disable site.service", f"disable {SITE.follower_unit}"]
+
+
+@pytest.mark.parametrize("owner", ["this app", "another app too", "the operator"])
+def test_hook_for_needrestart_is_removed_with_the_last_app(host: RetiredHost, owner: str) -> None:
+    host.is_lb()
+    host.write(SITE.needrestart_file)
+    host.write(Paths.needrestart_hook, "#!/bin/sh\n" if owner == "the operator" else hook_text())
+    if owner == "another app too":
+        host.write(BLOG.needrestart_file)
+    assert host.retire() == ""
+    assert (Paths.needrestart_hook in host.files()) == (owner != "this app")
 
 
 @pytest.mark.parametrize("is_shared", [False, True])
