@@ -17,7 +17,7 @@ PORT = "management.server.port"
 MANAGEMENT_CONTEXT_PATH = "management.server.base-path"
 ADDRESS = "management.server.address"
 BASE_PATH = "management.endpoints.web.base-path"
-# The Spring properties that affect the URL of the health checks. `find_actuator` doesn't read the
+# The Spring properties that affect the URL of the health checks. Most commands don't read the
 # app's JAR, so the `init` command copies these properties from the JAR into the kit's settings.
 HEALTH_URL_PROPERTIES = (CONTEXT_PATH, SERVLET_PATH, PORT, MANAGEMENT_CONTEXT_PATH, BASE_PATH)
 LOOPBACK = "127.0.0.1"

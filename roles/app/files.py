@@ -15,6 +15,7 @@ from roles.app.artifact import Artifact
 from roles.app.environment import Peers, app_environment
 from roles.app.folders import IN_A_HOME
 from roles.app.own_files import files_sum, read_app_files
+from roles.app.packaged_actuator import actuator_url
 from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import shutdown_seconds, stop_seconds
@@ -85,7 +86,8 @@ def render_environment(
     return render(
         "app/etc/app.env.j2",
         session_profile=settings.session_profile,
-        **settings.actuator.urls,
+        readiness=settings.actuator.urls["readiness"],
+        actuator=actuator_url(artifact, settings, secrets),
         files=files_sum(read_app_files(settings.app_files)),
         static=static,
         environment=environment,

@@ -80,7 +80,7 @@ class Router:
         backends = [*(self.timed(each) for each in step.backends), *old_apps]
         is_final = step.is_final and not self.is_recovery
         holds_long = is_breaking and any(each.held_by for each in backends)
-        app, static = self.proxied_app(is_final), self._static_for(step.revisions)
+        app, static = self.proxied_app(is_final, backends), self._static_for(step.revisions)
         return Routing(
             self.cluster.lb,
             backends,
@@ -92,14 +92,10 @@ class Router:
             tls_files=self.tls_files,
         )
 
-    def proxied_app(self, is_final: bool) -> ProxiedApp:
-        """Return what nginx's configuration needs to know about the app.
-
-        Unless `is_final`, the result also includes the Actuator paths of the running releases.
-        """
-        settings, decision = self.cluster.settings, self.decision
+    def proxied_app(self, is_final: bool, backends: Sequence[Backend] = ()) -> ProxiedApp:
+        """Return what nginx's configuration needs to know about the app."""
+        settings = self.cluster.settings
         servers = [self.facts(server) for server in self.cluster.app]
-        urls = {decision.actuator, *(each.actuator or "" for each in servers if not is_final)}
         partitioned = configured_cookie_value(settings, "partitioned") or ""
         return ProxiedApp(
             settings.actuator.site,
@@ -107,10 +103,23 @@ class Router:
             has_swapped=self._has_swapped(servers),
             has_lasting_cookie=(configured_cookie_value(settings, "max-age") or "-")[0] != "-",
             has_partitioned_cookie=partitioned.lower() == "true",
-            actuators={path for url in urls if (path := path_on_site_port(url))},
+            actuators=self._actuator_paths(servers, is_final, backends),
             cookie_path=safe_cookie_attribute(configured_cookie_value(settings, "path")),
             cookie_domain=safe_cookie_attribute(configured_cookie_value(settings, "domain")),
         )
+
+    def _actuator_paths(
+        self, servers: Sequence[AppFacts], is_final: bool, backends: Sequence[Backend]
+    ) -> set[str]:
+        """Return Actuator's path in the settings, and in each release that may get requests."""
+        urls = {self.cluster.settings.actuator.urls["actuator"], self.decision.actuator}
+        draining = {each.id for each in backends if each.state == "draining"}
+        for server in servers:
+            revisions = {slot.revision for slot in server.slots if slot.id in draining}
+            urls |= {each.actuator for each in server.revisions if each.name in revisions}
+            if not is_final:
+                urls.add(server.actuator or "")
+        return {path for url in urls if (path := path_on_site_port(url))}
 
     def can_delete_redis_cookie(self) -> bool:
         """Return whether browsers drop Spring Session's cookie when they get Tomcat's."""

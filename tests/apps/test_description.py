@@ -34,6 +34,8 @@ def test_other_web_server_and_store(tmp_path):
 
 def test_own_name_for_the_cookie_and_own_place_for_the_actuator(tmp_path):
     places = {"server.servlet.context-path": "/shop", "management.endpoints.web.base-path": "/m"}
+    # Spring MVC ignores this property.
+    places["spring.webflux.base-path"] = "/unused"
     cookie = {"server.servlet.session.cookie.name": "NOTES"}
     lines = ["server Tomcat", "sessions memory", "cookie NOTES", "inspects 1", "actuator :0/shop/m"]
     assert_described(tmp_path, PROJECT / MIRROR, lines, **places, **cookie)

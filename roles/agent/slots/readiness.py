@@ -104,6 +104,25 @@ def probe(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
     return f"readiness: {_describe(url, answers[-1])} for {PROBE_SECONDS} s"
 
 
+def unguarded_actuator(files: Files, slot: HostSlot) -> str:
+    """Check that a started app has Actuator where nginx blocks it, or on a port for loopback.
+
+    The kit has read the app's configuration files, but the app's code or a configuration server
+    can move Actuator too.
+    """
+    app, environment = read_description(files, slot), files.text(slot.environment)
+    expected = comment_in(environment, "Actuator")
+    # Without a host, the URL is on the app's port. The kit's variables enforce any other port.
+    if not app or not app.actuator or not expected.startswith(":"):
+        return ""
+    port, _, path = app.actuator[1:].partition("/")
+    # nginx blocks everything below the expected path.
+    is_blocked = f"{path}/".startswith(f"{expected.partition('/')[2]}/")
+    if is_blocked and port == str(slot.record.port):
+        return ""
+    return f"readiness: Actuator would be open to visitors. {_advice_for_actuator(app.actuator)}"
+
+
 def _describe(url: str, answer: ProbeResponse) -> str:
     if not answer.status:
         return f"{url} gave no answer"
@@ -115,9 +134,13 @@ def _advice_for_moved_actuator(files: Files, slot: HostSlot, url: str) -> str:
     app = read_description(files, slot)
     if not app or not app.actuator or not url.endswith(READINESS_ENDPOINT):
         return ""
-    port, slash, path = app.actuator[1:].partition("/")
+    return _advice_for_actuator(app.actuator)
+
+
+def _advice_for_actuator(place: str) -> str:
+    port, _, path = place[1:].partition("/")
     return (
-        f"The app has its Actuator at {slash}{path} on port {port}. Copy the properties that move "
+        f"The app has its Actuator at /{path} on port {port}. Copy the properties that move "
         "it into spring_properties, such as server.servlet.context-path, "
         "management.endpoints.web.base-path or management.server.port."
     )

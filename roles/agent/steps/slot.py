@@ -22,7 +22,7 @@ from roles.agent.slots.counts import count_remaining_sessions
 from roles.agent.slots.description import broken_hooks, read_description, reported_cookie
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
-from roles.agent.slots.readiness import Readiness, await_readiness, probe
+from roles.agent.slots.readiness import Readiness, await_readiness, probe, unguarded_actuator
 from roles.agent.slots.reasons import Code
 from roles.agent.slots.reply import ActionFailure, SlotReply, StartedApp
 from roles.agent.slots.revisions import (
@@ -413,6 +413,9 @@ class Actions:
         if not failure:
             changes.set_oom_score(machine, candidate, changes.OOM_SCORE_KILL_FIRST)
             failure = await_readiness(machine, candidate, self._checks)
+        # A rollback or a recovery must be able to start any revision that has run before.
+        if not failure and self._order.how == "deploy":
+            failure = unguarded_actuator(machine.files, candidate)
         ready = machine.clock.now()
         if machine.files.exists(f"{candidate.files}/migrations"):
             lines = self._logged(self._order.migration_lines)

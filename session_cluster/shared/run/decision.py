@@ -13,6 +13,7 @@ from roles.app.artifact import Artifact
 from roles.app.facts import Revision, SlotFacts
 from roles.app.files import render_environment, render_properties, render_unit, revision_name
 from roles.app.java import java_path
+from roles.app.packaged_actuator import actuator_url
 from roles.app.revisions import ORIGINAL, require_running_revision, rollback_target_revision
 from roles.engine.member import Member
 from roles.lb.static_files import StaticFolder, read_static_folder
@@ -100,7 +101,7 @@ class Decision:
     def actuator(self) -> str:
         """The desired Actuator URL as the app's environment file has it, e.g. ":8080/actuator"."""
         if self.artifact is not None:
-            return self.hosts.settings.actuator.urls["actuator"]
+            return actuator_url(self.artifact, self.hosts.settings, self.secrets)
         return self.kept_revision.actuator
 
     @property

@@ -7,6 +7,7 @@ from pyinfra.api import Inventory
 
 from roles.agent.slots.environment import CONFIGURE_ACTIONS
 from roles.app.artifact import read_artifact
+from roles.app.packaged_actuator import actuator_url
 from roles.app.spring import configured_values
 from roles.engine.command import Command
 from roles.engine.errors import RefusedError
@@ -67,6 +68,8 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
                 raise RefusedError(error)
             self.desired_release = artifact.release(settings.release_label)
             secrets = app_secrets(settings)
+            # Raises RefusedError if the JAR puts Actuator where the kit can't close it.
+            actuator_url(artifact, settings, secrets)
             if settings.static_folder:
                 ssh_keys = {host.data.get("ssh_key") or "" for host in inventory}
                 refuse_served_secrets(

@@ -8,7 +8,7 @@ from tests.unit.doubles.lone_server import LoneServer
 DEFAULT = "/actuator/health/readiness"
 
 
-def start(status, description, path=DEFAULT):
+def start(status, description, path=DEFAULT, host="127.0.0.1"):
     """Return the reply to a start whose app answers with a status, and describes itself."""
     server = LoneServer()
 
@@ -18,7 +18,7 @@ def start(status, description, path=DEFAULT):
         return ProbeResponse(status)
 
     server.kernel.ask = ask
-    urls = f"# Readiness: 127.0.0.1:8080{path}\n# Actuator: 127.0.0.1:8080/actuator\n"
+    urls = f"# Readiness: {host}:8080{path}\n# Actuator: {host}:8080/actuator\n"
     server.start("blue", "r1", environment=urls)
     return server.reply
 
@@ -61,6 +61,23 @@ def test_own_readiness_path_must_answer():
 def test_actuator_that_nginx_would_not_hide_fails_with_its_place(place, said):
     found = failure(start(401, f"ready 1\nactuator {place}\n"))
     assert said in found and "management.endpoints.web.base-path" in found
+
+
+@pytest.mark.parametrize("path", [DEFAULT, "/up"])
+@pytest.mark.parametrize(
+    ("place", "is_open"),
+    [
+        (":{port}/actuator", False),
+        (":{port}/actuator/inner", False),
+        (":{port}/actuators", True),
+        (":{port}/shop/actuator", True),
+        (":{port}", True),
+        (":9090/actuator", True),
+    ],
+)
+def test_ready_app_fails_if_its_actuator_would_be_open(path, place, is_open):
+    found = failure(start(200, f"ready 1\nactuator {place}\n", path, host=""))
+    assert "Actuator would be open" in found if is_open else not found
 
 
 def test_start_passes_on_what_the_app_uses_without_control_characters():

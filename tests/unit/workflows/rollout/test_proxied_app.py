@@ -2,12 +2,17 @@
 
 import re
 from pathlib import Path
+from zipfile import ZipFile
 
 import pytest
 
+from roles.engine.errors import RefusedError
+from roles.lb.backends import Backend
 from roles.lb.steps import Routing, installed_files
+from roles.profile import Profile
 from session_cluster.rollout.routing import Router
 from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.decision import ANY_SERVER
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS
@@ -16,6 +21,14 @@ from tests.unit.doubles.lb import backends
 from tests.unit.doubles.role import FRESH_HOST
 
 SHOP = {"server.servlet.context-path": "/shop"}
+
+
+def jar_with(folder: Path, management_property: str) -> str:
+    path = write_jar(folder / "site.jar")
+    with ZipFile(path, "a") as jar:
+        jar.writestr("BOOT-INF/lib/spring-boot-actuator-4.1.2.jar", "")
+        jar.writestr("BOOT-INF/classes/application.properties", f"management.{management_property}")
+    return str(path)
 
 
 def blocked(run: Run, is_final: bool = False) -> set[str]:
@@ -44,7 +57,27 @@ def test_rollback_blocks_actuator_path_of_restored_revision(hosts: AnsweringHost
         hosts.all_facts[server] = [*FRESH_HOST.splitlines(), *kept, "actuator :8080/shop/actuator"]
     run = hosts.run("rollback", spring_properties=SHOP)
     assert blocked(run) == {"/shop/actuator", "/old"}
-    assert blocked(run, is_final=True) == {"/old"}
+    assert blocked(run, is_final=True) == {"/shop/actuator", "/old"}
+
+
+def test_path_in_the_jar_is_blocked_and_stored_for_rollbacks(hosts, tmp_path):
+    run = hosts.run(app_jar=jar_with(tmp_path, "endpoints.web.base-path=/old"), readiness_path="/")
+    assert blocked(run, is_final=True) == {"/actuator", "/old"}
+    assert "# Actuator: :8080/old\n" in run.decision.revision_files(ANY_SERVER)["environment"]
+
+
+def test_port_in_the_jar_is_refused_before_any_change(hosts, tmp_path):
+    with pytest.raises(RefusedError, match="Set readiness_port"):
+        hosts.run(app_jar=jar_with(tmp_path, "server.port=9090"), readiness_path="/")
+
+
+def test_path_of_a_draining_release_stays_blocked(hosts, tmp_path):
+    old = ["kept a.1 a x sticky :8080/old", "blue_id 1", "blue_revision a.1"]
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *old]
+    router = Router(hosts.run(app_jar=str(write_jar(tmp_path / "site.jar"))))
+    draining = Backend("1", "192.0.2.11:8080", Profile.STICKY, "draining")
+    assert router.proxied_app(True, [draining]).actuators == {"/actuator", "/old"}
+    assert router.proxied_app(True, []).actuators == {"/actuator"}
 
 
 @pytest.mark.parametrize(

@@ -19,12 +19,18 @@ final class ComponentFinder {
             .or(isA("org.springframework.session.ReactiveSessionRepository"));
     private final Predicate<Object> isActuator =
             isA("org.springframework.boot.actuate.autoconfigure.endpoint.web.WebEndpointProperties");
+    private final Predicate<Object> isJerseyPath =
+            isA("org.springframework.boot.autoconfigure.web.servlet.JerseyApplicationPath")
+                    .or(isA("org.springframework.boot.jersey.autoconfigure.JerseyApplicationPath"));
     private final Predicate<Object> isFlyway = isA("org.flywaydb.core.Flyway");
     private final Predicate<Object> isLiquibase = isA("liquibase.integration.spring.SpringLiquibase")
             .or(isA("liquibase.integration.spring.MultiTenantSpringLiquibase"));
 
     private final Description description;
     private final Environment environment;
+    /** The parts of Actuator's path that come from beans, which are created in any order. Null until then. */
+    private String actuatorBase;
+    private String jerseyPrefix;
 
     ComponentFinder(Description description, Environment environment) {
         this.description = description;
@@ -41,7 +47,11 @@ final class ComponentFinder {
         if (isStore.test(bean)) {
             description.setStore(ClassUtils.getUserClass(bean).getSimpleName());
         } else if (isActuator.test(bean)) {
-            description.setActuator(actuatorPortAndPath((String) call(bean, "getBasePath")));
+            actuatorBase = (String) call(bean, "getBasePath");
+            recordActuator();
+        } else if (isJerseyPath.test(bean) && !hasSpringMvc()) {
+            jerseyPrefix = normalized((String) call(bean, "getPrefix"));
+            recordActuator();
         } else if (isFlyway.test(bean)) {
             for (Object location : (Object[]) call(call(bean, "getConfiguration"), "getLocations")) {
                 description.addMigrations("flyway", location.toString());
@@ -51,19 +61,36 @@ final class ComponentFinder {
         }
     }
 
-    private String actuatorPortAndPath(String base) {
+    /** Spring MVC serves Actuator if the app has both Spring MVC and Jersey. */
+    private boolean hasSpringMvc() {
+        return ClassUtils.isPresent("org.springframework.web.servlet.DispatcherServlet", getClass().getClassLoader());
+    }
+
+    private void recordActuator() {
         String appPort = environment.getProperty("server.port", "8080");
-        String port = environment.getProperty("management.server.port", appPort);
-        if (port.startsWith("-")) {
-            return "";
+        String configured = environment.getProperty("management.server.port", "").strip();
+        String port = configured.isEmpty() ? appPort : configured;
+        if (actuatorBase != null && !port.startsWith("-")) {
+            String prefix = port.equals(appPort) ? sitePrefix() : path("management.server.base-path");
+            description.setActuator(":" + port + prefix + actuatorBase);
         }
-        String prefix = port.equals(appPort)
-                ? path("server.servlet.context-path") + path("spring.mvc.servlet.path") + path("spring.webflux.base-path")
-                : path("management.server.base-path");
-        return ":" + port + prefix + base;
+    }
+
+    /** Each web framework ignores the others' properties, which an app may set all the same. */
+    private String sitePrefix() {
+        if (!isA("org.springframework.web.context.ConfigurableWebEnvironment").test(environment)) {
+            return path("spring.webflux.base-path");
+        }
+        String servlet = jerseyPrefix == null ? path("spring.mvc.servlet.path") : jerseyPrefix;
+        return path("server.servlet.context-path") + servlet;
     }
 
     private String path(String property) {
-        return environment.getProperty(property, "").replaceAll("/$", "");
+        return normalized(environment.getProperty(property, ""));
+    }
+
+    /** Returns a path with a leading slash and no trailing one, or "" for the root. */
+    private static String normalized(String path) {
+        return ("/" + path.strip().replaceAll("^/", "")).replaceAll("/$", "");
     }
 }
