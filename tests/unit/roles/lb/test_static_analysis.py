@@ -54,6 +54,16 @@ WAIVERS = (
         "on nginx's own pages, the header could replace a stronger policy of the app",
     ),
     Waiver(
+        "hsts_header",
+        "No Strict-Transport-Security header found",
+        "without hsts_seconds, the header is left to the app",
+    ),
+    Waiver(
+        "return_bypasses_allow_deny",
+        "do not restrict access",
+        "`allow all` restricts nothing. It lifts the server block's rules for the CA",
+    ),
+    Waiver(
         "try_files_is_evil_too",
         "without open_file_cache",
         "a CA sends a few requests in two months, and a cache would hide a new challenge",
