@@ -6,6 +6,7 @@ pyinfra -y INVENTORY deploy.py [--data session_profile=sticky]
 from roles.app import steps as app
 from roles.engine.member import Member
 from roles.engine.steps import locking
+from roles.lb import needrestart
 from roles.redis import steps as redis
 from roles.redis.sentinel_steps import follow_redis
 from roles.system import steps as system
@@ -66,6 +67,7 @@ def prepare_nginx(run: Run, member: Member) -> None:
     certificates.stop_renewing(run, member)
     certificates.make_self_signed(run, member)
     load_balancers.prepare(run, member)
+    needrestart.install_hook(run, member)
 
 
 def set_up_redis(run: Run, member: Member) -> None:

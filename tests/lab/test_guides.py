@@ -165,12 +165,15 @@ class TestFirstSite:
         reader.follow("https#Your own certificate")
         assert "issuer: O=trustme" in visit(rig, "/", "-v")
 
-    def test_needrestart_spares_the_site_after_an_update_of_a_library(self, rig):
-        processes = f"systemctl show -p MainPID {Paths('shop').active_unit} nginx redis-server"
+    def test_needrestart_replaces_only_nginx_after_an_update_of_a_library(self, rig):
+        processes = f"systemctl show -p MainPID {Paths('shop').active_unit} redis-server"
         before = rig.run("app1", processes)
         output = rig.run("app1", "apt-get install -qy --reinstall libc6")
         assert rig.run("app1", processes) == before
-        assert "shop@" in output.partition("deferred")[2]
+        restarted, _, deferred = output.partition("deferred")
+        assert "restart.d/nginx.service" in restarted and "shop@" in deferred
+        libraries = rig.run("app1", "for each in $(pgrep nginx); do cat /proc/$each/maps; done")
+        assert "libc.so.6" in libraries and "libc.so.6 (deleted)" not in libraries
 
 
 class TestCompleteExample:
