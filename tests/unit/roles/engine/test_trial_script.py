@@ -18,6 +18,8 @@ for argument; do case "$argument" in --on-active=*) after=${argument#*=} ;; esac
 while [ "$1" != /bin/sh ]; do shift; done
 setsid sh -c 'sleep "$0"; "$@"' "$after" "$@" >/dev/null 2>&1 &
 echo $! >"$HOST/timer"
+# On a busy machine, setsid may not have made the process group yet.
+while kill -0 $! && ! kill -0 -$!; do sleep 0.01; done 2>/dev/null
 """
 SYSTEMCTL = """#!/bin/sh
 [ "$1 $2" != "stop session-cluster-trial-rules.timer" ] ||
