@@ -15,6 +15,7 @@ from tests.apps.old_boot import notes
 from tests.lab.mirror import JAR as MIRROR
 from tests.lab.releases import as_war
 from tests.lab.rig import JAR_BOOT3
+from tests.unit.doubles.loopback_nginx import unused_port
 
 pytestmark = pytest.mark.thorough
 EXTRA, EXTRA_CLASS = "kit.extra.Extra", "BOOT-INF/classes/kit/extra/Extra.class"
@@ -85,7 +86,7 @@ def test_unpacked_jar_keeps_sessions_whatever_the_app_says_about_saving(slot, tm
 
 
 def test_actuators_own_port_is_no_second_web_server(slot, tmp_path):
-    with slot.running(app(tmp_path, "4"), app_java_opts="-Dmanagement.server.port=0") as client:
+    with slot.running(app(tmp_path, "4"), readiness_port=unused_port()) as client:
         slot.await_line("Started Mirror")
         client.post("/", data={"text": "my cart"})
         slot.await_report(*counts(loaded=0, live=1))

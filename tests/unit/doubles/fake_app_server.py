@@ -81,6 +81,14 @@ class FakeAppServer:
         """
         port = port or self.port
         readiness = f"127.0.0.1{readiness}" if readiness else f":{port}{READINESS}"
+        files = {
+            "environment": f'SERVER_PORT="{port}"\n# Readiness: {readiness}\n{further_environment}',
+            "properties": f"# of {release}\n",
+            "unit_text": f"[Unit]\nDescription={release}\n",
+        }
+        # A rollback sends files only if they contain a secret that has changed.
+        if changed.get("how") == "rollback":
+            files = dict.fromkeys(files, "")
         variables = {
             **self.variables,
             **dict.fromkeys(
@@ -108,9 +116,7 @@ class FakeAppServer:
             "release": release,
             "revision": f"{release}.{port}",
             "port": str(port),
-            "environment": f'SERVER_PORT="{port}"\n# Readiness: {readiness}\n{further_environment}',
-            "properties": f"# of {release}\n",
-            "unit_text": f"[Unit]\nDescription={release}\n",
+            **files,
             "readiness": changed.pop("now", CONFIGURED_READINESS),
             "start_timeout": "5",
             "readiness_timeout": "1",

@@ -31,7 +31,7 @@ def test_rollback_restores_settings_and_port(server: FakeAppServer) -> None:
     assert server.lines("history") == ["r1", "r2", "r2"], "a change of settings is a revision too"
     environment = server.folder / "site.env"
     assert "JAVA_OPTS" in environment.read_text()
-    rollback = server.update("r2", how="rollback", environment="", properties="", unit_text="")
+    rollback = server.update("r2", how="rollback")
     port, *others = environment.read_text().splitlines()
     assert not rollback.failure and port == f'SERVER_PORT="{server.port}"' and len(others) == 1
 
