@@ -87,8 +87,8 @@ def _announced_port_filters(run: Run) -> Iterator[str]:
             continue
         if ports := sorted(_final_ports(run, member) - facts.firewall.closed_ports):
             yield (
-                f"{member.name} closes port {', '.join(map(str, ports))} to all but the hosts that "
-                "need them, and those in firewall_open."
+                f"The port filter on {member.name} closes {', '.join(map(str, ports))}, except to "
+                "the site's hosts that connect there, and to those in firewall_open."
             )
         if run.cluster.redis_group.deploys(member) and (apps := apps_that_keep_redis_open(facts)):
             yield (

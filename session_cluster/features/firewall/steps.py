@@ -71,7 +71,7 @@ def prepare_ports(run: Run, member: Member) -> None:
     firewall.prepare_ports(run, member, services_of(cluster, member))
 
 
-@step("Close the firewall to all other hosts")
+@step("Apply the final firewall rules")
 def block_other_hosts(run: Run, member: Member) -> Commands:
     if run.stage == StateStage.Execute and _may_have_left_a_port(run, member):
         run.refresh(member)

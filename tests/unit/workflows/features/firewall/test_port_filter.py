@@ -83,6 +83,14 @@ def test_port_filter_is_changed_only_to_repair_or_to_remove_it(changes):
     assert changes("app1", POSTFIX, *current, firewall="off") == ([], None)
 
 
+def test_plan_names_newly_closed_ports_and_a_redis_that_stays_open(hosts):
+    for name, facts in {"app1": [], "redis1": [*SHARED_REDIS, "other_app blog unknown"]}.items():
+        hosts.all_facts[name] = [*FRESH_HOST.splitlines(), "ssh_port 22", POSTFIX, *facts]
+    *_, filtered, shared = rules.announced_firewall(hosts.run())
+    assert filtered.startswith("The port filter on app1 closes 8080, 18080, except to ")
+    assert shared.startswith("Redis's ports on redis1 stay open, because blog uses that Redis")
+
+
 def test_redis_stays_closed_after_a_swap_to_sticky(changes):
     first, _ = changes("redis1", POSTFIX)
     before, after = changes("redis1", POSTFIX, *REDIS, *installed(first), **STICKY)
