@@ -9,6 +9,7 @@ from pyinfra import logger
 from roles.lb.backends import Backend
 from roles.profile import Profile
 from session_cluster.features.adoption.state import backends_with_visitors
+from session_cluster.rollout.capacity import capacity_refusal
 from session_cluster.rollout.goals import with_serializer_known
 from session_cluster.rollout.load_balancers import LoadBalancers
 from session_cluster.rollout.observing import Observer
@@ -121,6 +122,8 @@ class Planning:
             plan = plan_rollout(self.site, self.goal)
         if self.goal.migrates == "breaking" and self.old_apps:
             plan.refusal = OLD_APP_HAS_VISITORS.format(drain=_drain_command(self.site))
+        if not (plan.refusal or self.is_recovery or self.run.command.rolls_back):
+            plan.refusal = capacity_refusal(self.run, self.site, plan)
         return plan
 
     def plan_again(self) -> None:

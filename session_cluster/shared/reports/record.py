@@ -41,6 +41,8 @@ class ReturningResults:
     lost: set[Hashable] = field(default_factory=set)
     # Whether one of the lost sessions was in Redis at the time.
     has_lost_in_redis: bool = False
+    # Whether the operator has accepted such a loss with `accept_differences`.
+    is_loss_accepted: bool = False
     # Whether any test session still worked right after nginx had switched to the new JVMs (the
     # cutover). This remains true if the session is lost later.
     has_passed_cutover: bool = False
