@@ -73,6 +73,11 @@ class LocalSlot:
     def await_report(self, *lines):
         assert self.report.read_text().splitlines() == list(lines)
 
+    def await_new_reports(self, number):
+        for _ in range(number):
+            self.report.unlink()
+            retry(stop=stop_after_delay(30), wait=wait_fixed(0.2))(self.report.read_text)()
+
     @retry(stop=stop_after_delay(60), wait=wait_fixed(0.2), reraise=True)
     def await_description(self, *lines):
         assert (self.folder / "app").read_text().splitlines() == list(lines)

@@ -48,7 +48,7 @@ def counts(loaded, live):
 
 
 @pytest.mark.parametrize("boot", ["2.7", pytest.param("3.5", marks=pytest.mark.sweep), "4"])
-def test_session_of_a_jar_goes_on_in_a_war(slot, tmp_path, boot):
+def test_only_a_whole_session_of_a_jar_goes_on_in_a_war(slot, tmp_path, boot):
     jar, war = app(tmp_path, boot, f"spring.main.sources={EXTRA}"), tmp_path / "app.war"
     as_war(war, jar=jar)
     with slot.running(jar) as client:
@@ -57,13 +57,16 @@ def test_session_of_a_jar_goes_on_in_a_war(slot, tmp_path, boot):
         assert session.endswith(f".{SLOT_ID}")
         slot.await_report(*counts(loaded=0, live=1))
         assert slot.inspect()[:2] == ["unsaveable 1", "unchecked 0"]
-    assert slot.count == ["saved 1", "damaged 1"]
+        # Another visitor's session is serializable.
+        path = "/edit/undo" if boot == "3.5" else "/"
+        httpx.post(client.base_url.join(path), data={"text": "my cart"})
+    assert slot.count == ["saved 1", "ended 1"]
     slot.hand_over()
     with slot.running(war, must_load=1) as client:
         slot.await_report(*counts(loaded=1, live=1))
         assert slot.inspect() == ["unsaveable 0", "unchecked 0"]
         assert client.get("/extra").text == DEFAULT_BEANS
-        assert client.cookies["JSESSIONID"] == session
+        assert client.cookies["JSESSIONID"] != session
     assert "session-cluster: cannot" not in slot.log
 
 
@@ -77,12 +80,12 @@ def test_unpacked_jar_keeps_sessions_whatever_the_app_says_about_saving(slot, tm
         first = client.post("/", data={"text": "my cart"})
     # The kit's settings keep the session's ID out of the URL.
     assert httpx.URL(first.headers["Location"]).path == "/"
-    assert slot.count == ["saved 1", "damaged 0"]
+    assert slot.count == ["saved 1", "ended 0"]
     slot.hand_over()
     own = {PERSISTENT: True, "server.servlet.session.store-dir": str(tmp_path)}
     with slot.running(jar, must_load=1, unpacked=unpacked, spring_properties=own) as client:
         assert "my cart" in client.get("/").text
-    assert slot.count == ["saved 1", "damaged 0"]
+    assert slot.count == ["saved 1", "ended 0"]
 
 
 def test_actuators_own_port_is_no_second_web_server(slot, tmp_path):
@@ -91,7 +94,7 @@ def test_actuators_own_port_is_no_second_web_server(slot, tmp_path):
         client.post("/", data={"text": "my cart"})
         slot.await_report(*counts(loaded=0, live=1))
     assert slot.log.count("Tomcat started on port") == 2
-    assert slot.count == ["saved 1", "damaged 0"]
+    assert slot.count == ["saved 1", "ended 0"]
 
 
 @pytest.mark.sweep
@@ -122,7 +125,7 @@ def test_shiro_keeps_a_login_in_tomcats_session_but_hides_its_own(slot):
     with slot.running(SHIRO, spring_properties=OWN_SHIRO_SESSIONS) as client:
         client.post("/")
         assert client.get("/").text == "User: ada"
-        slot.await_report("hidden Shiro keeps the sessions")
+        slot.await_report("hidden Shiro keeps the sessions", "empty 0")
         slot.await_description(
             "ready 1",
             "server Tomcat",
@@ -135,9 +138,18 @@ def test_shiro_keeps_a_login_in_tomcats_session_but_hides_its_own(slot):
     assert not (slot.sessions / "SESSIONS.count").exists()
 
 
-def test_sessions_in_a_database_are_hidden(slot, tmp_path):
-    with slot.running(notes(tmp_path, "3.1", "jdbc")):
-        slot.await_report("hidden Spring Session keeps the sessions")
+@pytest.mark.parametrize(("database", "empty"), [("file:{}/data", 1), ("mem:data", 0)])
+def test_sessions_in_a_database_are_outside_the_jvm_unless_that_is_in_memory(
+    slot, tmp_path, database, empty
+):
+    own = {
+        "spring.datasource.url": f"jdbc:h2:{database.format(tmp_path)}",
+        "spring.session.jdbc.initialize-schema": "always",
+    }
+    with slot.running(notes(tmp_path, "3.1", "jdbc"), spring_properties=own) as client:
+        client.post("/", data={"text": "my cart"})
+        slot.await_new_reports(3)
+        slot.await_report("hidden Spring Session keeps the sessions", f"empty {empty}")
 
 
 def test_idle_event_stream_does_not_delay_the_shutdown_in_any_profile(tmp_path):
@@ -163,19 +175,24 @@ def test_undertow_loads_no_sessions_even_if_the_app_saves_them(slot, tmp_path):
     """It would keep the file that it has loaded, and load it again after a logout and a crash."""
     jar, own = notes(tmp_path, "2.7", "undertow"), {PERSISTENT: True}
     with slot.running(jar, spring_properties=own) as client:
+        slot.await_report("hidden the app uses UndertowServletWebServerFactory", "empty 1")
         client.post("/", data={"text": "logged in"})
         assert "logged in" in client.get("/").text
-        slot.await_report("hidden the app uses UndertowServletWebServerFactory")
+        slot.await_report("hidden the app uses UndertowServletWebServerFactory", "empty 0")
     assert any(slot.sessions.iterdir())
     with slot.running(jar, spring_properties=own) as client:
         assert client.get("/").text == "Note: null"
 
 
-def test_jetty_saves_nothing_and_logs_no_stack_trace(slot, tmp_path):
+def test_jetty_is_empty_until_a_real_visitor_has_a_session_and_saves_nothing(slot, tmp_path):
     own = {"spring": {"main": {"sources": [EXTRA]}}, "server.servlet.session.cookie.name": "NOTES"}
     with slot.running(notes(tmp_path, "2.7", "jetty"), spring_properties=own) as client:
+        client.get("/")
+        httpx.get(client.base_url.join("/extra"), headers={"Session-Cluster-Test": "probe"})
+        slot.await_new_reports(2)
+        slot.await_report("hidden the app uses JettyServletWebServerFactory", "empty 1")
         assert client.get("/extra").text == DEFAULT_BEANS
-        slot.await_report("hidden the app uses JettyServletWebServerFactory")
+        slot.await_report("hidden the app uses JettyServletWebServerFactory", "empty 0")
         slot.await_description(
             "ready 1",
             "server Jetty",

@@ -109,9 +109,9 @@ class HabitSites:
         wait_until(lambda: self.rig.run("app1", "pgrep -c java") == "1\n", 120)
 
     def assert_fresh_start(self, visitors):
-        """A session that counts as ended may lack an attribute, but must not have a broken one."""
+        """A session that counts as ended is gone, and its login with it."""
         for visitor in (each.deployed for each in visitors):
-            assert visitor.answer(f"POST /{visitor.obstacle}").startswith("200"), visitor.name
+            assert visitor.answer("GET /") == "200 nobody", visitor.name
             # Later runs must not find this visitor.
             visitor.answer("POST /logout", headers={"X-CSRF-TOKEN": visitor.token()})
             self._ended.add(visitor.name)

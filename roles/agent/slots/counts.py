@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from roles.agent.machine.files import Files, as_text
 from roles.agent.machine.machine import Machine
+from roles.agent.slots.description import read_description
 from roles.agent.slots.slot import HostSlot
 
 MOST_BYTES = 2048
@@ -23,6 +24,8 @@ OLD_REPORT = f"{NUMBER} {NUMBER} {NUMBER} {NUMBER} (true|false)$"
 OLD_SAMPLE = 200
 # The protocol version for moving in-memory sessions to the new JVM. Both JVMs must support it.
 HANDOVER_VERSION = 2
+# Spring Session's repositories whose sessions are in a database or in Redis.
+STORE_OUTSIDE_JVM = r"(Reactive)?(Jdbc|Mongo|Redis)(Indexed|Operations)?SessionRepository"
 OF_EARLIER_KIT = "an earlier version of the kit has started its JVM"
 
 
@@ -39,7 +42,7 @@ class Counts(NamedTuple):
     expired: int | None = None
     unsaveable: int | None = None
     # True if the app manages sessions outside Tomcat, where neither the library nor Actuator can
-    # count them.
+    # count them. `live` is then 0 if no visitor's session is in the JVM's memory, and else None.
     are_hidden: bool = False
     # The number of open requests plus the number of real visitors' sessions.
     visitors: int | None = None
@@ -64,17 +67,19 @@ class Counts(NamedTuple):
 def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
     report = read_report(machine.files, slot.runtime("/sessions"))
     if old := re.match(OLD_REPORT, report, re.MULTILINE):
-        loaded, live, expired, sampled = map(int, old.groups()[:4])
-        unsaveable = sampled * max(live, OLD_SAMPLE) // OLD_SAMPLE
+        loaded, in_tomcat, expired, sampled = map(int, old.groups()[:4])
+        unsaveable = sampled * max(in_tomcat, OLD_SAMPLE) // OLD_SAMPLE
         saves = old[5] == "true" and _saves_in_slot(machine, slot)
-        return _unchecked(Counts(loaded, live, expired, unsaveable if saves else None))
+        return _unchecked(Counts(loaded, in_tomcat, expired, unsaveable if saves else None))
     found = numbers_in(report).get
+    if report.startswith("hidden "):
+        live = 0 if _has_none_in_memory(machine.files, slot, found("empty")) else None
+        return Counts(live=live, are_hidden=True, reason_to_stay=reason_in(report))
     counts = Counts(
         found("loaded"),
         found("live"),
         found("expired"),
         found("unsaveable"),
-        are_hidden=report.startswith("hidden "),
         visitors=found("visitors"),
         can_share=found("handover") == HANDOVER_VERSION,
         reason_to_stay=reason_in(report),
@@ -83,6 +88,20 @@ def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
         can_give=found("gives") == 1,
     )
     return counts if counts.needs_inspection else _unchecked(counts)
+
+
+def _has_none_in_memory(files: Files, slot: HostSlot, is_empty: int | None) -> bool:
+    """Return whether a JVM with hidden sessions can stop without ending one.
+
+    A slot that uses the kit's Redis gets no count, because its sessions are counted in Redis.
+    """
+    if not slot.record.profile.saves_sessions:
+        return False
+    if is_empty is not None:
+        return is_empty == 1
+    # A JVM that kit 0.7.0 has started only names its store.
+    description = read_description(files, slot)
+    return bool(description and re.fullmatch(STORE_OUTSIDE_JVM, description.sessions))
 
 
 def count_remaining_sessions(machine: Machine, slot: HostSlot) -> Counts:

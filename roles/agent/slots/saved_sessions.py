@@ -30,6 +30,23 @@ class SessionCounts(NamedTuple):
     lost: int
 
 
+class _Saved(NamedTuple):
+    """What has become of a JVM's real sessions at its stop.
+
+    `written` sessions are in the file, and `ended` ones were left out because they can't be saved
+    whole. JVMs of released kits leave out attributes instead: `damaged` of the written sessions
+    are incomplete, and count as lost although the next JVM loads them.
+    """
+
+    written: int = 0
+    damaged: int = 0
+    ended: int = 0
+
+    @property
+    def total(self) -> int:
+        return self.written + self.ended
+
+
 def stop_and_save(machine: Machine, slot: HostSlot) -> None:
     files, folder, began = machine.files, slot.sessions_folder, machine.clock.now()
     before = count_sessions(machine, slot)
@@ -38,16 +55,16 @@ def stop_and_save(machine: Machine, slot: HostSlot) -> None:
     with suppress(OSError):
         files.move(f"{folder}/SESSIONS.ser", f"{folder}/saved.ser")
     if count := numbers_in(read_report(files, f"{folder}/SESSIONS.count")):
-        saved, damaged = count.get("saved", 0), count.get("damaged", 0)
+        saved = _Saved(count.get("saved", 0), count.get("damaged", 0), count.get("ended", 0))
     elif before.real is not None:
         # SESSIONS.count is missing, so estimate the numbers from the sessions counted before the
         # stop and from the JVM's log. The file is missing if the JVM was killed, had session saving
         # turned off, or was started by a previous kit version.
         dropped = re.findall(DROPPED, "\n".join(machine.systemd.log(slot.unit, began)))
-        saved, damaged = before.real, max(before.unsaveable or 0, len(set(dropped)))
+        saved = _Saved(before.real, max(before.unsaveable or 0, len(set(dropped))))
     else:
         return
-    files.write(slot.path("saved"), f"{saved} {damaged}\n")
+    files.write(slot.path("saved"), f"{saved.written} {saved.damaged} {saved.ended}\n")
 
 
 def offer_saved(machine: Machine, slot: HostSlot, are_own: bool) -> None:
@@ -70,30 +87,36 @@ def discard_saved(files: Files, slot: HostSlot) -> None:
 
 
 def saved_counts(files: Files, slot: HostSlot) -> tuple[int, int]:
-    """Return how many sessions were saved, and how many of them could not be saved intact."""
-    saved, damaged = files.line(slot.path("saved")).split() or ("0", "0")
-    return int(saved), int(damaged)
+    """Return how many sessions the stopped JVM had, and how many of them it couldn't save whole."""
+    saved = _read_saved(files, slot) or _Saved()
+    return saved.total, saved.damaged + saved.ended
 
 
 def saved_count(files: Files, slot: HostSlot) -> int:
-    return saved_counts(files, slot)[0]
+    """Return how many sessions the next JVM is to load."""
+    return (_read_saved(files, slot) or _Saved()).written
 
 
 def has_saved_none(files: Files, slot: HostSlot) -> bool:
     """Return whether the slot is known to have stopped without a real visitor's session."""
-    return files.exists(slot.path("saved")) and saved_count(files, slot) == 0
+    saved = _read_saved(files, slot)
+    return saved is not None and saved.total == 0
 
 
 def outcome(machine: Machine, slot: HostSlot) -> SessionCounts | None:
-    """Return how many saved sessions the new JVM has loaded and lost; None if unknown."""
-    if not (numbers := machine.files.line(slot.path("saved")).split()):
+    """Return how many sessions the restart has kept and lost; None if unknown."""
+    if (saved := _read_saved(machine.files, slot)) is None:
         return None
-    saved, damaged = map(int, numbers)
     counts = count_sessions(machine, slot)
-    if counts.are_hidden:
+    if counts.are_hidden and saved.written:
         return None
-    kept = max((counts.loaded or 0) - damaged, 0)
-    return SessionCounts(kept, max(saved - kept, 0))
+    kept = max((counts.loaded or 0) - saved.damaged, 0)
+    return SessionCounts(kept, max(saved.total - kept, 0))
+
+
+def _read_saved(files: Files, slot: HostSlot) -> _Saved | None:
+    numbers = files.line(slot.path("saved")).split()
+    return _Saved(*map(int, numbers)) if numbers else None
 
 
 def _delete(files: Files, slot: HostSlot, *names: str) -> None:

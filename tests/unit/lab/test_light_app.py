@@ -53,7 +53,7 @@ def test_sessions_of_an_earlier_kit_go_on_with_the_library(tmp_path):
     assert not (tmp_path / "SESSIONS.count").exists()
     with with_one_more_session(tmp_path, SLOT_MUST_LOAD="1", **LIBRARY) as report:
         assert report == "loaded 1\nlive 2\nexpired 0\nunsaveable 0\nsaves 1\n"
-    assert (tmp_path / "SESSIONS.count").read_text() == "saved 2\ndamaged 0\n"
+    assert (tmp_path / "SESSIONS.count").read_text() == "saved 2\nended 0\n"
 
 
 def test_hidden_sessions_are_neither_counted_nor_saved(tmp_path):

@@ -15,8 +15,10 @@ import java.util.Hashtable;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.Vector;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.util.ClassUtils;
@@ -41,11 +43,16 @@ public final class AppState {
     private static final int MAX_SCANNED_OBJECTS = 100_000;
     private static final int FREE_BYTES_PER_OBJECT = 256;
 
+    private static final Predicate<Object> IS_LOCAL_CACHE =
+            isA("com.github.benmanes.caffeine.cache.Cache").or(isA("com.google.common.cache.Cache"));
+
     private final AppCode code;
     // Maps each object to a description of where the app holds it, such as "the field com.acme.Shop.carts" or "a cache
     // of Spring". The description is "" for a bean or an attribute of the servlet context.
     private final Map<Object, String> holders = new IdentityHashMap<>();
     private final Map<Class<?>, List<Field>> fields = new HashMap<>();
+    // The caches of Caffeine and Guava in the app's own fields.
+    private final List<Object> ownCaches = new ArrayList<>();
     private final Deque<Object> waiting = new ArrayDeque<>();
     private long limit;
 
@@ -80,6 +87,21 @@ public final class AppState {
      */
     String holderOf(Object object) {
         return holders.get(object);
+    }
+
+    /** Returns whether a map, set or cache in the app's own fields has the key. This may take that collection's lock. */
+    public boolean hasKey(Object key) {
+        Stream<Object> ofJdk = holders.keySet().stream().filter(each -> AppCode.isJdk(each.getClass()));
+        return Stream.concat(ofJdk, ownCaches.stream().map(cache -> Types.call(cache, "asMap"))).anyMatch(each -> hasKey(each, key));
+    }
+
+    private static boolean hasKey(Object container, Object key) {
+        try {
+            return container instanceof Map ? ((Map<?, ?>) container).containsKey(key)
+                    : container instanceof Set && ((Set<?>) container).contains(key);
+        } catch (RuntimeException hasOtherKeys) {
+            return false;
+        }
     }
 
     private void addBean(Object bean) {
@@ -134,6 +156,9 @@ public final class AppState {
     private void add(Object object, String holder) {
         if (object == null || holders.size() >= limit) {
             return;
+        }
+        if (IS_LOCAL_CACHE.test(object)) {
+            ownCaches.add(object);
         }
         boolean isCollection = AppCode.isJdk(object.getClass()) && (object instanceof Collection || object instanceof Map);
         boolean shouldFollow = isCollection || object instanceof Object[] || code.shapeOf(object.getClass()).isOwn;

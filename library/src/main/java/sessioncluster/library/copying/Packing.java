@@ -13,6 +13,7 @@ import java.util.AbstractCollection;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.ConcurrentModificationException;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -70,9 +71,11 @@ public final class Packing {
     private static final int OBJECTS_BETWEEN_CHECKS = 1024;
     private static final int BYTES_BETWEEN_CHECKS = 64 * 1024;
     private static final int LONGEST_NAME = 100;
+    // A mere check discards the bytes of a larger attribute, so that it needs no heap for a picture.
+    private static final int MOST_BYTES_OF_CHECK = 32 * 1024;
 
-    // The serialized attributes. An attribute is left out if its copy would be incomplete. The field `stamp` of each
-    // part holds the part's checksum.
+    // The serialized attributes, which are the whole session only if there is no obstacle. The field `stamp` of each
+    // part holds the part's checksum. A mere check has no parts.
     public final List<PackedAttributes> parts = new ArrayList<>();
     // The reasons why a copy would not work like the original, keyed by the names of the affected attributes.
     public final Map<List<String>, Obstacle> obstacles = new LinkedHashMap<>();
@@ -83,16 +86,24 @@ public final class Packing {
     private final CopyContext copying;
     private final AppState appState;
     private final Limit limit;
+    private final boolean isMereCheck;
     private final ClassLoader classes;
     private final Map<String, Object> values;
     private final Map<Object, String> firstAttribute = new IdentityHashMap<>();
     private final Map<String, Set<String>> groups = new HashMap<>();
     private long objects;
-    private long bytes;
+    private long size;
+    private long bufferedBytes;
     private long nextCheckAtBytes = BYTES_BETWEEN_CHECKS;
 
     /** Serializes `values`. If the session has activation listeners, the caller must passivate it first. */
     public Packing(CopyContext copying, AppState appState, StandardSession session, Map<String, Object> values, Limit limit) throws PostponedException {
+        this(copying, appState, session, values, limit, false);
+    }
+
+    private Packing(CopyContext copying, AppState appState, StandardSession session, Map<String, Object> values, Limit limit,
+            boolean isMereCheck) throws PostponedException {
+        this.isMereCheck = isMereCheck;
         this.copying = copying;
         this.appState = appState;
         this.limit = limit;
@@ -102,11 +113,11 @@ public final class Packing {
         Map<String, Attempt> attemptByName = new HashMap<>();
         values.keySet().forEach(name -> groups.put(name, new TreeSet<>(Set.of(name))));
         for (String name : values.keySet()) {
-            attemptByName.put(name, new Attempt(List.of(name)));
+            attemptByName.put(name, new Attempt(List.of(name), !isMereCheck));
         }
         for (Set<String> group : new LinkedHashSet<>(groups.values())) {
             List<String> names = List.copyOf(group);
-            finish(names.size() == 1 ? attemptByName.get(names.get(0)) : new Attempt(names));
+            finish(names.size() == 1 ? attemptByName.get(names.get(0)) : new Attempt(names, !isMereCheck));
         }
         if (session.getPrincipal() != null) {
             obstacles.put(List.of(), Obstacle.containerLogin());
@@ -121,6 +132,11 @@ public final class Packing {
         } finally {
             session.activate();
         }
+    }
+
+    /** Finds the obstacles of a passivated session, without keeping a copy of it. */
+    public static Packing check(CopyContext copying, AppState appState, StandardSession session, Limit limit) throws PostponedException {
+        return new Packing(copying, appState, session, attributesOf(session), limit, true);
     }
 
     /** Returns the attributes that Tomcat is meant to save; none if the session has ended. */
@@ -161,18 +177,27 @@ public final class Packing {
         return name.substring(0, Math.min(name.length(), LONGEST_NAME));
     }
 
+    /** Returns the first obstacle. A lack of heap comes last, because it says nothing about the session itself. */
     public Optional<Obstacle> obstacle() {
-        return obstacles.values().stream().findFirst();
+        return obstacles.values().stream().min(Comparator.comparing(each -> each.kind == Obstacle.Kind.NO_ROOM));
     }
 
-    private void finish(Attempt attempt) {
-        if (attempt.part != null && !attempt.expected.isEmpty()) {
+    /** Returns the number of serialized bytes. */
+    public long size() {
+        return size;
+    }
+
+    private void finish(Attempt first) throws PostponedException {
+        boolean lacksBytes = first.needsRoundTrip() && first.part == null;
+        Attempt attempt = lacksBytes ? new Attempt(first.names, true) : first;
+        if (attempt.part != null && attempt.needsRoundTrip()) {
             attempt.tryRoundTrip();
         }
+        size += first.length;
         if (attempt.obstacle != null) {
             obstacles.put(attempt.names, attempt.obstacle);
         }
-        if (attempt.obstacle == null || attempt.obstacle.kind == Obstacle.Kind.DETACHED) {
+        if (!isMereCheck && (attempt.obstacle == null || attempt.obstacle.kind == Obstacle.Kind.DETACHED)) {
             parts.add(attempt.part);
         }
     }
@@ -206,7 +231,9 @@ public final class Packing {
     /** An attempt to serialize one attribute, or a group of attributes, into one stream. */
     private final class Attempt {
         final List<String> names;
+        // Null if the serialization has failed, or if its bytes were discarded.
         PackedAttributes part;
+        long length;
         Obstacle obstacle;
         // The fields that have a value but were skipped by serialization, such as transient fields. `tryRoundTrip`
         // checks that the app restores these fields, for example in readObject.
@@ -214,13 +241,15 @@ public final class Packing {
 
         // Maps each object to the field of an app class through which the object was reached.
         private final Map<Object, Field> holders = new IdentityHashMap<>();
+        private final boolean keepsBytes;
         private String attribute;
         private Object last;
         // The exception with which this class has aborted the serialization, or null.
         private IOException stop;
 
-        Attempt(List<String> names) throws PostponedException {
+        Attempt(List<String> names, boolean keepsBytes) throws PostponedException {
             this.names = names;
+            this.keepsBytes = keepsBytes;
             try {
                 write();
             } catch (IOException | RuntimeException | LinkageError | StackOverflowError failure) {
@@ -257,7 +286,13 @@ public final class Packing {
             if (stop != null) {
                 throw stop;
             }
-            part = new PackedAttributes(names, buffer.toByteArray(), stamp);
+            if (!discardsBytes()) {
+                part = new PackedAttributes(names, buffer.toByteArray(), stamp);
+            }
+        }
+
+        private boolean discardsBytes() {
+            return !keepsBytes && length > MOST_BYTES_OF_CHECK;
         }
 
         private OutputStream limited(ByteArrayOutputStream buffer, CRC32 checksum) {
@@ -268,14 +303,18 @@ public final class Packing {
                 }
 
                 @Override
-                public void write(byte[] some, int offset, int length) throws IOException {
-                    bytes += length;
-                    if (bytes > nextCheckAtBytes) {
-                        nextCheckAtBytes = bytes + BYTES_BETWEEN_CHECKS;
-                        requireHeap(bytes * FREE_BYTES_PER_BYTE);
+                public void write(byte[] some, int offset, int count) throws IOException {
+                    length += count;
+                    if (discardsBytes()) {
+                        return;
                     }
-                    checksum.update(some, offset, length);
-                    buffer.write(some, offset, length);
+                    bufferedBytes += count;
+                    if (bufferedBytes > nextCheckAtBytes) {
+                        nextCheckAtBytes = bufferedBytes + BYTES_BETWEEN_CHECKS;
+                        requireHeap(bufferedBytes * FREE_BYTES_PER_BYTE);
+                    }
+                    checksum.update(some, offset, count);
+                    buffer.write(some, offset, count);
                 }
             };
         }
@@ -351,16 +390,18 @@ public final class Packing {
         }
 
         /**
+         * Returns whether only a deserialized copy can show that no data is lost. An HttpSessionActivationListener is
+         * exempt, because it may restore its fields later, when the next JVM activates the session.
+         */
+        boolean needsRoundTrip() {
+            return stop == null && !expected.isEmpty() && !hasListener(names.stream().map(values::get).collect(Collectors.toList()));
+        }
+
+        /**
          * Deserializes the part as a test, and records an obstacle if the copy has lost data. Serialization skips some
          * fields, such as transient fields, so the app's classes must restore these fields themselves.
-         *
-         * <p>The test is omitted if an attribute is an HttpSessionActivationListener. Such an attribute may restore its
-         * fields later, when the next JVM activates the session.
          */
         private void tryRoundTrip() {
-            if (hasListener(names.stream().map(values::get).collect(Collectors.toList()))) {
-                return;
-            }
             try {
                 List<SessionOutput.Skipped> copies = part.unpack(copying, classes, new HashMap<>());
                 SessionInput.requireRestored(copies);

@@ -8,9 +8,16 @@ import org.apache.catalina.session.StandardSession;
 /** Finds sessions that share a mutable object. After a move to another JVM, each would have a separate copy. */
 public final class SharedObjectFinder {
 
+    private static final int FREE_BYTES_PER_OBJECT = 256;
+
     public final Map<StandardSession, Obstacle> found = new HashMap<>();
 
     private final Map<Object, StandardSession> owners = new IdentityHashMap<>();
+
+    /** Returns whether the table of the objects seen so far is still small next to the free heap. */
+    public boolean hasRoom() {
+        return (long) owners.size() * FREE_BYTES_PER_OBJECT < Heap.free();
+    }
 
     public void add(StandardSession session, Packing packing) {
         for (Map.Entry<Object, Object> each : packing.state) {

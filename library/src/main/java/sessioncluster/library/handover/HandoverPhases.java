@@ -154,23 +154,20 @@ final class HandoverPhases {
 
     /**
      * Ends the handover: loads the other JVM's last changes, and renames the folder so that no JVM reads it again.
-     * Returns the lines "kept N" (sessions that arrived intact) and "lost N" (damaged or lost sessions) for the kit.
+     * Returns the lines "kept N" (sessions that arrived intact) and "lost N" (sessions that have ended instead) for the kit.
      */
     String takeAll() throws IOException {
         Set<String> ids = folder.scan();
         ids.addAll(sessions.replicas.keySet());
         for (String id : ids) {
-            if (!Tasks.attempt("load a session", () -> sessions.salvage(id))) {
-                sessions.drop(id);
-                sessions.damaged.add(id);
+            if (!Tasks.attempt("load a session", () -> sessions.loadOrEnd(id))) {
+                Tasks.attempt("end a session", () -> sessions.lose(id));
             }
         }
-        sessions.damaged.removeIf(folder::isKeptTest);
+        sessions.lost.removeIf(id -> sessions.tests.contains(id) || folder.isKeptTest(id));
         folder.retire();
-        sessions.damaged.removeIf(id -> sessions.replicas.containsKey(id) && tomcat.visitors.isTest(sessions.replicas.get(id).session));
-        long kept = sessions.replicas.entrySet().stream().filter(each -> each.getValue().hasArrived
-                && !sessions.damaged.contains(each.getKey()) && !tomcat.visitors.isTest(each.getValue().session)).count();
-        return "kept " + kept + "\nlost " + sessions.damaged.size() + "\n";
+        long kept = sessions.replicas.values().stream().filter(each -> each.hasArrived && !tomcat.visitors.isTest(each.session)).count();
+        return "kept " + kept + "\nlost " + sessions.lost.size() + "\n";
     }
 
     /**

@@ -18,8 +18,6 @@ import sessioncluster.library.copying.SessionInput;
 import sessioncluster.library.copying.SessionOutput;
 import sessioncluster.library.copying.Snapshot;
 import sessioncluster.library.memory.TomcatSessions;
-import sessioncluster.library.requests.OpenRequests;
-import sessioncluster.library.support.Tasks;
 
 /**
  * This JVM's instance of a session that two JVMs share through a file. A replica remembers the session's state at the
@@ -93,31 +91,25 @@ final class Replica {
         return true;
     }
 
-    /**
-     * Loads the attributes that the other JVM has changed, and returns whether the session is complete.
-     *
-     * <p>`salvages` decides what happens if an attribute fails to load. If `salvages` is false, this method throws and
-     * leaves the session unchanged. If it is true, this method loads the remaining attributes and returns false.
-     */
-    boolean load(Snapshot stored, boolean salvages) throws IOException {
+    /** Loads the attributes that the other JVM has changed. If one fails to load, throws and leaves the session unchanged. */
+    void load(Snapshot stored) throws IOException {
         // The new attribute values. A null value removes the attribute.
         Map<String, Object> changes = new HashMap<>();
         stamps.keySet().forEach(names -> names.forEach(name -> changes.put(name, null)));
         Map<List<String>, Long> syncedChecksums = new HashMap<>();
         List<SessionOutput.Skipped> skipped = new ArrayList<>();
-        boolean isComplete = stored.obstacle.isEmpty();
         tomcat.copying.singletons.update();
         for (PackedAttributes part : stored.parts) {
             if (Long.valueOf(part.stamp).equals(stamps.get(part.names))) {
                 changes.keySet().removeAll(part.names);
                 syncedChecksums.put(part.names, checksums.get(part.names));
             } else {
-                isComplete &= attempt(salvages, () -> skipped.addAll(part.unpack(tomcat.copying, tomcat.classLoader(), changes)));
+                skipped.addAll(part.unpack(tomcat.copying, tomcat.classLoader(), changes));
             }
         }
         Map<String, Object> before = replace(changes, syncedChecksums);
         try {
-            isComplete &= attempt(salvages, () -> SessionInput.requireRestored(skipped));
+            SessionInput.requireRestored(skipped);
         } catch (Obstacle incomplete) {
             replace(before, new HashMap<>());
             throw incomplete;
@@ -125,7 +117,6 @@ final class Replica {
         session.setMaxInactiveInterval(stored.timeout);
         markInSyncWith(stored, syncedChecksums);
         hasArrived = true;
-        return isComplete;
     }
 
     /**
@@ -143,19 +134,6 @@ final class Replica {
                 ReflectionUtils.findField(StandardSession.class, "lastAccessedTime"));
         fields.forEach(ReflectionUtils::makeAccessible);
         return fields;
-    }
-
-    private static boolean attempt(boolean salvages, OpenRequests.Work<IOException> step) throws IOException {
-        try {
-            step.run();
-            return true;
-        } catch (Obstacle obstacle) {
-            if (!salvages) {
-                throw obstacle;
-            }
-            Tasks.logOnce("a session is damaged, because " + obstacle.getMessage());
-            return false;
-        }
     }
 
     /**

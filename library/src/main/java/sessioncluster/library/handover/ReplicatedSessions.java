@@ -73,8 +73,10 @@ public final class ReplicatedSessions {
     // session ID to the reason why the session can't move, or to "" if the write has merely been postponed.
     final Map<String, String> pinned = new ConcurrentHashMap<>();
     final Map<String, Refusal> refused = new ConcurrentHashMap<>();
-    // The IDs of the sessions that lost some or all of their data on the way from the other JVM.
-    final Set<String> damaged = ConcurrentHashMap.newKeySet();
+    // The IDs of the sessions that have ended, because they didn't arrive whole from the other JVM.
+    final Set<String> lost = ConcurrentHashMap.newKeySet();
+    // The IDs of test sessions, whose loss doesn't count.
+    final Set<String> tests = ConcurrentHashMap.newKeySet();
     // The objects that the app holds outside its sessions, for example in a bean's field. A session that refers to such
     // an object can't move, because the other JVM would get a separate copy. `HandoverPhases.writeAll` updates this field.
     volatile AppState appState = AppState.UNKNOWN;
@@ -135,23 +137,25 @@ public final class ReplicatedSessions {
         exclusively(id, () -> refresh(id, false));
     }
 
-    /**
-     * Loads as much of a session as possible, skipping the attributes that fail to load. This is the fallback when the
-     * other JVM can no longer serve the session.
-     */
-    void salvage(String id) throws IOException {
+    /** Loads a session that the other JVM can no longer serve. The session ends unless it arrives whole. */
+    void loadOrEnd(String id) throws IOException {
         exclusively(id, () -> {
-            // The second argument allows a partial load. The kit's test sessions (`isKeptTest`) must load completely,
-            // because the kit uses them to check that sessions survive a deploy.
-            refresh(id, !folder.isKeptTest(id));
-            markDamagedIfOutdated(id);
-            if (refused.containsKey(id)) {
-                // The file can't be loaded and this JVM's copy is outdated, so end the session.
-                drop(id);
-                folder.end(id);
-                damaged.add(id);
+            refresh(id, true);
+            if (isOutdated(id) || refused.containsKey(id)) {
+                lose(id);
             }
         });
+    }
+
+    /** Ends a session whose latest state this JVM can't get. Its visitor gets a new session. */
+    void lose(String id) throws IOException {
+        Optional.ofNullable(refused.get(id)).ifPresent(refusal -> Tasks.logOnce("a session ends, because " + refusal.reason));
+        if (replicas.containsKey(id) && tomcat.visitors.isTest(replicas.get(id).session)) {
+            tests.add(id);
+        }
+        drop(id);
+        lost.add(id);
+        folder.end(id);
     }
 
     /**
@@ -224,7 +228,9 @@ public final class ReplicatedSessions {
         }
         Tasks.attempt("load a session", () -> exclusively(id, () -> {
             refresh(id, false);
-            markDamagedIfOutdated(id);
+            if (isOutdated(id)) {
+                lose(id);
+            }
         }));
         // Serve the request if this JVM has accepted the session's file. While forwarding is off (`!takesOthers`), also
         // serve a test session whose file was refused. Otherwise the kit's test request would keep waiting in `admit`.
@@ -235,14 +241,13 @@ public final class ReplicatedSessions {
             turns.end(id);
             return false;
         }
-        Tasks.attempt("load a session", () -> salvage(id));
+        Tasks.attempt("load a session", () -> loadOrEnd(id));
         return true;
     }
 
-    private void markDamagedIfOutdated(String id) {
-        if (!pinned.containsKey(id) && folder.unmarkOutdated(id)) {
-            damaged.add(id);
-        }
+    /** Returns, only once, whether the other JVM has stopped before it could write the session's last changes. */
+    private boolean isOutdated(String id) {
+        return !pinned.containsKey(id) && folder.unmarkOutdated(id);
     }
 
     /**
@@ -342,7 +347,7 @@ public final class ReplicatedSessions {
         }
     }
 
-    private void refresh(String id, boolean salvages) throws IOException {
+    private void refresh(String id, boolean isLastChance) throws IOException {
         if (endIfEndedHere(id)) {
             return;
         }
@@ -359,9 +364,9 @@ public final class ReplicatedSessions {
             drop(id);
         } else if (replica != null && replica.hasVersion(version.getAsLong())) {
             replica.noteAccess(folder.accessed(id));
-        } else if (salvages || refusal == null || refusal.version != version.getAsLong()) {
+        } else if (isLastChance || refusal == null || refusal.version != version.getAsLong()) {
             try {
-                load(id, replica, salvages, version.getAsLong());
+                load(id, replica, isLastChance, version.getAsLong());
             } catch (Obstacle obstacle) {
                 refused.put(id, new Refusal(version.getAsLong(), obstacle.getMessage()));
             } catch (FileNotFoundException ended) {
@@ -374,14 +379,17 @@ public final class ReplicatedSessions {
         }
     }
 
-    private void load(String id, Replica known, boolean salvages, long version) throws IOException {
-        if (known == null && !salvages) {
+    private void load(String id, Replica known, boolean isLastChance, long version) throws IOException {
+        if (known == null && !isLastChance) {
             tomcat.copying.heap.requireBesidesReserve(folder.size(id) * HEAP_PER_BYTE);
         } else {
             tomcat.copying.heap.require(folder.size(id) * HEAP_PER_BYTE);
         }
         Snapshot stored = folder.read(id);
-        if (!stored.obstacle.isEmpty() && !salvages) {
+        if (stored.isTest) {
+            tests.add(id);
+        }
+        if (!stored.obstacle.isEmpty()) {
             refused.put(id, new Refusal(version, stored.obstacle));
             return;
         }
@@ -391,9 +399,7 @@ public final class ReplicatedSessions {
         }
         replica.noteAccess(folder.accessed(id));
         try {
-            if (!replica.load(stored, salvages)) {
-                damaged.add(id);
-            }
+            replica.load(stored);
             replicas.put(id, replica);
         } finally {
             if (!replicas.containsKey(id)) {

@@ -4,6 +4,8 @@ import static sessioncluster.library.support.Types.isA;
 
 import java.lang.reflect.Method;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -35,6 +37,8 @@ public final class SpringHooks implements BeanPostProcessor, ApplicationListener
     private final Predicate<Object> isTomcat =
             isA("org.springframework.boot.web.embedded.tomcat.TomcatServletWebServerFactory")
                     .or(isA("org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory"));
+    private final Predicate<Object> isReactive = isA("org.springframework.boot.web.reactive.server.ReactiveWebServerFactory")
+            .or(isA("org.springframework.boot.web.server.reactive.ReactiveWebServerFactory"));
     private final Predicate<Object> isSpringSession = isA(RepositoryProxy.FILTER);
     private final Predicate<Object> isWebFluxSessions = isA("org.springframework.web.server.session.DefaultWebSessionManager");
     private final Predicate<Object> isReadiness = isA("org.springframework.boot.availability.ReadinessState");
@@ -52,6 +56,7 @@ public final class SpringHooks implements BeanPostProcessor, ApplicationListener
     private volatile boolean hasWebServer;
     private volatile boolean hasRedisFilter;
     private volatile boolean areClientsInSession;
+    private volatile BooleanSupplier hasNoWebFluxSessions = () -> false;
     private volatile Runnable atShutdown = () -> { };
 
     public SpringHooks(JvmState jvm, ConfigurableApplicationContext context) {
@@ -74,6 +79,7 @@ public final class SpringHooks implements BeanPostProcessor, ApplicationListener
             return hookIntoSpringSession(bean);
         } else if (isWebFluxSessions.test(bean)) {
             recordFrameworkCookie(() -> CookieSettings.ofWebFlux(bean));
+            hasNoWebFluxSessions = ask(() -> OtherStores.ofWebFlux(bean));
         } else if (isShiro.test(bean)) {
             slot.attempt("ask Shiro where its sessions are", () -> inspectShiro(bean));
         } else {
@@ -102,7 +108,8 @@ public final class SpringHooks implements BeanPostProcessor, ApplicationListener
 
     /** Returns the filter that the app should use. */
     private Object hookIntoSpringSession(Object filter) {
-        slot.report.hide("Spring Session keeps the sessions");
+        slot.report.hide("Spring Session keeps the sessions",
+                ask(() -> OtherStores.ofRepository(RepositoryCalls.targetOf(RepositoryProxy.repositoryBeanOf(filter)))));
         jvm.testOrders.springSessionFilter = filter;
         // Read the cookie's name first, because the hooks below hide the cookie's serializer behind a proxy.
         recordFrameworkCookie(() -> CookieSettings.ofSpringSession(filter));
@@ -149,11 +156,26 @@ public final class SpringHooks implements BeanPostProcessor, ApplicationListener
         if (!jvm.claimWebServer()) {
             slot.report.hide("the app has several web servers");
         } else if (!isTomcat.test(server)) {
-            slot.report.hide("the app uses " + ClassUtils.getShortName(server.getClass()));
+            slot.report.hide("the app uses " + ClassUtils.getShortName(server.getClass()), watchSessionsOf(server));
             slot.requireLoaded(0);
         } else if (!slot.attempt(Hook.TOMCAT, Hook.TOMCAT.task, () -> hookInto(server))) {
             slot.requireLoaded(0);
         }
+    }
+
+    /** Returns a test of whether a web server other than Tomcat for servlets has no visitor's session in memory. */
+    private BooleanSupplier watchSessionsOf(Object server) {
+        if (isReactive.test(server)) {
+            return () -> hasNoWebFluxSessions.getAsBoolean();
+        }
+        return ask(() -> ServletSessionWatch.addTo(server)::hasSeenNoVisitor);
+    }
+
+    /** Returns the test of whether a store has no session in memory. After a failure, the store may always have some. */
+    private static BooleanSupplier ask(Callable<BooleanSupplier> store) {
+        BooleanSupplier[] hasNone = {() -> false};
+        Tasks.attempt("find out where the sessions are", () -> hasNone[0] = store.call());
+        return hasNone[0];
     }
 
     private void hookInto(Object tomcatFactory) throws ReflectiveOperationException {

@@ -104,16 +104,16 @@ final class TomcatHooks implements LifecycleListener {
     }
 
     private void watchRequests(Context context) {
-        UnknownStoreDetector cookies = new UnknownStoreDetector(context);
+        UnknownStoreDetector cookies = new UnknownStoreDetector(context, jvm.copying);
         new AroundRequest(jvm, this::shared, (request, response) -> {
             jvm.visitors.noteIfTest(request);
             if (request.isAsync()) {
                 streams.add(request, response);
-            } else {
+            } else if (jvm.testOrders.springSessionFilter == null) {
                 cookies.inspect(response);
             }
         }).putFirstIn(Container.getService(context).getContainer());
-        slot.report.hideWhile(cookies::reason);
+        slot.report.hideWhile(cookies::reason, cookies::hasNoneInMemory);
         Tasks.everySecond(EventStreams.TASK, streams::inspect);
     }
 

@@ -13,7 +13,10 @@ import sessioncluster.library.copying.Obstacle;
 import sessioncluster.library.copying.Packing;
 import sessioncluster.library.copying.SharedObjectFinder;
 
-/** Serializes a sample of the sessions, to estimate how many would be lost or altered by a move to another JVM. */
+/**
+ * Serializes the sessions, to count those that a restart would end. A sample must be checked, and the other sessions
+ * follow while time and heap last.
+ */
 public final class Inspection {
 
     // The delay before retrying a session that has an open request.
@@ -23,6 +26,8 @@ public final class Inspection {
     private final TomcatSessions tomcat;
     private final AppState appState;
     private final long deadline;
+    // The slower tests for Redis end earlier, so that they leave no session unchecked.
+    private final long redisDeadline;
     private final Set<StandardSession> unsaveable = new HashSet<>();
     private final Set<StandardSession> unchecked = new HashSet<>();
     private final SharedObjectFinder shared = new SharedObjectFinder();
@@ -33,6 +38,7 @@ public final class Inspection {
     Inspection(TomcatSessions tomcat, boolean isForRedis) {
         this.tomcat = tomcat;
         deadline = System.nanoTime() + tomcat.copying.checkTimeLimit.toNanos();
+        redisDeadline = deadline - tomcat.copying.checkTimeLimit.toNanos() / 2;
         appState = AppState.of(tomcat.copying);
         redis = isForRedis ? new RedisFit(tomcat.copying) : null;
     }
@@ -45,45 +51,59 @@ public final class Inspection {
      */
     String run() {
         List<StandardSession> all = tomcat.real();
-        List<StandardSession> waiting = new ArrayList<>(all.subList(0, Math.min(all.size(), SAMPLE)));
-        while (!waiting.isEmpty() && hasTime()) {
+        int sampled = Math.min(all.size(), SAMPLE);
+        List<StandardSession> sample = new ArrayList<>(all.subList(0, sampled));
+        List<StandardSession> others = new ArrayList<>(all.subList(sampled, all.size()));
+        while (hasTime() && (!sample.isEmpty() || (!others.isEmpty() && shared.hasRoom()))) {
             tomcat.requests.endFinished();
-            waiting.removeIf(session -> hasTime() && inspectIfIdle(session));
+            sample.removeIf(session -> hasTime() && inspectIfIdle(session));
+            others.removeIf(session -> hasTime() && shared.hasRoom() && inspectIfIdle(session));
             LockSupport.parkNanos(PAUSE.toNanos());
         }
-        unchecked.addAll(waiting);
+        unchecked.addAll(sample);
         unsaveable.addAll(shared.found.keySet());
-        obstacle = obstacle.or(() -> shared.found.values().stream().findAny());
-        return "unsaveable " + scaledUp(unsaveable, all.size()) + "\nunchecked " + scaledUp(unchecked, all.size()) + "\n"
+        unchecked.removeAll(unsaveable);
+        shared.found.values().stream().findAny().ifPresent(this::note);
+        double scale = all.isEmpty() ? 1 : (double) all.size() / (all.size() - others.size());
+        return "unsaveable " + Math.round(unsaveable.size() * scale) + "\nunchecked " + Math.round(unchecked.size() * scale) + "\n"
                 + obstacle.map(reason -> "stays " + reason.getMessage() + "\n").orElse("")
                 + (redis == null ? "" : redis.lines(all.size()));
     }
 
     private boolean inspectIfIdle(StandardSession session) {
         try {
-            return tomcat.requests.runIfIdle(session, deadline,
-                () -> recordResult(session, Packing.ofIdle(tomcat.copying, appState, session, shape -> hasTime())));
+            return tomcat.requests.runIfIdle(session, deadline, () -> recordResult(session, check(session)));
         } catch (Packing.PostponedException later) {
             return false;
+        }
+    }
+
+    private Packing check(StandardSession session) throws Packing.PostponedException {
+        session.passivate();
+        try {
+            return Packing.check(tomcat.copying, appState, session, shape -> hasTime());
+        } finally {
+            session.activate();
         }
     }
 
     private void recordResult(StandardSession session, Packing packing) {
         shared.add(session, packing);
         if (redis != null) {
-            redis.add(session, packing);
+            redis.add(session, packing, System.nanoTime() - redisDeadline < 0);
         }
         packing.obstacle().ifPresent(found -> {
-            obstacle = Optional.of(found);
+            note(found);
             (found.kind == Obstacle.Kind.NO_ROOM ? unchecked : unsaveable).add(session);
         });
     }
 
-    private boolean hasTime() {
-        return System.nanoTime() - deadline < 0;
+    /** Keeps the reason why a session would end, rather than the reason why another is unchecked. */
+    private void note(Obstacle found) {
+        obstacle = obstacle.filter(known -> known.kind != Obstacle.Kind.NO_ROOM).or(() -> Optional.of(found));
     }
 
-    private static long scaledUp(Set<StandardSession> found, int all) {
-        return all <= SAMPLE ? found.size() : (long) Math.ceil((double) found.size() * all / SAMPLE);
+    private boolean hasTime() {
+        return System.nanoTime() - deadline < 0;
     }
 }

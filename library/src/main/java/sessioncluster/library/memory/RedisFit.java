@@ -7,42 +7,56 @@ import sessioncluster.library.copying.CopyContext;
 import sessioncluster.library.copying.Obstacle;
 import sessioncluster.library.copying.Packing;
 import sessioncluster.library.copying.RoundTrip;
+import sessioncluster.library.support.Tasks;
 
 /**
  * Tests whether Java's serialization could store a sample of the in-memory sessions in Redis, and estimates the size of
  * all sessions. New visitors will create the same kinds of object, so the result matters even if no session moves.
  */
 final class RedisFit {
+    // A test holds the session's bytes in a growing buffer, and a deserialized copy.
+    private static final int FREE_BYTES_PER_BYTE = 8;
+
     private final CopyContext copying;
     private Optional<Obstacle> fault = Optional.empty();
-    private long sessions;
+    private long tested;
+    private long measured;
     private long bytes;
 
     RedisFit(CopyContext copying) {
         this.copying = copying;
     }
 
-    /** Tests a session that no request is using. `packing` is the result of serializing that session for a move. */
-    void add(StandardSession session, Packing packing) {
-        if (obstacleOf(packing, Obstacle.Kind.NO_ROOM).isPresent()) {
-            return;
+    /**
+     * Measures a session that no request is using, and tests it if the sample isn't complete yet. `packing` is the
+     * result of checking that session for a move.
+     */
+    void add(StandardSession session, Packing packing, boolean hasTime) {
+        measured++;
+        bytes += packing.size();
+        boolean isWanted = tested == 0 || (hasTime && tested < Inspection.SAMPLE);
+        if (isWanted && obstacleOf(packing, Obstacle.Kind.NO_ROOM).isEmpty()
+                && Tasks.attemptSilently(() -> copying.heap.require(packing.size() * FREE_BYTES_PER_BYTE))) {
+            test(session);
         }
+        // A DETACHED obstacle is left out, because it doesn't keep Redis from storing the session intact.
+        obstacleOf(packing, Obstacle.Kind.INCOMPLETE).filter(found -> fault.isEmpty() || !found.mayBeHarmless).ifPresent(this::note);
+    }
+
+    private void test(StandardSession session) {
         try {
             RoundTrip.byJava(copying, session.getManager().getContext().getLoader().getClassLoader()).require(Packing.attributesOf(session));
-            // A DETACHED obstacle is left out, because it doesn't keep Redis from storing the session intact.
-            obstacleOf(packing, Obstacle.Kind.INCOMPLETE).ifPresent(this::note);
         } catch (Obstacle found) {
             note(found);
         } catch (ConcurrentModificationException changedByAnotherThread) {
             return;
         }
-        sessions++;
-        packing.parts.forEach(part -> bytes += part.bytes.length);
+        tested++;
     }
 
     /** Returns the lines for Inspection's report. `all` includes the sessions outside the sample. */
     String lines(int all) {
-        return "tested " + sessions + "\nkilobytes " + (sessions == 0 ? 0 : bytes * all / sessions / 1024) + "\n"
+        return "tested " + tested + "\nkilobytes " + (measured == 0 ? 0 : bytes * all / measured / 1024) + "\n"
                 + fault.map(found -> "unfit " + found.getMessage() + "\n" + (found.mayBeHarmless ? "doubtful 1\n" : "")).orElse("");
     }
 

@@ -6,13 +6,15 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.apache.catalina.session.StandardManager;
@@ -30,7 +32,8 @@ import sessioncluster.library.support.TextFiles;
 
 /**
  * Saves the sessions in SESSIONS.ser at shutdown, and loads them at the next start. SESSIONS.count records how many
- * sessions were saved.
+ * sessions were saved. A session is saved and loaded whole or not at all, because an app can't tell that a logged-in
+ * visitor's session lacks something, and would fail until the session times out.
  *
  * <p>All real visitors' sessions are serialized into one object stream, as in Tomcat's format. With one stream per
  * session, an object that many sessions share would be loaded once for each session, which could fill the heap.
@@ -50,6 +53,7 @@ public final class SavedSessions {
     private static final String SET_ASIDE = "SESSIONS.next";
     // roles/agent/steps/slot.py searches the log for this prefix, and shows the line to the user.
     private static final String NOT_LOADED = "not all saved sessions are back, because ";
+    private static final String NOT_SAVED = "a session ends instead of being saved, because ";
 
     private final TomcatSessions tomcat;
     private final SessionReport report;
@@ -75,8 +79,8 @@ public final class SavedSessions {
     }
 
     /**
-     * Loads the saved sessions, and returns the number of real sessions that are complete. A session is incomplete if
-     * serialization has lost some of its data, such as the value of a transient field.
+     * Loads the saved sessions, and returns the number of real ones. A session ends instead if serialization has lost
+     * some of its data, such as the value of a transient field.
      *
      * <p>The file is deleted so that it is loaded only once. Otherwise a restart after a crash would load the file
      * again, and revive the sessions of users who have logged out in the meantime.
@@ -164,6 +168,7 @@ public final class SavedSessions {
             SessionInput.requireRestored(skipped);
             loaded++;
         } catch (Obstacle incomplete) {
+            tomcat.manager.remove(session);
             Tasks.logOnce(NOT_LOADED + incomplete.getMessage());
         }
     }
@@ -184,42 +189,63 @@ public final class SavedSessions {
         AppState appState = sessions.isEmpty() ? AppState.UNKNOWN : AppState.of(tomcat.copying);
         List<StandardSession> tests = sessions.stream().filter(tomcat.visitors::isKept).collect(Collectors.toList());
         sessions.removeIf(tomcat.visitors::isTest);
-        tests.removeIf(test -> !dropIncompleteAttributes(List.of(test), appState).isEmpty());
-        Map<StandardSession, Obstacle> damaged = dropIncompleteAttributes(sessions, appState);
-        damaged.values().forEach(obstacle -> Tasks.logOnce("a session is saved with damage, because " + obstacle.getMessage()));
+        tests.removeIf(test -> !findUnsaveable(List.of(test), appState).isEmpty());
+        Set<StandardSession> ended = findUnsaveable(sessions, appState);
+        sessions.removeIf(ended::contains);
         if (!sessions.isEmpty() || !tests.isEmpty()) {
             write(folder.resolve(FILE), tomcat, sessions, tests);
         }
         if (report.hidden().isEmpty()) {
-            TextFiles.replace(folder.resolve("SESSIONS.count"), "saved " + sessions.size() + "\ndamaged " + damaged.size() + "\n");
+            TextFiles.replace(folder.resolve("SESSIONS.count"), "saved " + sessions.size() + "\nended " + ended.size() + "\n");
+        }
+        // Tomcat expires these sessions and notifies the app's listeners, as it does without the library.
+        for (StandardSession session : ended) {
+            session.activate();
+            tomcat.manager.add(session);
+        }
+    }
+
+    /** Returns the sessions that would not work as before in the next JVM. */
+    private Set<StandardSession> findUnsaveable(List<StandardSession> sessions, AppState appState) {
+        Set<StandardSession> unsaveable = new HashSet<>();
+        SharedObjectFinder shared = new SharedObjectFinder();
+        for (StandardSession session : sessions) {
+            try {
+                requireSaveable(session, appState, shared);
+            } catch (IOException | RuntimeException | LinkageError | StackOverflowError failure) {
+                // Only an Obstacle's message is sure to contain no visitor's data.
+                Tasks.logOnce(NOT_SAVED + (failure instanceof Obstacle ? failure.getMessage() : "of a " + failure.getClass().getName()));
+                unsaveable.add(session);
+            }
+        }
+        shared.found.values().stream().findAny().ifPresent(obstacle -> Tasks.logOnce(NOT_SAVED + obstacle.getMessage()));
+        unsaveable.addAll(shared.found.keySet());
+        return unsaveable;
+    }
+
+    private void requireSaveable(StandardSession session, AppState appState, SharedObjectFinder shared) throws IOException {
+        Optional<Obstacle> obstacle;
+        try {
+            Packing packing = Packing.check(tomcat.copying, appState, session, Packing.Limit.NONE);
+            shared.add(session, packing);
+            obstacle = packing.obstacle();
+        } catch (Packing.PostponedException changing) {
+            requireSerializable(session);
+            return;
+        }
+        if (obstacle.isPresent() && obstacle.get().kind != Obstacle.Kind.NO_ROOM) {
+            throw obstacle.get();
+        } else if (obstacle.isPresent()) {
+            requireSerializable(session);
         }
     }
 
     /**
-     * Removes the attributes that would lose data in serialization, because apps usually recreate a missing attribute
-     * but fail on an incomplete one. Returns the damaged sessions (those that won't work as before), with the reasons.
+     * The least check of a session, which needs no more heap than saving it. Without this check, Tomcat would write the
+     * session and leave out an attribute that it can't serialize.
      */
-    private Map<StandardSession, Obstacle> dropIncompleteAttributes(List<StandardSession> sessions, AppState appState) {
-        Map<StandardSession, Obstacle> damaged = new HashMap<>();
-        SharedObjectFinder shared = new SharedObjectFinder();
-        for (StandardSession session : sessions) {
-            Tasks.attempt("check a session before it is saved", () -> {
-                Packing packing = new Packing(tomcat.copying, appState, session, Packing.attributesOf(session), Packing.Limit.NONE);
-                shared.add(session, packing);
-                packing.obstacles.forEach((names, obstacle) -> {
-                    if (obstacle.kind == Obstacle.Kind.INCOMPLETE) {
-                        names.forEach(name -> session.removeAttribute(name, false));
-                    }
-                    // NO_ROOM means that the heap was too small for this check. The session doesn't count as damaged,
-                    // because writing it to the file needs less heap than the check.
-                    if (obstacle.kind != Obstacle.Kind.NO_ROOM) {
-                        damaged.put(session, obstacle);
-                    }
-                });
-            });
-        }
-        shared.found.forEach(damaged::putIfAbsent);
-        return damaged;
+    private void requireSerializable(StandardSession session) throws IOException {
+        new SessionOutput(OutputStream.nullOutputStream(), tomcat.copying).writeObject(Packing.attributesOf(session));
     }
 
     public static void write(Path file, TomcatSessions tomcat, List<StandardSession> sessions, List<StandardSession> tests) throws IOException {

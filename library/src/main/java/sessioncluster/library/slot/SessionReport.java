@@ -5,20 +5,33 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import sessioncluster.library.support.Tasks;
 import sessioncluster.library.support.TextFiles;
 
 /**
- * Writes the file from which the kit reads the session counts. The file has lines of "key value", or the single line
- * "hidden REASON" if the library can't count the sessions.
+ * Writes the file from which the kit reads the session counts. The file has lines of "key value". If the library can't
+ * count the sessions, it has only "hidden REASON", and "empty 1" or "empty 0" for whether this JVM is known to have no
+ * visitor's session in its memory.
  */
 public final class SessionReport {
+
+    /** A place for sessions that the library can't count. It is in use while it has a `reason`. */
+    private static final class HiddenStore {
+        final Supplier<Optional<String>> reason;
+        final BooleanSupplier hasNoneInMemory;
+
+        HiddenStore(Supplier<Optional<String>> reason, BooleanSupplier hasNoneInMemory) {
+            this.reason = reason;
+            this.hasNoneInMemory = hasNoneInMemory;
+        }
+    }
 
     private static final String WRITE = "write the report";
 
     private final Optional<Path> file;
-    private final List<Supplier<Optional<String>>> reasons = new CopyOnWriteArrayList<>();
+    private final List<HiddenStore> stores = new CopyOnWriteArrayList<>();
     private Supplier<Optional<String>> counts = Optional::empty;
     private boolean isRepeated;
     private boolean hasSaidHidden;
@@ -37,17 +50,28 @@ public final class SessionReport {
     }
 
     public void hide(String reason) {
-        hideWhile(() -> Optional.of(reason));
+        hide(reason, () -> false);
     }
 
-    public synchronized void hideWhile(Supplier<Optional<String>> reason) {
-        reasons.add(reason);
+    public void hide(String reason, BooleanSupplier hasNoneInMemory) {
+        hideWhile(() -> Optional.of(reason), hasNoneInMemory);
+    }
+
+    public synchronized void hideWhile(Supplier<Optional<String>> reason, BooleanSupplier hasNoneInMemory) {
+        stores.add(new HiddenStore(reason, hasNoneInMemory));
         keepWriting();
     }
 
     /** Returns why the library can't count the app's sessions, or empty if it can. */
     public Optional<String> hidden() {
-        return reasons.stream().map(Supplier::get).flatMap(Optional::stream).findFirst();
+        return stores.stream().flatMap(store -> store.reason.get().stream()).findFirst();
+    }
+
+    private boolean hasNoneInMemory() {
+        boolean[] hasNone = {false};
+        Tasks.attempt("look for sessions in memory", () -> hasNone[0] =
+                stores.stream().allMatch(store -> store.reason.get().isEmpty() || store.hasNoneInMemory.getAsBoolean()));
+        return hasNone[0];
     }
 
     private void keepWriting() {
@@ -67,7 +91,7 @@ public final class SessionReport {
             hasSaidHidden = true;
             Tasks.say("the number of sessions is unknown, because " + reason.get());
         }
-        Optional<String> text = reason.map(why -> "hidden " + why + "\n").or(counts);
+        Optional<String> text = reason.map(why -> "hidden " + why + "\nempty " + (hasNoneInMemory() ? 1 : 0) + "\n").or(counts);
         if (text.isPresent()) {
             TextFiles.replace(file.get(), text.get());
         }

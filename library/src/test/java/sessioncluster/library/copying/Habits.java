@@ -92,7 +92,7 @@ public final class Habits {
         }
     }
 
-    static final class ForgetfulDraft extends Draft {
+    public static final class ForgetfulDraft extends Draft {
         transient String subject = "hello";
     }
 

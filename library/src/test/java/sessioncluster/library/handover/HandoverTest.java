@@ -232,7 +232,7 @@ public class HandoverTest {
         assertEquals("1old", slots.get(next, "count/where", id));
         App.await(() -> slots.order("leave").startsWith("staying 1\nstays the class java.lang.Thread in the attribute thread"));
         slots.stop(old);
-        assertEquals("2next", slots.get(next, "count/where", id));
+        assertEquals("", slots.get(next, "count/where", id) + slots.get(next, "count/where", id));
         assertEquals("kept 0\nlost 1\n", slots.order("take"));
     }
 
@@ -313,8 +313,7 @@ public class HandoverTest {
         App.await(() -> slots.order("leave", "old next").startsWith("staying 1\nstays the release cannot load the class shop.Cart"));
         slots.stop(next);
         assertEquals("kept 0\nlost 1\n", slots.order("take", "old"));
-        assertEquals("3", slots.get(old, "count", id));
-        assertNull(old.session(id).getAttribute("cart"));
+        assertNull(old.context.getManager().findSession(id));
     }
 
     @Test

@@ -26,7 +26,7 @@ class SlotTest {
         assertFalse(jvm.slot.attempt("watch Tomcat 99", () -> {
             throw new NoSuchMethodError();
         }));
-        assertEquals("hidden the library cannot watch Tomcat 99\n", Files.readString(folder.resolve("report")));
+        assertEquals("hidden the library cannot watch Tomcat 99\nempty 0\n", Files.readString(folder.resolve("report")));
     }
 
     @Test

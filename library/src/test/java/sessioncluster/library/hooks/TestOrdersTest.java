@@ -37,7 +37,7 @@ class TestOrdersTest {
             begin(app, "not kept");
         }
         for (int real = 0; real < 2; real++) {
-            assertEquals("saved " + real + "\ndamaged 0\n", Files.readString(folder.resolve("SESSIONS.count")));
+            assertEquals("saved " + real + "\nended 0\n", Files.readString(folder.resolve("SESSIONS.count")));
             try (App app = new App(folder).startWithLibrary()) {
                 assertEquals("loaded " + real + "\nlive " + (real + 1) + "\nexpired 0\nsaves 1\ntests 1\n", app.read("report"));
                 assertEquals("cart", app.session(kept).getAttribute("value"));
@@ -79,7 +79,7 @@ class TestOrdersTest {
             }
             assertEquals(real, send(app, "GET", "end", real).body());
         }
-        assertEquals("saved 1\ndamaged 0\n", Files.readString(folder.resolve("SESSIONS.count")));
+        assertEquals("saved 1\nended 0\n", Files.readString(folder.resolve("SESSIONS.count")));
     }
 
     @Test

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.servlet.http.Cookie;
 import org.apache.catalina.session.StandardManager;
 import org.junit.jupiter.api.Test;
@@ -15,6 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class TomcatHooksTest {
+
+    static final class Tokens {
+        final Map<String, String> users = new ConcurrentHashMap<>();
+    }
 
     @TempDir
     Path folder;
@@ -32,17 +38,24 @@ class TomcatHooksTest {
     void sessionsOfAnotherManagerAreHidden() throws Exception {
         try (App app = new App(folder)) {
             app.context.setManager(new StandardManager() { });
-            assertTrue(app.startWithLibrary().read("report").matches("hidden \\S+ keeps the sessions\n"));
+            assertTrue(app.startWithLibrary().read("report").matches("hidden \\S+ keeps the sessions\nempty 0\n"));
         }
         assertFalse(Files.exists(folder.resolve("SESSIONS.count")));
     }
 
-    @Test
-    void sessionsOfAnUnknownLibraryAreHidden() throws Exception {
-        App.Page login = (request, response) -> response.addCookie(new Cookie("my_session", "1"));
-        try (App app = new App(folder).serving(login).startWithLibrary()) {
-            URI.create(app.url()).toURL().openStream().close();
-            app.awaitReport("hidden the app sets a session cookie that is not Tomcat's\n");
+    @ParameterizedTest
+    @CsvSource({"true, 0", "false, 1"})
+    void unknownCookieMeansSessionsInMemoryOnlyIfAMapHasItsValue(boolean isKept, int empty) throws Exception {
+        Tokens tokens = new Tokens();
+        App.Page login = (request, response) -> {
+            tokens.users.put(isKept ? "t0ken" : "other", "ada");
+            response.addCookie(new Cookie("my_session", "t0ken"));
+        };
+        try (App app = new App(folder).serving(login)) {
+            app.bean("tokens", tokens);
+            URI.create(app.startWithLibrary().url()).toURL().openStream().close();
+            App.await(() -> app.read("report").startsWith("hidden"));
+            assertEquals("hidden the app sets a session cookie that is not Tomcat's\nempty " + empty + "\n", app.read("report"));
         }
         assertFalse(Files.exists(folder.resolve("SESSIONS.count")));
     }

@@ -92,12 +92,26 @@ class InspectionTest {
     }
 
     @Test
-    void fieldInsideAnAttributeIsNamedAndTheSampleIsScaledUp() throws Exception {
+    void fieldInsideAnAttributeIsNamed() throws Exception {
         for (int made = 0; made < 500; made++) {
             app.sessionWith(new ArrayList<>(List.of(new Object())));
         }
         assertEquals("unsaveable 500\nunchecked 0\nstays the class java.lang.Object in the attribute value cannot be serialized. "
                 + "Make it Serializable, or keep it out of the session\n", inspect());
+    }
+
+    @Test
+    void oneUnsaveableSessionAmongManyIsFound() throws Exception {
+        IntStream.range(0, 3000).forEach(made -> app.sessionWith("cart"));
+        app.context.getManager().findSessions()[2999].getSession().setAttribute("value", new Object());
+        assertTrue(inspect().startsWith("unsaveable 1\nunchecked 0\n"));
+    }
+
+    @Test
+    void picturesNeedNoHeapToBeCheckedAndMeasured() throws Exception {
+        IntStream.range(0, 3).forEach(made -> app.sessionWith(new byte[2 * 1024 * 1024]));
+        app.freeHeap = 1_000_000;
+        assertEquals(ALL_FINE + "tested 0\nkilobytes 6144\n", inspect(" redis"));
     }
 
     @ParameterizedTest

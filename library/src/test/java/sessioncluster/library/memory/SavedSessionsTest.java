@@ -13,11 +13,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.servlet.http.HttpSession;
 import org.apache.catalina.LifecycleException;
 import org.apache.catalina.session.StandardManager;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.core.NestedExceptionUtils;
 import sessioncluster.library.copying.Habits;
 import sessioncluster.library.hooks.App;
@@ -31,7 +35,7 @@ class SavedSessionsTest {
     void sessionsSurviveARestartButNotACrash() throws Exception {
         String id = saveSessionWith("cart");
         assertTrue(id.endsWith(".blue1"));
-        assertEquals("saved 1\ndamaged 0\n", Files.readString(folder.resolve("SESSIONS.count")));
+        assertEquals("saved 1\nended 0\n", Files.readString(folder.resolve("SESSIONS.count")));
         try (App app = new App(folder)) {
             app.variables.put("SLOT_MUST_LOAD", "1");
             assertEquals("cart", app.startWithLibrary().session(id).getAttribute("value"));
@@ -40,29 +44,55 @@ class SavedSessionsTest {
         }
     }
 
-    @Test
-    void unserializableFieldCostsOnlyItsAttribute() throws Exception {
-        String damaged;
+    static Stream<Object> unsaveableValues() {
+        return Stream.of(new Object(), new ArrayList<>(List.of(new Object())), new Failing(), new Habits.Note(),
+                List.of(new byte[100_000], new Habits.Note()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("unsaveableValues")
+    void sessionThatCannotBeSavedWholeEnds(Object value) throws Exception {
+        List<String> destroyed = new ArrayList<>();
+        String ended;
         String whole;
         try (App app = new App(folder).startWithLibrary()) {
-            HttpSession session = app.sessionWith(new ArrayList<>(List.of(new Object())));
-            session.setAttribute("failing", new Failing());
+            app.recordEndedSessionsIn(destroyed);
+            HttpSession session = app.sessionWith(value);
             session.setAttribute("login", "ada");
-            damaged = session.getId();
+            ended = session.getId();
             whole = app.sessionWith("cart").getId();
         }
-        assertEquals("saved 2\ndamaged 1\n", Files.readString(folder.resolve("SESSIONS.count")));
+        assertEquals("saved 1\nended 1\n", Files.readString(folder.resolve("SESSIONS.count")));
+        assertEquals(List.of(ended), destroyed);
         try (App app = new App(folder).startWithLibrary()) {
             assertEquals("cart", app.session(whole).getAttribute("value"));
-            assertEquals("ada", app.session(damaged).getAttribute("login"));
-            assertNull(app.session(damaged).getAttribute("value"));
+            assertNull(app.context.getManager().findSession(ended));
         }
+    }
+
+    @Test
+    void sessionEndsWithTheLoginThatTomcatKeeps() throws Exception {
+        try (App app = new App(folder).startWithLibrary()) {
+            app.context.getManager().findSession(app.sessionWith("cart").getId()).setPrincipal(() -> "ada");
+        }
+        assertEquals("saved 0\nended 1\n", Files.readString(folder.resolve("SESSIONS.count")));
+    }
+
+    @Test
+    void fullHeapNeitherEndsASessionNorHidesAnUnserializableValue() throws Exception {
+        try (App app = new App(folder).startWithLibrary()) {
+            Object[] many = IntStream.range(0, 10_000).boxed().toArray();
+            app.sessionWith(many.clone());
+            app.sessionWith(new Object[] {many, new Object()});
+            app.freeHeap = 1000;
+        }
+        assertEquals("saved 1\nended 1\n", Files.readString(folder.resolve("SESSIONS.count")));
     }
 
     @Test
     void noSessionsAreCountedAsZero() throws Exception {
         new App(folder).startWithLibrary().close();
-        assertEquals("saved 0\ndamaged 0\n", Files.readString(folder.resolve("SESSIONS.count")));
+        assertEquals("saved 0\nended 0\n", Files.readString(folder.resolve("SESSIONS.count")));
     }
 
     @Test
@@ -94,7 +124,7 @@ class SavedSessionsTest {
         try (App app = new App(folder).startWithLibrary()) {
             id = app.sessionWith(new Habits.Basket(app.bean("prices", new Habits.Prices()), app.bean("orders", new Habits.Orders()))).getId();
         }
-        assertEquals("saved 1\ndamaged 0\n", Files.readString(folder.resolve("SESSIONS.count")));
+        assertEquals("saved 1\nended 0\n", Files.readString(folder.resolve("SESSIONS.count")));
         try (App app = new App(folder)) {
             List<Object> own = List.of(app.bean("prices", new Habits.Prices()), app.bean("orders", new Habits.Orders()).open);
             Habits.Basket basket = (Habits.Basket) app.startWithLibrary().session(id).getAttribute("value");
@@ -104,11 +134,12 @@ class SavedSessionsTest {
     }
 
     @Test
-    void attributeThatWouldLoseATransientValueIsDroppedAndCounted() throws Exception {
-        String id = saveSessionWith(new Habits.Note());
-        assertEquals("saved 1\ndamaged 1\n", Files.readString(folder.resolve("SESSIONS.count")));
+    void sessionEndsIfItsListenerDoesNotRestoreAValue() throws Exception {
+        String id = saveSessionWith(new Habits.ForgetfulDraft());
+        assertEquals("saved 1\nended 0\n", Files.readString(folder.resolve("SESSIONS.count")));
         try (App app = new App(folder).startWithLibrary()) {
-            assertNull(app.session(id).getAttribute("value"));
+            assertNull(app.context.getManager().findSession(id));
+            assertTrue(app.read("report").startsWith("loaded 0\nlive 0\n"));
         }
     }
 
