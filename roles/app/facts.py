@@ -81,6 +81,8 @@ class SlotFacts:
     # A unique name of the JVM that has the slot's sessions, or during a restart has saved them.
     jvm: str = text("")
     listens: bool = flag()
+    # Whether sessions wait on disk for a JVM that is starting, or that systemd will start again.
+    has_sessions_to_load: bool = flag()
     fingerprint: str = text("")
     # Whether the JVM was started from the files that are installed now.
     is_fresh: bool = flag()
@@ -229,6 +231,8 @@ class AppFacts(SystemFacts):
     # The Redis hosts to which a slot connects without TLS, with IPv6 addresses in brackets.
     redis_in_clear: tuple[str, ...] = all_of()
     accounts: tuple[Account, ...] = all_of("account", parse_account)
+    # How many seconds ago a failed swap in place has left copies of sessions in Redis, if it has.
+    age_of_copies: int | None = number()
     # Whether the last attempt to start a second JVM next to the first has succeeded.
     runs_side_by_side: bool = flag()
     # The checksum of the files that both slots use.
@@ -293,3 +297,8 @@ class AppFacts(SystemFacts):
         running release may be too old to serve that URL.
         """
         return self.active and self.answered is not None and 0 < self.answered < 500
+
+    @property
+    def is_silent(self) -> bool:
+        """Whether the active JVM has accepted the readiness check, but not responded in time."""
+        return self.slot("active").listens and self.answered == 0

@@ -61,16 +61,11 @@ def _number(lines: Sequence[str], word: str) -> int | None:
     return next((int(number) for number in lines_after(word, lines) if number.isdecimal()), None)
 
 
-def restart_sentences(host: str, restart: RedisRestart) -> list[str]:
-    sentences = [
+def restart_sentence(host: str, restart: RedisRestart) -> str:
+    return (
         f"Redis on {host} restarts ({', '.join(restart.reasons)}): requests that need a session "
         f"fail until {_end(restart)}."
-    ]
-    if restart.starts_empty and restart.keys != 0:
-        sentences.append(
-            f"It leaves {_data(restart)} in the old location: sessions there are lost."
-        )
-    return sentences
+    )
 
 
 def rolling_restart_message(restarts: Mapping[str, RedisRestart]) -> str:

@@ -24,7 +24,7 @@ from roles.redis.primary import mixed_version_messages
 from roles.redis.restart import (
     RedisRestart,
     read_restart,
-    restart_sentences,
+    restart_sentence,
     rolling_restart_message,
 )
 from roles.redis.run import RedisRun
@@ -106,11 +106,7 @@ def announced_restart(redis: RedisRun) -> list[str]:
     }
     if restarts and redis.group.replicates and _has_replica(redis):
         return [rolling_restart_message(restarts)]
-    return [
-        sentence
-        for name, restart in restarts.items()
-        for sentence in restart_sentences(name, restart)
-    ]
+    return [restart_sentence(name, restart) for name, restart in restarts.items()]
 
 
 def mixed_version_warnings(redis: RedisRun) -> list[str]:

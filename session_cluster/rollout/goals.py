@@ -32,6 +32,11 @@ def batch_size_and_min_serving(settings: Settings, servers: int) -> tuple[int, i
     return max(1, floor(batch)), ceil(keep)
 
 
+def may_end_sessions(settings: Settings, command: Command) -> bool:
+    """A rollback needs no permission, because it ends a worse harm."""
+    return settings.allow_session_loss or command.rolls_back
+
+
 def goal_of(run: Run) -> Goal:
     command, cluster, decision, settings = run.command, run.cluster, run.decision, run.settings
     ports = (
@@ -41,7 +46,8 @@ def goal_of(run: Run) -> Goal:
     )
     batch, keep = batch_size_and_min_serving(settings, len(cluster.app))
     goal = Goal(run.lease.id, ports, batch=batch, keep=keep, lingers=settings.linger is not None)
-    goal = replace(goal, hands_over=settings.handover)
+    may_end = may_end_sessions(settings, command)
+    goal = replace(goal, hands_over=settings.handover, may_end_sessions=may_end)
     if command is PATCH:
         return goal
     if command is DRAIN:
@@ -69,6 +75,7 @@ def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, Profile]]) ->
     current revision.
     """
     goal = replace(failed, keep=1, watches=False, migrates="", revisions=revisions)
+    goal = replace(goal, may_end_sessions=True)
     return replace(goal, draining="move" if revisions else "keep", restores_same_release=False)
 
 

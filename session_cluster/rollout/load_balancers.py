@@ -1,6 +1,6 @@
 """Configures nginx in a run: `prepare` before the rollout, and `LoadBalancers.load` during it."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from gevent.pool import Group
@@ -127,16 +127,32 @@ class LoadBalancers:
         return [problem for problems in found for problem in problems]
 
     def _unreached(self, member: Member, places: Mapping[str, Slot]) -> list[Problem]:
-        endpoints = {"endpoints": " ".join(places)}
-        result = self.role.ask(member, "connections", endpoints, REACH_TIMEOUT)
-        problems = []
+        lines, problems = self._try_connections(member, places), []
         for place, slot in places.items():
-            if f"open {place}" not in result.lines:
+            if f"open {place}" not in lines:
                 reason = f"{member.name} does not reach port {slot.port}; open it between the hosts"
                 problems.append(
                     Problem(slot.server, reason, retry_with=Method.IN_PLACE, obstacle=reason)
                 )
         return problems
+
+    def dead_hosts(self, backends: Sequence[Backend]) -> frozenset[str]:
+        """Return the hosts of `backends` to which every load balancer has failed to connect."""
+        hosts = {
+            f"{each.host.strip('[]')}/{each.address.rpartition(':')[2]}": each.host
+            for each in backends
+        }
+        found = Group().map(lambda member: self._try_connections(member, hosts), self.cluster.lb)
+        alive = {
+            host
+            for place, host in hosts.items()
+            if any({f"refused {place}", f"blocked {place}"}.isdisjoint(lines) for lines in found)
+        }
+        return frozenset(hosts.values()) - alive
+
+    def _try_connections(self, member: Member, places: Iterable[str]) -> Sequence[str]:
+        endpoints = {"endpoints": " ".join(places)}
+        return self.role.ask(member, "connections", endpoints, REACH_TIMEOUT).lines
 
 
 def _problem(member: Member, result: ScriptResult) -> Problem | None:

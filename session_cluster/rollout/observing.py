@@ -5,11 +5,15 @@ from time import time
 
 from gevent.pool import Group
 
+from roles.agent.queries import look_at_slot
 from roles.agent.slots.names import families_of
+from roles.agent.slots.readiness import PROBE_SECONDS
 from roles.app.facts import AppFacts, SlotFacts
 from roles.app.heap import heap_mb
 from roles.app.log import printable
+from roles.engine.agent import call_of
 from roles.engine.member import Member
+from roles.engine.replies import NoReply, reply_in
 from roles.profile import Profile
 from roles.redis.memory import planned_room_kb
 from session_cluster.rollout.plan.model import Abilities, RedisFitness, Server, Sessions, Site, Slot
@@ -84,7 +88,12 @@ class Observer:
         room = min((each for each in rooms if each is not None), default=None)
         servers = tuple(map(self._server, cluster.every_app))
         return Site(
-            servers, tuple(loaded), int(time()), sessions_in_redis=in_redis, redis_room_kb=room
+            servers,
+            tuple(loaded),
+            int(time()),
+            sessions_in_redis=in_redis,
+            redis_room_kb=room,
+            skips_redis=bool(cluster.every_redis) and not cluster.redis,
         )
 
     def _server(self, member: Member) -> Server:
@@ -107,6 +116,7 @@ class Observer:
             obstacle=obstacle,
             drawback=drawback,
             may_fall_back=may_fall_back,
+            copies_last=seconds_of_copies(facts, self.cluster.settings.session_timeout_seconds),
         )
 
     def _revision(self, member: Member, found: SlotFacts) -> str:
@@ -121,6 +131,20 @@ class Observer:
         if not self.run.command.renews_passwords and self.run.decision.is_desired(member, found):
             return desired
         return "" if found.revision == desired else found.revision
+
+    def process_of(self, slot: Slot) -> int | None:
+        """Return the current PID of a slot's JVM: 0 if it is down, and None if it is unknown."""
+        member = self.cluster.member(slot.server)
+        query = look_at_slot.SlotStatusQuery(slot.name, False, member.url_address, "")
+        call = call_of(look_at_slot.main, self.run.paths.layout, query)
+        reply = reply_in(look_at_slot.SlotSnapshot, self.run.ask(member, *call, PROBE_SECONDS))
+        return None if isinstance(reply, NoReply) else reply.process
+
+    def has_crashed(self, slot: Slot) -> bool:
+        """Return whether the JVM that a slot had when the plan was made is known to be gone."""
+        planned = self.facts(self.cluster.member(slot.server)).slots
+        process = next(each.process for each in planned if each.name == slot.name)
+        return self.process_of(slot) not in (None, process)
 
     def releases(self) -> dict[str, str | None]:
         """Return each server's active release."""
@@ -168,6 +192,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         port=found.port,
         until=0 if has_missed_linger else found.until,
         runs=bool(found.process),
+        listens=found.listens,
         answers=facts.answers if found.state == "active" else found.listens,
         is_suspended=found.is_suspended,
         families=families_of(found.families.split(",")),
@@ -184,6 +209,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
             reason_to_stay=found.reason_to_stay,
             staying=found.staying,
             unmovable=found.unmovable,
+            are_on_disk=found.has_sessions_to_load,
         ),
         redis_fitness=RedisFitness(
             fault=found.redis_fault,
@@ -194,6 +220,11 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         ),
         unwatched_since=facts.unwatched_since if found.state == "active" else 0,
     )
+
+
+def seconds_of_copies(facts: AppFacts, session_seconds: int) -> int:
+    """Return when the copies that a failed swap has left in Redis expire; 0 if there are none."""
+    return 0 if facts.age_of_copies is None else max(session_seconds - facts.age_of_copies, 0)
 
 
 def needed_mb(start_mb: int) -> int:

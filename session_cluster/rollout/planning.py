@@ -13,19 +13,22 @@ from session_cluster.rollout.capacity import capacity_refusal
 from session_cluster.rollout.goals import with_serializer_known
 from session_cluster.rollout.load_balancers import LoadBalancers
 from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.outside_losses import ALL_HOSTS_ARE_NEW, losses_by_redis_changes
 from session_cluster.rollout.plan.actions import Action
-from session_cluster.rollout.plan.advice import stop_draining_command
+from session_cluster.rollout.plan.advice import ALLOW_LOSS, stop_draining_command
 from session_cluster.rollout.plan.id_prefixes import (
     depends_on_cookie_deletion,
     reason_against_routing,
     slots_named_by,
 )
 from session_cluster.rollout.plan.limits import Limit
+from session_cluster.rollout.plan.losses import loss_refusal
 from session_cluster.rollout.plan.model import (
     Goal,
     Method,
     Plan,
     Problem,
+    Server,
     SessionList,
     Site,
     Slot,
@@ -53,6 +56,10 @@ NO_SLOT_IS_FREE = (
     "that has stopped, or stop it with its sessions: {drain}. "
     f"{Limit.STAY}"
 )
+UNLOADABLE = (
+    "the release can't load the saved sessions, and no second JVM can keep serving them. Make the "
+    f"classes in the sessions compatible. {ALLOW_LOSS} {Limit.END_IN_RESTART}"
+)
 UNANNOUNCED_WAIT = (
     "requests for {slots} would have to wait for a restart, and the plan has not said so. Run the "
     'command again to get a new plan, or set restarts = "in_place"'
@@ -76,7 +83,7 @@ class Planning:
         # restarts must fail rather than lose sessions, because the printed plan didn't warn the
         # user of that loss.
         self.unannounced_restarts = set[str]()
-        self.plan = self._make_plan()
+        self.plan = self._checked(self._make_plan())
         self._first_plan = self.site, self.goal, self.plan
 
     @cached_property
@@ -122,6 +129,27 @@ class Planning:
             plan = plan_rollout(self.site, self.goal)
         if self.goal.migrates == "breaking" and self.old_apps:
             plan.refusal = OLD_APP_HAS_VISITORS.format(drain=_drain_command(self.site))
+        self._note_dead_hosts(plan)
+        return plan
+
+    def _note_dead_hosts(self, plan: Plan) -> None:
+        """Find out which removed servers are dead, if the plan may end sessions there."""
+        may_matter = plan.losses or plan.moves_out_of_redis or self.outside_losses
+        if (removed := self.site.removed_backends) and may_matter:
+            self.site = replace(self.site, dead_hosts=self.lbs.dead_hosts(removed))
+
+    @cached_property
+    def outside_losses(self) -> list[str]:
+        """Sentences about the sessions that the run ends outside the plan's steps."""
+        is_deploy = self.run.command.installs_jar and not self.is_recovery
+        return losses_by_redis_changes(self.run) if is_deploy else []
+
+    def _checked(self, plan: Plan) -> Plan:
+        """Refuse a plan that would harm visitors. Every plan passes here before it runs."""
+        outside = list(self.outside_losses)
+        if all(each.host in self.site.dead_hosts for each in self.site.removed_backends):
+            outside = [each for each in outside if each != ALL_HOSTS_ARE_NEW]
+        plan.refusal = plan.refusal or loss_refusal(self.site, self.goal, plan, outside)
         if not (plan.refusal or self.is_recovery or self.run.command.rolls_back):
             plan.refusal = capacity_refusal(self.run, self.site, plan)
         return plan
@@ -131,7 +159,10 @@ class Planning:
         self._continue_with(self._make_plan())
 
     def _continue_with(self, plan: Plan) -> None:
-        if not (self.is_recovery or plan.refusal):
+        """Go on with a new plan; raises StepError if it is refused."""
+        if not self.is_recovery:
+            if refusal := self._checked(plan).refusal:
+                raise _refused(self.run.cluster.app[0].name, refusal)
             self._refuse_unannounced_waits(plan)
         announced_losses, self.plan = self.plan.losses, plan
         self.on_new_plan(self.site, plan)
@@ -143,15 +174,15 @@ class Planning:
         waiting = [slot for slot in waiting_slots(plan) if slot.key not in keys_of(self.plan.held)]
         if unannounced := [slot for slot in waiting if slot.key not in self.announced_waits]:
             reason = UNANNOUNCED_WAIT.format(slots=listed(unannounced))
-            raise StepError(Step(Action.WAIT), [Problem(unannounced[0].server, reason)])
+            raise _refused(unannounced[0].server, reason)
 
     @property
-    def _may_end_sessions(self) -> bool:
+    def _is_forced(self) -> bool:
         return self.is_recovery or self.goal.draining == "stop"
 
     def would_end_without(self, step: Step) -> bool:
         """Return whether the rollout would end the sessions that `step` doesn't move."""
-        if not self._may_end_sessions:
+        if not self._is_forced:
             return False
         plan = plan_rollout(self.site, self.goal.after_refusal(step.action, keys_of(step.slots)))
         return bool(plan.losses.keys() - self.plan.losses.keys())
@@ -167,7 +198,7 @@ class Planning:
             raise StepError(step, failures)
         self._record_refusal(step, problems)
         plan = plan_rollout(self.site, self.goal)
-        if plan.losses.keys() - self.plan.losses.keys() and not self._may_end_sessions:
+        if plan.losses.keys() - self.plan.losses.keys() and not self._is_forced:
             raise would_end_sessions(step, problems[0], self.site)
         reasons = {each.host: each.reason for each in problems}
         draining = keys_of(plan.lingering + plan.unmoved)
@@ -176,6 +207,8 @@ class Planning:
             because = f"{reasons[slot.server]}. {limit}"
             if step.action is Action.ASSIGN:
                 logger.warning(f"    The sessions drain in Redis, because on {slot} {because}")
+            elif self.observer.has_crashed(slot):
+                logger.warning(f"    The JVM of {slot} has crashed before its sessions had moved.")
             else:
                 verb = "drains instead" if slot.key in draining else "keeps its sessions"
                 logger.warning(f"    {slot} {verb}, because {because}")
@@ -183,7 +216,7 @@ class Planning:
         self._continue_with(plan)
         if held:
             logger.warning(f"    So requests for {listed(held)} wait for a restart.")
-            if not self._may_end_sessions:
+            if not self._is_forced:
                 self.unannounced_restarts |= keys_of(held)
 
     def after_failure(self, step: Step, problems: list[Problem]) -> None:
@@ -197,11 +230,15 @@ class Planning:
         elif cannot_load and self.unannounced_restarts & keys_of(step.slots):
             reason = NO_SLOT_IS_FREE.format(drain=_drain_command(self.site))
             raise StepError(step, [Problem(first.host, reason)])
+        elif cannot_load and (stuck := self._without_second_jvm(problems)):
+            raise StepError(step, [Problem(each.host, UNLOADABLE) for each in stuck])
         elif not self._change_method(problems):
             raise StepError(step, problems)
         self.plan_again()
-        if self.plan.refusal:
-            raise StepError(step, [Problem(first.host, self.plan.refusal)])
+
+    def _without_second_jvm(self, problems: list[Problem]) -> list[Problem]:
+        servers = {each.name for each in self.site.servers if not _may_use_second_jvm(each)}
+        return [each for each in problems if each.host in servers]
 
     def _treat_migration_as_breaking(self, problem: Problem) -> None:
         logger.warning(
@@ -248,6 +285,11 @@ class Planning:
         return True
 
 
+def _refused(host: str, refusal: str) -> StepError:
+    reason, *lines = refusal.splitlines()
+    return StepError(Step(Action.PLAN), [Problem(host, reason, lines=tuple(lines))])
+
+
 def would_end_sessions(step: Step, problem: Problem, site: Site) -> StepError:
     reason = WOULD_END_SESSIONS.format(problem.reason, drain=_drain_command(site))
     return StepError(step, [Problem(problem.host, reason)])
@@ -268,16 +310,21 @@ def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> b
         # This restart moves sessions from Redis into the JVM's memory. If some sessions can't move,
         # a deploy must fail, whereas a rollback accepts the loss.
         return goal.draining == "keep"  # True in a deploy, and false in a rollback.
-    # A restart in place loses sessions if the new release can't load them. Let such a restart fail
-    # if blue-green is available as a fallback. With blue-green, the old JVM can keep serving its
-    # sessions.
+    if goal.migrates == "breaking":
+        # The old release may not fit the migrated database, so going back would be the worse harm.
+        return False
+    # A restart loses sessions if the new release can't load them. The old JVM then starts again,
+    # and either drains beside a second JVM, or stays because the run fails.
+    old = next(each for each in site.slots if each.key == slot.key)
     server = next(each for each in site.servers if each.name == slot.server)
-    # `drawback` is set if blue-green is possible but is only the second choice. For example, both
-    # JVMs would write to the same log file.
-    has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)
-    return (
-        has_choice and slot in plan.methods.get(Method.IN_PLACE, []) and goal.migrates != "breaking"
-    )
+    has_choice = _may_use_second_jvm(server) and slot in plan.methods.get(Method.IN_PLACE, [])
+    reloads = old.profile.saves_sessions and slot.profile.saves_sessions and old.answers
+    return has_choice or (reloads and not goal.may_end_sessions)
+
+
+def _may_use_second_jvm(server: Server) -> bool:
+    """Return whether a server restarts in place only by preference, as for a shared log file."""
+    return bool(server.drawback) and any(slot.state == "empty" for slot in server.slots)
 
 
 def rehearsed_slots(site: Site, plan: Plan) -> list[Slot]:

@@ -84,6 +84,13 @@ class Progress:
         if plan.may_leave_redis_in(step):
             self.record.has_begun_to_leave_redis = True
 
+    def nginx_reloaded(self, process_of: Callable[[Slot], int | None]) -> None:
+        """Record the crash of a sharing JVM before nginx knew that the other JVM can stand in."""
+        while self.record.unrouted_givers:
+            (server, name), process = self.record.unrouted_givers.popitem()
+            if process_of(giver := Slot(server, name)) != process:
+                self.record.note_uncounted_loss(f"the JVM of {giver} has crashed", is_accident=True)
+
     def plan_completed(self, plan: Plan) -> None:
         self.record.has_left_redis |= plan.gives_up_redis
 
@@ -117,6 +124,8 @@ class Progress:
     ) -> None:
         """Record and print the effects that an action has had, whether or not it succeeded."""
         self.record.started |= action is Actions.start
+        if action is Actions.share:
+            self.record.unrouted_givers[slot.server, slot.name] = before.process
         if action in MOVES:
             self._count_move(action, slot, reply.moved)
         self.warn(slot.server, (f"{slot.name}: {warning}." for warning in reply.warnings))

@@ -176,7 +176,9 @@ class Runner:
             case Action.ROUTE:
                 if self.plan.begins_linger(step):
                     self.router.begin_linger(step, self.plan)
-                return self.lbs.load(self.routing(step))
+                problems = self.lbs.load(self.routing(step))
+                self.progress.nginx_reloaded(self.observer.process_of)
+                return problems
             case Action.PROBE:
                 return self._act(Actions.probe, step.slots)
             case Action.SUSPEND:

@@ -6,10 +6,11 @@ The lines are part of the plan that the user sees before the rollout.
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from roles.engine.command import Command
-from session_cluster.rollout.goals import sessions_to_rehearse
+from session_cluster.rollout.goals import may_end_sessions, sessions_to_rehearse
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.advice import stop_draining_command
 from session_cluster.rollout.plan.limits import Limit
+from session_cluster.rollout.plan.losses import stranded_visitors
 from session_cluster.rollout.plan.model import IN_REDIS, Method, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.planning import rehearsed_slots
 from session_cluster.rollout.possible_waits import PossibleWait
@@ -46,6 +47,11 @@ def sessions(
     """
     is_forced = command is DRAIN and settings.allow_session_loss
     risks = [*_in_restarts(site, plan), *_when_leaving_redis(site, plan), *other_losses]
+    if slots := _may_fail_to_load(site, plan, may_end_sessions(settings, command)):
+        risks.append(
+            f"If the release can't load the sessions on {listed(slots)}, they end. "
+            f"{Limit.END_IN_RESTART}"
+        )
     if is_forced and (plan.slots(Action.HAND_OVER) or plan.emptied):
         risks.append("Those that don't move will end, because of allow_session_loss.")
     if command.rolls_back and any(slot.loads_exported for slot in plan.slots(Action.START)):
@@ -197,20 +203,7 @@ def _moves_out_of_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str
 def _when_leaving_redis(site: Site, plan: Plan) -> Iterator[str]:
     if plan.gives_up_redis and IN_REDIS not in plan.losses:
         yield "Redis has no sessions now. Any that begin there during this run may end."
-    if not any(step.owners and step.strands_sessions for step in plan.steps):
-        return
-    if site.may_have_outdated_cookies:
-        yield (
-            "nginx can't delete the session cookie of `clustered`, because of its name, path or "
-            "domain. If the site has swapped to `sticky` before, visitors who still have their "
-            f"cookie from before that swap may lose their session. {Limit.OUTDATED_COOKIE}"
-        )
-    backends = (each for step in plan.steps for each in step.backends)
-    if removed := sorted({each.host for each in backends if each.state == "removed"}):
-        yield (
-            f"nginx still sends visitors to {', '.join(removed)}, outside the inventory. Any "
-            f"sessions that have moved from there into Redis will end. {Limit.SERVERS_LEAVE}"
-        )
+    yield from stranded_visitors(site, plan)
 
 
 def _reasons_to_stay_in_redis(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:
@@ -244,18 +237,14 @@ def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
                 f"{slot.sessions.unchecked} of the sessions on {slot} could not be inspected. "
                 f"They may lose attributes in the restart. {Limit.END_IN_RESTART}"
             )
-    if slots := _may_fail_to_load(site, plan):
-        yield (
-            f"If the release can't load the sessions on {listed(slots)}, they end. "
-            f"{Limit.END_IN_RESTART}"
-        )
 
 
-def _may_fail_to_load(site: Site, plan: Plan) -> list[Slot]:
+def _may_fail_to_load(site: Site, plan: Plan, may_end: bool) -> list[Slot]:
     """Return the slots whose in-memory sessions could be lost in a restart.
 
     A JVM saves its sessions to disk at shutdown, and loads them at startup. If the release or the
-    settings change in between, the app may fail to deserialize the sessions.
+    settings change in between, the app may fail to deserialize the sessions. Where `may_decline`
+    lets that start fail, the old release returns with its sessions.
     """
     with_fallback = {server.name for server in site.servers if server.drawback}
     starts = (step for step in plan.steps if step.action is Action.START and not step.is_optional)
@@ -266,6 +255,7 @@ def _may_fail_to_load(site: Site, plan: Plan) -> list[Slot]:
         for slot in plan.held
         if slot.profile.saves_sessions and slot.sessions.count and slot.server not in with_fallback
         if slot.key not in swapping
+        if may_end or not slot.answers or plan.slots(Action.SUSPEND)
         if revisions.get(slot.key, slot.revision) != slot.revision
     }
     return list(slots.values())

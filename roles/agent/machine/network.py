@@ -19,6 +19,8 @@ PROXY_PROTOCOL = b"PROXY UNKNOWN\r\n"
 # Values used in place of an HTTP status. NO_RESPONSE means a refused or closed connection.
 NO_RESPONSE, TIMED_OUT = 0, 1
 CURL_TIMED_OUT = 28
+# How long an app gets to answer a probe that is repeated, or that only reports.
+QUICK_SECONDS = 2
 CURL = (
     *("curl", "--disable", "--silent", "--globoff", "--path-as-is", "--noproxy", "*"),
     # Skipping certificate validation is safe, because these requests carry no secret. The kit's
@@ -103,9 +105,9 @@ class Network:
         """Return whether a client has a connection to a port."""
         return bool(self._commands.output("ss", "-Htn", "state", "established", f"sport = :{port}"))
 
-    def ask(self, url: str) -> ProbeResponse:
+    def ask(self, url: str, seconds: int = QUICK_SECONDS) -> ProbeResponse:
         """Send a GET, as a load balancer would."""
-        return self._ask_app(url, 2)
+        return self._ask_app(url, seconds)
 
     def ask_from_loopback(self, url: str, method: str = "GET") -> ProbeResponse:
         """Send a request from the loopback address, so that it doesn't count as visitor activity.

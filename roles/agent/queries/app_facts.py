@@ -32,7 +32,7 @@ from roles.agent.slots.environment import (
     value_in,
 )
 from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
-from roles.agent.slots.handover import is_shared, staying
+from roles.agent.slots.handover import is_shared, read_order, staying
 from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.into_redis import can_take
 from roles.agent.slots.layout import Layout
@@ -47,6 +47,8 @@ from roles.agent.slots.revisions import (
 )
 from roles.agent.slots.slot import HostSlot, is_suspended, read_slots, user_in
 
+# The library renames the first to the second before it loads the sessions.
+FILES_TO_LOAD = ("SESSIONS.ser", "SESSIONS.next")
 # Pairs of name and value. A fact whose value is None or False isn't printed.
 Facts = Iterator[tuple[str, object]]
 
@@ -56,6 +58,7 @@ class AppFactsQuery(NamedTuple):
 
     The first four fields make up the configured Actuator URLs. `shared_paths` lists the files that
     both slots use, separated by spaces. `desired_release` is the release to deploy.
+    `answer_seconds` is how long the active JVM may take to answer.
     """
 
     url_address: str
@@ -64,6 +67,7 @@ class AppFactsQuery(NamedTuple):
     sessions_metric: str
     shared_paths: str
     desired_release: str
+    answer_seconds: int
 
 
 def main(machine: Machine, layout: Layout, asked: AppFactsQuery) -> None:
@@ -93,6 +97,8 @@ def _slots(machine: Machine, layout: Layout, asked: AppFactsQuery) -> Facts:
             yield from _warnings(machine, slot, process)
     # Read the accounts after the slots, because a JVM's account is written before it stops.
     yield from (("account", line) for line in account_lines(files, layout))
+    if copies := files.status(layout.copies_in_redis, follow_link=False):
+        yield "age_of_copies", max(int(machine.clock.now() - copies.modified), 0)
     yield "runs_side_by_side", files.exists(layout.side_by_side_marker)
     if files.exists(layout.slots) and machine.systemd.is_enabled(layout.unit):
         paths = asked.shared_paths.split()
@@ -119,6 +125,8 @@ def _is_fresh(files: Files, slot: HostSlot) -> bool:
 def _running(
     machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int, is_fresh: bool
 ) -> Facts:
+    # Ask first, so that the other facts describe a busy or starting JVM as it is afterwards.
+    status = _readiness(machine, slot, asked, process) if slot.state == "active" else 0
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
     # The unit's text goes into the checksum `fingerprint`, which tells a deploy whether the JVM is
@@ -133,6 +141,7 @@ def _running(
     # installed environment file may belong to a newer revision, which may still be rolled back.
     checked_environment = files.text(f"{slot.files}/environment")
     store = session_store_in(checked_environment)
+    listens = machine.network.listens(slot.record.port)
     slot_facts = {
         **slot.record._asdict(),
         "state": slot.state,
@@ -161,16 +170,41 @@ def _running(
         "staying": remaining.sessions,
         "unmovable": remaining.sessions if remaining.reason else 0,
         "is_shared": is_shared(files, slot),
-        "listens": machine.network.listens(slot.record.port),
+        "listens": listens,
+        "has_sessions_to_load": not listens and _has_sessions_to_load(files, slot, process),
     }
     yield from ((f"{slot.name}_{name}", value) for name, value in slot_facts.items())
     if value_in(checked_environment, "SPRING_DATA_REDIS_SSL_ENABLED") != "true":
         for place in redis_places(checked_environment):
             yield "redis_in_clear", place.rpartition(":")[0]
     if slot.state == "active":
-        yield from (("fresh", is_fresh), ("sessions_in_memory", counts.real))
-        yield from _active(machine, slot, asked, process)
+        yield from (("fresh", is_fresh), ("sessions_in_memory", counts.real), ("answered", status))
+        yield from _active(machine, slot, process)
         yield from _settings(environment)
+
+
+def _has_sessions_to_load(files: Files, slot: HostSlot, process: int) -> bool:
+    # The other JVM has stopped at the end of a handover, and has left the sessions in its folder.
+    is_heir = read_order(files, slot.layout).ids == (slot.record.id,)
+    saved = (f"{slot.sessions_folder}/{name}" for name in FILES_TO_LOAD)
+    return is_heir or (bool(process) and any(map(files.exists, saved)))
+
+
+def _readiness(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int) -> int:
+    """Return the HTTP status of the readiness check; 0 if the JVM has not answered in time."""
+
+    def listens_or_has_ended() -> bool:
+        listens = machine.network.listens(slot.record.port)
+        return listens or machine.systemd.main_process(slot.unit) != process
+
+    url = url_of(machine.files, slot, "Readiness", asked.readiness, asked.url_address)
+    answer = machine.network.ask(url, asked.answer_seconds)
+    # A JVM that is starting refuses the connection at once.
+    is_starting = not answer.status and process and not is_suspended(machine.files, slot)
+    if is_starting and not listens_or_has_ended():
+        machine.clock.wait_for(listens_or_has_ended, asked.answer_seconds)
+        answer = machine.network.ask(url, asked.answer_seconds)
+    return readiness_of(machine.files, slot, url, answer).status
 
 
 def _counts(machine: Machine, slot: HostSlot, asked: AppFactsQuery) -> Counts:
@@ -188,7 +222,7 @@ def _counts(machine: Machine, slot: HostSlot, asked: AppFactsQuery) -> Counts:
     return Counts(live=int(values[-1]) if values else None)
 
 
-def _active(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int) -> Facts:
+def _active(machine: Machine, slot: HostSlot, process: int) -> Facts:
     files, layout = machine.files, slot.layout
     unit_file = layout.unit_file if slot.unit == layout.unit else slot.unit_file
     yield "release", basename(files.link_target(layout.current))
@@ -197,8 +231,6 @@ def _active(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int
     is_restarting = not process and machine.systemd.value(slot.unit, "ActiveState") == "activating"
     yield "is_restarting", is_restarting
     yield "port", slot.record.port
-    url = url_of(files, slot, "Readiness", asked.readiness, asked.url_address)
-    yield "answered", readiness_of(files, slot, url, machine.network.ask(url)).status
     secrets = map(files.status, (layout.environment_file, layout.properties_file))
     yield "exposed", any(status and status.mode & 0o007 for status in secrets)
     for folder in re.findall(r"(?m)^RequiresMountsFor=(.+)", files.text(unit_file)):

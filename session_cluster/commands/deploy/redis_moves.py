@@ -4,8 +4,6 @@ The checks compare the new configuration with the session store of each running 
 server's two JVM instances).
 """
 
-from collections.abc import Mapping
-
 from roles.agent.slots.session_store import SessionStore
 from roles.app.facts import Revision, SlotFacts
 from roles.engine.member import Member
@@ -79,32 +77,6 @@ def rollback_move_error(
     )
 
 
-def full_replacement_warnings(cluster: Cluster, all_facts: Mapping[Member, HostFacts]) -> list[str]:
-    """Return a warning if all app servers are new, and won't find the existing sessions in Redis.
-
-    The deploy isn't refused, because the old hosts, and their sessions, may no longer exist.
-    """
-    settings = cluster.settings
-    was_clustered = any(all_facts[lb].balancing == "round_robin" for lb in cluster.lb)
-    has_old_server = any(all_facts[each].release for each in cluster.app)
-    deploys_redis = any(map(cluster.redis_group.deploys, cluster.redis))
-    if not was_clustered or has_old_server or not deploys_redis:
-        return []
-    if not any(all_facts[each].redis for each in cluster.redis):
-        return [
-            "All app servers and Redis hosts are new, so the sessions on the old ones are lost. To "
-            "keep them, replace the hosts role by role: docs/patching.md."
-        ]
-    users = (user for each in cluster.redis for user in all_facts[each].redis_users)
-    app_user = next((user for user in users if user.name == settings.app_name), None)
-    if app_user and settings.session_keys not in app_user.prefixes:
-        return [
-            "All app servers are new and session_namespace has changed, so the sessions in Redis "
-            "are lost. To keep them, restore session_namespace."
-        ]
-    return []
-
-
 def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFacts | None:
     """Return the server's slot that may have or may still create sessions in Redis, or None."""
     slot = slot_with_redis_sessions(facts(member)) if member in cluster.app else None
@@ -127,7 +99,7 @@ def _is_down_after_move(cluster: Cluster, member: Member, facts: FactsOf) -> boo
     """
     stores = (facts(server).slot("active").session_store for server in cluster.app)
     has_site_moved = any(store and _is_configured_store(cluster, store) for store in stores)
-    return has_site_moved and not facts(member).answers
+    return has_site_moved and not (facts(member).answers or facts(member).is_silent)
 
 
 def _can_drain(cluster: Cluster, store: SessionStore) -> bool:

@@ -4,7 +4,7 @@ The rollout updates the app servers and nginx. pyinfra calls the steps in this m
 but all hosts share a single rollout.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import nullcontext
 from functools import cache, partial
 from posixpath import dirname
@@ -24,7 +24,6 @@ from roles.redis.steps import announced_restart, mixed_version_warnings
 from session_cluster.commands.deploy.app_user import announced_app_user
 from session_cluster.commands.deploy.differences import show_differences
 from session_cluster.commands.deploy.hosts import announced_libraries, preflight_refusal
-from session_cluster.commands.deploy.redis_moves import full_replacement_warnings
 from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.deploy.warnings import (
     announced_app_warnings,
@@ -39,6 +38,7 @@ from session_cluster.features.migrations.wording import planned
 from session_cluster.rollout.announcement import Announcer
 from session_cluster.rollout.causes import outside_causes
 from session_cluster.rollout.goals import goal_of
+from session_cluster.rollout.outside_losses import losses_by_replacement
 from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.model import Goal, StepError
 from session_cluster.rollout.proof.start_pages import start_pages_of
@@ -88,13 +88,6 @@ def _other_sections(run: Run) -> list[Section]:
     return [(Topic.WARNING, warnings), (Topic.HOSTS, hosts)]
 
 
-def _other_losses(run: Run, runner: Runner) -> Iterator[str]:
-    if run.command is not DRAIN:
-        all_facts = {each: run.facts(each) for each in run.members}
-        yield from full_replacement_warnings(run.cluster, all_facts)
-    yield from runner.old_site_losses()
-
-
 def runner_of(run: Run, goal: Goal) -> Runner:
     if run.command.installs_jar and adoption.is_pending(run):
         # Import late, because this loads an HTTP client and the adoption's part of the agent.
@@ -134,7 +127,7 @@ def announce(run: Run) -> None:
 def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> None:
     database = Topic.DATABASE, planned(changes_of(run))
     old_site = Topic.OLD_SITE, runner.old_site_lines()
-    losses = list(_other_losses(run, runner))
+    losses = [*runner.planning.outside_losses, *runner.old_site_losses()]
     sections = Announcer(run).sections(runner.site, runner.goal, runner.plan, losses)
     for line in plan_lines([database, old_site, *sections, *others]):
         logger.info(f"    {line}", extra={PLAN: True})
@@ -178,8 +171,8 @@ def _what_has_failed(runner: Runner, error: StepError) -> str:
         return runner.visit_failure.format(names)
     if error.step.action is Action.RETURN:
         return SESSION_LOST
-    if error.step.action is Action.WAIT:
-        return f"The run has stopped at {names}."
+    if error.step.action is Action.PLAN:
+        return "The run has stopped, because its plan has changed."
     # The watch keeps a release if it has no evidence against it, as in an outage.
     if error.step.action.has(Trait.WATCHES) and error.problems[0].stays:
         return f"The watch failed on {names}."
@@ -200,10 +193,12 @@ def _print_changed_plan(run: Run, runner: Runner) -> None:
         return
     logger.warning("The hosts have changed since the plan was made. The rollout's new plan:")
     _print_plan(run, runner)
-    if has_new_waits and run.inventory.state.should_check_for_changes():
+    has_new_losses = not runner.plan.losses.keys() <= announced.plan.losses.keys()
+    if (has_new_waits or has_new_losses) and run.inventory.state.should_check_for_changes():
+        harm = "end sessions" if has_new_losses else "make visitors wait for a restart"
         raise RefusedError(
-            "In this plan, visitors may wait for a restart that you have not confirmed. No JVM "
-            "was restarted. Run the command again."
+            f"This plan may {harm}, which you have not confirmed. No JVM was restarted. Run the "
+            "command again."
         )
 
 
@@ -233,7 +228,8 @@ def _roll_out(run: Run, runner: Runner) -> None:
             runner.roll_out()
     except StepError as error:
         raise RefusedError(_explain_and_recover(run, runner, error)) from None
-    if run.command.installs_jar and full_replacement_warnings(run.cluster, run.first_facts):
+    record_of(run).is_loss_planned = run.command.rolls_back and runner.plan.risks_sessions
+    if run.command.installs_jar and losses_by_replacement(run.cluster, run.first_facts):
         record_of(run).note_uncounted_loss("all app servers are new")
     if not runner.start_pages:
         record_start_pages(start_pages_of(run), runner.progress)

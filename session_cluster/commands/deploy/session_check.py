@@ -1,7 +1,7 @@
-"""The steps that create test sessions before a change, and check afterwards that they survived.
+"""The steps that create test sessions before a change, and check afterwards that no session ended.
 
-The sessions belong to the returning visitors. This module makes only their final check. The checks
-during the rollout of a release are in session_cluster/rollout/returning/.
+The test sessions belong to the returning visitors. This module makes only their final check. The
+checks during the rollout of a release are in session_cluster/rollout/returning/.
 """
 
 from typing import TYPE_CHECKING
@@ -16,7 +16,9 @@ from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.run import Failure
 from roles.redis.steps import planned_changes
 from session_cluster.rollout.observing import Observer
-from session_cluster.rollout.plan.model import Plan
+from session_cluster.rollout.plan.model import IN_REDIS, Plan
+from session_cluster.shared.reports.harm import unplanned_harm
+from session_cluster.shared.reports.measuring import losses_so_far
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.reports.redis_history import ObservedRedis, redis_history_of
 from session_cluster.shared.run.run import Run
@@ -25,6 +27,10 @@ if TYPE_CHECKING:
     from session_cluster.rollout.returning.visitors import ReturningVisitors
 
 SESSION_LOST = "A returning visitor has lost its session."
+CHANGES_STAY = (
+    "The run's changes stay. See `session-cluster status`, and the app's log: "
+    "`session-cluster logs`."
+)
 # How long Redis may be silent at the end of a run, for example during a failover.
 FAILOVER_SECONDS = 10
 
@@ -43,7 +49,7 @@ def create_test_sessions(run: Run) -> None:
 
 
 def require_sessions(run: Run) -> None:
-    """Check Redis and the test sessions a last time; raises RefusedError."""
+    """Check Redis, the test sessions and the real ones a last time; raises RefusedError."""
     losses, history = _visitors_of(run).finish(), redis_history_of(run)
     history.read_after_restart()
     if failure := _failure_of_redis(run):
@@ -59,6 +65,17 @@ def require_sessions(run: Run) -> None:
         )
         reasons = (f"    {each.reason}" for each in losses)
         raise RefusedError("\n".join([SESSION_LOST, *reasons, *causes, advice]))
+    if harm := _unplanned_harm(run):
+        run.failure = Failure(run.members[0].name, harm, harm.rstrip("."))
+        raise RefusedError(f"{harm} {CHANGES_STAY}")
+
+
+def _unplanned_harm(run: Run) -> str:
+    record = record_of(run)
+    losses = losses_so_far(run)
+    if run.settings.allow_session_loss or record.returning.is_loss_accepted:
+        return ""
+    return unplanned_harm(losses, record.is_loss_planned, IN_REDIS in record.returning.survived)
 
 
 def _failure_of_redis(run: Run) -> tuple[str, str] | None:
@@ -119,5 +136,6 @@ def finish(run: Run, member: Member) -> Commands:
     if _is_executing_on_first_host(run, member):
         try:
             require_sessions(run)
+            record_of(run).has_final_facts = True
         except RefusedError as error:
             yield FunctionCommand(refuse, (str(error),), {})

@@ -1,5 +1,6 @@
 """`patch`: finds the package updates for all hosts, and patches one host at a time."""
 
+from dataclasses import replace
 from datetime import UTC, datetime
 from functools import cache, partial
 from itertools import chain
@@ -18,6 +19,8 @@ from session_cluster.commands.patch.host_patch import HostPatch, find_updates
 from session_cluster.commands.patch.left import notes, obstacles, pending_work_errors
 from session_cluster.commands.patch.plan import patch_order, restart_error, sentences
 from session_cluster.commands.status.health import refuse_unhealthy
+from session_cluster.rollout.goals import goal_of
+from session_cluster.rollout.runner import Runner
 from session_cluster.shared.run.run import Run
 
 
@@ -50,6 +53,10 @@ def _plan(run: Run) -> dict[Member, Updates]:
         for role in filter(updates[each].interrupts, cluster.roles(each)):
             if error := restart_error(cluster, all_facts, each, role, updates[each]):
                 raise RefusedError(error)
+        if "app" in cluster.roles(each) and updates[each].interrupts("app"):
+            runner = Runner(run, replace(goal_of(run), suspends=each.name))
+            if runner.plan.refusal:
+                raise RefusedError(runner.plan.refusal)
         lines += sentences(cluster, each, all_facts[each], updates[each])
     if cluster.without:
         lines.append(f"Not checked (without): {', '.join(sorted(cluster.without))}.")

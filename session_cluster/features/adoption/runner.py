@@ -6,7 +6,7 @@ restore the old site by themselves.
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import cached_property, partial
 from time import monotonic
 from typing import TypeVar
 
@@ -64,6 +64,15 @@ class AdoptionPlanning(Planning):
     def _read_old_apps(self) -> Sequence[Backend]:
         return ()
 
+    @cached_property
+    def old_upstreams(self) -> tuple[dict[Member, Sequence[str]], list[str]]:
+        """See `read_old_upstreams`. They are read only once, because the cutover removes them."""
+        return read_old_upstreams(self.run) if state.keeps_visitors(self.run) else ({}, [])
+
+    @cached_property
+    def outside_losses(self) -> list[str]:
+        return self.old_upstreams[1]
+
     def _make_plan(self) -> Plan:
         self.old_site = old_apps_of(self.run)
         plan = super()._make_plan()
@@ -85,13 +94,10 @@ class AdoptingRunner(Runner):
 
     def __init__(self, run: Run, goal: Goal) -> None:
         self._cluster = run.cluster
-        # Read the old upstreams only once, because the cutover removes them.
-        self._old_upstreams, self.session_risks = (
-            read_old_upstreams(run) if state.keeps_visitors(run) else ({}, [])
-        )
         self._has_cut_over = False
         self._probe: Visitor | None = None
         super().__init__(run, goal)
+        self._old_upstreams, _ = self.planning.old_upstreams
         # Disable the base class's check of the start pages, because `_compare` covers these pages.
         self.start_pages = None
 
@@ -109,7 +115,7 @@ class AdoptingRunner(Runner):
         return list(dict.fromkeys([*self._cluster.lb, *self._cluster.app, *with_old_apps]))
 
     def old_site_losses(self) -> Iterable[str]:
-        return self.session_risks
+        return ()
 
     def old_site_lines(self) -> list[str]:
         files = announced_files(self._cluster, self.run.facts)
@@ -163,7 +169,7 @@ class AdoptingRunner(Runner):
             return problems
         if step.action is Action.ROUTE:
             self._has_cut_over = True
-            if self.session_risks:
+            if self.planning.outside_losses:
                 self.progress.record.note_uncounted_loss(OLD_APP_UNCOUNTED)
         problems = super()._take(step)
         if step.is_final and self._comparisons and not problems:

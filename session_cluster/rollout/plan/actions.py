@@ -86,5 +86,5 @@ class Action(StrEnum):
     VISIT = "visit", "", Trait.TESTS_RELEASE | Trait.AFTER_CUTOVER
     # A check between two steps has found that a test visitor has lost its session.
     RETURN = "return", "", Trait.NEEDS_SESSION | Trait.AFTER_CUTOVER
-    # A new plan would make visitors wait, which the printed plan has not announced.
-    WAIT = "wait"
+    # A new plan is refused, or would make visitors wait unannounced.
+    PLAN = "plan"

@@ -23,9 +23,11 @@ def stop_draining_command(active: Profile) -> str:
     )
 
 
+ALLOW_LOSS = "If these sessions may end, add `--data allow_session_loss=true`."
 SWAP_WITHOUT_MOVE_ADVICE = (
-    "To swap without moving them, add `--data handover=false`: they then drain, or end if the "
-    f"server restarts in place. {Limit.CANNOT_MOVE}"
+    "To swap without moving them, add `--data handover=false`: they then drain. On a server that "
+    "restarts in place, they end, which needs `--data allow_session_loss=true`. "
+    f"{Limit.CANNOT_MOVE}"
 )
 RELEASE_FIX_FIRST = (
     "These sessions hold the running release's objects, so release a fix before the swap: run "

@@ -42,9 +42,8 @@ def removed_backends(future: Projection, is_final: bool) -> tuple[list[Backend],
     Also return the keys for `Plan.losses` under which sessions on removed servers end.
     """
     backends, losses = [], []
-    hosts = {server.host for server in future.site.servers}
-    for each in {each.id: each for each in future.site.backends}.values():
-        if each.host in hosts or not each.profile.pins_visitors or each.state == STANDBY:
+    for each in {each.id: each for each in future.site.removed_backends}.values():
+        if not each.profile.pins_visitors or each.state == STANDBY:
             continue
         if each.state != "removed":
             losses.append(Place(Where.LINGERING_HOST, each.host))

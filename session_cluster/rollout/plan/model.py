@@ -77,6 +77,7 @@ class Sessions:
     reason_to_stay: str = ""
     staying: int = 0
     unmovable: int = 0
+    are_on_disk: bool = False
 
 
 @dataclass(frozen=True)
@@ -109,6 +110,8 @@ class Slot:
     port: int = 0
     until: int = 0
     runs: bool = False
+    # A JVM that listens but doesn't answer may only be busy, so it still counts as having sessions.
+    listens: bool = False
     answers: bool = False
     is_suspended: bool = False
     families: tuple[str, ...] = ()
@@ -141,7 +144,7 @@ class Slot:
     def running(self) -> "Slot":
         """Return the slot as it is after a start. An empty slot has nothing to start."""
         runs = self.state != "empty"
-        return replace(self, is_suspended=False, runs=runs, answers=runs)
+        return replace(self, is_suspended=False, runs=runs, listens=runs, answers=runs)
 
     def with_session_count(self, count: int) -> "Slot":
         return replace(self, sessions=replace(self.sessions, count=count))
@@ -151,6 +154,8 @@ class Slot:
 
         Without `next_profile`, count the sessions that end if the slot stops. None means unknown.
         """
+        if self.sessions.are_on_disk:
+            return 0 if next_profile.saves_sessions else None
         if not self.runs or self.profile.in_redis:
             return 0
         if self.is_shared:
@@ -183,6 +188,8 @@ class Server:
     drawback: str = ""
     # Whether the run restarts the server in place if a second JVM turns out to be impossible.
     may_fall_back: bool = False
+    # How many more seconds Redis may have the copies of sessions that a failed swap has left there.
+    copies_last: int = 0
 
 
 @dataclass(frozen=True)
@@ -201,6 +208,10 @@ class Site:
     may_have_outdated_cookies: bool = False
     # The slot IDs within the IDs of the sessions in Redis. Those sessions began in memory.
     slots_named_in_redis: frozenset[str] = frozenset()
+    # The servers that have left the inventory, and at which nginx reaches no JVM.
+    dead_hosts: frozenset[str] = frozenset()
+    # Whether the command skips all Redis hosts.
+    skips_redis: bool = False
 
     @property
     def slots(self) -> list[Slot]:
@@ -209,6 +220,12 @@ class Site:
     @property
     def backends(self) -> list[Backend]:
         return [backend for backends in self.loaded for backend in backends]
+
+    @property
+    def removed_backends(self) -> list[Backend]:
+        """The backends of servers that are no longer in the inventory."""
+        hosts = {server.host for server in self.servers}
+        return [backend for backend in self.backends if backend.host not in hosts]
 
     @property
     def present_hosts(self) -> set[str]:
@@ -233,6 +250,8 @@ class Goal:
     # - "force": like "move", but lost or damaged sessions are acceptable.
     # - "stop": the slot stops.
     draining: Literal["keep", "move", "force", "stop"] = "keep"
+    # True with the setting `allow_session_loss`, and in a rollback or a recovery.
+    may_end_sessions: bool = False
     # The setting `handover`: whether sessions may move between running JVMs, or to and from Redis.
     hands_over: bool = True
     # Whether the user has set `linger`. If so, a deploy leaves existing sessions on the old slot.
@@ -368,6 +387,13 @@ class Plan:
     @property
     def moves_out_of_redis(self) -> bool:
         return any(step.owners for step in self.steps)
+
+    @property
+    def risks_sessions(self) -> bool:
+        """Whether the plan ends sessions, or restarts a JVM whose successor must load them."""
+        reloads = any(slot.profile.saves_sessions for slot in self.held)
+        exports = any(slot.loads_exported for slot in self.slots(Action.START))
+        return bool(self.losses) or self.gives_up_redis or reloads or exports
 
     @property
     def standby(self) -> list[Slot]:

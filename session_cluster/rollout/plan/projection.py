@@ -33,7 +33,7 @@ class Projection:
                 self.note(replace(slot, prefixes=prefixes, families=families))
         for slot in self.active():
             if slot.server in goal.failing:
-                self.note(replace(slot, answers=False))
+                self.note(replace(slot, listens=False, answers=False))
         for slot in self.draining():
             if slot.is_shared:
                 self.note_sharing(slot)
@@ -100,12 +100,12 @@ class Projection:
 
     def in_redis(self) -> list[Slot]:
         """Return the slots that serve visitors from Redis."""
-        return [slot for slot in self.in_use() if slot.profile.in_redis and slot.answers]
+        return [slot for slot in self.in_use() if slot.profile.in_redis and slot.listens]
 
     def routed_to_redis(self) -> list[Slot]:
         """Return the Redis slots that have routes, which a draining slot keeps while it is down."""
         slots = (slot for slot in self.in_use() if slot.profile.in_redis)
-        return [slot for slot in slots if slot.answers or slot.state == "draining"]
+        return [slot for slot in slots if slot.listens or slot.state == "draining"]
 
     def in_memory(self) -> list[Slot]:
         """Return the slots that nginx treats as having their sessions in memory."""

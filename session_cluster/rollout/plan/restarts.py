@@ -99,5 +99,5 @@ def _leave_redis_to_others(future: Projection, olds: Sequence[Slot], news: Seque
     """
     for old, new in zip(olds, news, strict=True):
         if old.profile.in_redis and not new.profile.in_redis and not new.loads_exported:
-            out, gone = replace(old, answers=False), Slot(old.server, old.name)
+            out, gone = replace(old, listens=False, answers=False), Slot(old.server, old.name)
             future.note(out if old.state == "active" else gone)

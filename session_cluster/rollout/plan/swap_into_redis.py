@@ -30,6 +30,7 @@ def assess(draft: Draft, targets: Sequence[Slot]) -> None:
     plan.swapping = [slot for slot in active if slot.profile in (Profile.STICKY, Profile.LOCAL)]
     if goal.draining == "keep":
         _refuse_unmovable_sessions(draft, targets)
+        _refuse_stale_copies(draft, targets)
     faulty = (slot.redis_fitness for slot in plan.swapping if slot.redis_fitness.fault)
     if not (worst := min(faulty, key=lambda fitness: fitness.is_doubtful, default=None)):
         return
@@ -72,6 +73,22 @@ def _refuse_unmovable_sessions(draft: Draft, targets: Sequence[Slot]) -> None:
             if slot.redis_fitness.fault:
                 reason += ". Only an app with its own serializer for Redis can skip that fix"
             draft.plan.refusal = advice.unfit_for_redis(slot, reason)
+
+
+def _refuse_stale_copies(draft: Draft, targets: Sequence[Slot]) -> None:
+    """Refuse a deploy after which Redis could serve the copies that a failed swap has left there.
+
+    A copy would undo a logout. Only a repeated move in place is sure to delete the copies first.
+    """
+    for server in (each for each in draft.future.site.servers if each.copies_last):
+        if any(
+            s.server == server.name and s.profile.in_redis and not s.takes_saved for s in targets
+        ):
+            draft.plan.refusal = (
+                f"A failed swap has left copies of {server.name}'s sessions in Redis, which could "
+                "undo a logout. Repeat that swap with its settings, or wait "
+                f"{ceil(server.copies_last / 60)} minutes until the copies have expired."
+            )
 
 
 def will_try_move(future: Projection, slot: Slot) -> bool:

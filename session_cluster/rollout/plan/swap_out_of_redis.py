@@ -19,7 +19,7 @@ def _exporters(future: Projection) -> list[Slot]:
 
     def is_ready(slot: Slot) -> bool:
         other = future.other(slot)
-        is_able = slot.abilities.can_export and other.abilities.can_import and other.answers
+        is_able = slot.abilities.can_export and other.abilities.can_import and other.listens
         return is_able and slot.state == "draining" and slot.key not in future.paused
 
     slots = future.in_redis()

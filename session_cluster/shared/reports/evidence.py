@@ -21,9 +21,14 @@ Readings = Mapping[Member, HostFacts | UnreadableError]
 
 @dataclass(frozen=True)
 class Unknown:
-    """Sessions may have ended. `reason` completes "…, because"."""
+    """Sessions may have ended. `reason` completes "…, because".
+
+    `is_accident` is true for an event during the run, such as a crash. It is false for a count that
+    the site doesn't provide, and for a loss that the plan's check has dealt with.
+    """
 
     reason: str
+    is_accident: bool = False
 
 
 Loss = int | Unknown
@@ -60,11 +65,14 @@ def losses_in_jvms(
     A JVM that uses Redis then matters too. While it is down, nginx may send its visitors to a JVM
     that doesn't know their sessions, and replaces their cookies.
     """
+    # A JVM that wasn't serving when the run began, as in a crash loop, had no sessions to lose.
+    not_serving = {slot.jvm for slot in before.slots if not (slot.listens or slot.sessions)}
     for jvm in crashed_jvms(before, after):
         if jvm.profile.saves_sessions or is_swapping:
             event = "was down" if jvm.name.endswith(DOWN) else "has crashed"
             crashed = f"the JVM of {server} ({jvm.slot}) {event}"
-            yield Unknown(crashed if before.boot == after.boot else f"{server} has rebooted")
+            reason = crashed if before.boot == after.boot else f"{server} has rebooted"
+            yield Unknown(reason, is_accident=jvm.name not in not_serving)
     for slot in before.slots:
         if is_swapping and slot.profile.in_redis and not (slot.listens or slot.is_suspended):
             yield Unknown(f"the JVM of {server} ({slot.name}) was down")
@@ -73,7 +81,7 @@ def losses_in_jvms(
         yield uncounted if each.lost is None else each.lost
     for slot in after.slots:
         if slot.is_suspended and slot.state != "empty" and _may_have_saved(slot, after):
-            yield Unknown(f"{server} ({slot.name}) has not finished its restart")
+            yield Unknown(f"{server} ({slot.name}) has not finished its restart", is_accident=True)
 
 
 def uses_both_profiles(servers: Iterable[tuple[AppFacts, AppFacts]]) -> bool:
@@ -106,7 +114,8 @@ def losses_in_routes(
         has_only_copy = new.profile.saves_sessions and not new.is_shared and new.sessions != 0
         is_cut_off = _is_routed(server, old, old_routes) and not _is_routed(server, new, new_routes)
         if has_only_copy and is_cut_off and not new.is_suspended:
-            yield Unknown(f"nginx on {lb} has no route to {server.name} ({new.name})")
+            reason = f"nginx on {lb} has no route to {server.name} ({new.name})"
+            yield Unknown(reason, is_accident=True)
 
 
 def losses_in_redis(observed: Iterable[ObservedRedis], after: Iterable[AppFacts]) -> Iterator[Loss]:
@@ -115,7 +124,8 @@ def losses_in_redis(observed: Iterable[ObservedRedis], after: Iterable[AppFacts]
     for redis in observed:
         used = set(filter(redis.holds, stores))
         unobserved -= used
-        yield from map(Unknown, redis.doubts(is_in_use=bool(used)))
+        for doubt in redis.doubts(is_in_use=bool(used)):
+            yield Unknown(doubt, is_accident=doubt in redis.accidents)
     if unobserved:
         yield Unknown("the run has not observed Redis")
 
@@ -142,7 +152,7 @@ def losses_on_hosts(
     of_servers, of_lbs = readable(servers, before, after), readable(lbs, before, after)
     for member in (*servers, *lbs):
         if member not in of_servers | of_lbs:
-            yield Unknown(f"{member.name} could not be read")
+            yield Unknown(f"{member.name} could not be read", is_accident=True)
     is_swapping = uses_both_profiles(of_servers.values())
     for server, facts in of_servers.items():
         yield from losses_in_jvms(server.name, *facts, is_swapping)

@@ -102,22 +102,42 @@ def _read_log(
     return classify_requests(requests, earlier, began, settings.removed_pages, refusing), gaps
 
 
+def _unread(member: Member) -> UnreadableError:
+    return UnreadableError(f"{member.name} could not be read.")
+
+
+def _first_readings(run: Run) -> Readings:
+    return {member: run.first_facts.get(member) or _unread(member) for member in run.members}
+
+
+def losses_so_far(run: Run) -> list[Loss]:
+    """Read the hosts again, and return the losses since the run began."""
+    before = _first_readings(run)
+    for member in run.members:
+        run.forget(member)
+    after = {member: run.facts_or_error(member) for member in run.members}
+    return [] if _is_new_site(before) else _losses(run, Measured(before, after, {}))
+
+
+def _is_new_site(before: Readings) -> bool:
+    return all(
+        isinstance(each, HostFacts) and not (each.upstream or each.release or each.has_old_app)
+        for each in before.values()
+    )
+
+
 def measure(run: Run, outcome: Outcome, began: float) -> Measured:
     """Read the final facts, the state of Redis and the access logs.
 
     If the run neither changed anything nor failed, nothing is read, and the initial facts also
     serve as the final facts.
     """
-
-    def unread(member: Member) -> UnreadableError:
-        return UnreadableError(f"{member.name} could not be read.")
-
-    before = {member: run.first_facts.get(member) or unread(member) for member in run.members}
+    before = _first_readings(run)
     if not outcome.changed_or_failed:
         return Measured(before, before, {})
     patience = 0 if outcome.is_interrupted else OPEN_SECONDS
     reading_logs = {lb: spawn(_read_log, run, lb, began, patience) for lb in run.cluster.lb}
-    for member in run.members:
+    for member in () if record_of(run).has_final_facts else run.members:
         run.forget(member)
     reading_facts = {member: spawn(run.facts_or_error, member) for member in run.members}
     history = redis_history_of(run)
@@ -127,7 +147,7 @@ def measure(run: Run, outcome: Outcome, began: float) -> Measured:
     join_within([*readers, reading_redis], seconds)
     for redis in () if reading_redis.successful() else history.observed:
         redis.note(RedisState())
-    after = {member: _result(job) or unread(member) for member, job in reading_facts.items()}
+    after = {member: _result(job) or _unread(member) for member, job in reading_facts.items()}
     logs, gaps = dict[Member, ClassifiedRequests | None](), list[str]()
     for lb, job in reading_logs.items():
         logs[lb], own_gaps = _result(job) or (None, [f"on {lb.name}"])
@@ -241,7 +261,10 @@ def _sessions(run: Run, measured: Measured) -> str:
     return f"{', '.join([*counts, f'{ended} ended'])}.{why}"
 
 
-def _requests(visited: ClassifiedRequests, gaps: Iterable[str]) -> str:
+def _requests(measured: Measured, gaps: Iterable[str]) -> str:
+    if measured.logs and not any(measured.logs.values()):
+        return f"unknown {' and '.join(measured.gaps)}"
+    visited = measured.visited
     found = counts_of(visited)
     kinds = (f"{found[k]} {k.replace('_', ' ')}" for k in ("given_up", "refused") if found[k])
     details = f" ({named})" if (named := ", ".join(kinds)) else ""
@@ -270,8 +293,7 @@ def sentence(run: Run, measured: Measured) -> str:
     """Return the summary of requests and sessions that is printed at the end of a run."""
     record = record_of(run)
     before = [each for each in measured.before.values() if isinstance(each, HostFacts)]
-    is_in_use = any(each.upstream or each.release or each.has_old_app for each in before)
-    if len(before) == len(measured.before) and not is_in_use:
+    if _is_new_site(measured.before):
         return NEW_SITE
     servers, gaps = readable(run.cluster.app, measured.before, measured.after), list(measured.gaps)
     is_unseen = len(servers) < len(run.cluster.app)
@@ -285,7 +307,7 @@ def sentence(run: Run, measured: Measured) -> str:
     # sentence that explains the difference.
     drill_note = " That leaves out the drill's own visitors." if record.exercises else ""
     return (
-        f"Requests: {_requests(measured.visited, gaps)}. "
+        f"Requests: {_requests(measured, gaps)}. "
         f"Sessions: {_sessions(run, measured)}{drill_note}"
         f"{''.join(f' {each}' for each in returning_sentences(record.returning))}"
     )

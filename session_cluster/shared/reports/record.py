@@ -70,8 +70,15 @@ class RunRecord:
     # The number of sessions that each candidate failed to take over from the old JVM in a restart;
     # None if it is unknown. Until the candidate is accepted, a rollback can restore them from disk.
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
+    # The PID of each JVM that has begun to share its sessions since nginx's last reload, by server
+    # and slot.
+    unrouted_givers: dict[tuple[str, str], int] = field(default_factory=dict)
     # Whether a step is known to have ended sessions.
     has_ended_sessions: bool = False
+    # Whether a rollback's plan has said that sessions end, or may end.
+    is_loss_planned: bool = False
+    # Whether the cached facts are from after the run's last change.
+    has_final_facts: bool = False
     # Why sessions that should move into Redis have stayed in memory, if Redis is the cause.
     stopped_move: str = ""
     # Whether the run has stopped the last slot that used Redis for sessions. If so, the report
@@ -107,8 +114,8 @@ class RunRecord:
     # The outcome of each database migration, by host and migration name.
     migrations: dict[tuple[str, str], str] = field(default_factory=dict)
 
-    def note_uncounted_loss(self, reason: str) -> None:
-        self.other_losses.append(Unknown(reason))
+    def note_uncounted_loss(self, reason: str, is_accident: bool = False) -> None:
+        self.other_losses.append(Unknown(reason, is_accident))
         self.has_ended_sessions = True
 
     def note_check(self, host: str, check: str, began: float, passed: bool) -> None:

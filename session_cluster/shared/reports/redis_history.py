@@ -58,19 +58,13 @@ def _relevance(state: RedisState) -> tuple[bool, ...]:
 def losses_between(
     earlier: RedisState, later: RedisState, is_restart_planned: bool
 ) -> Iterator[str]:
-    """Yield the reasons why sessions may have ended between two states."""
-    if earlier.run_id == later.run_id:
-        evicted = (later.evicted_keys or 0) - (earlier.evicted_keys or 0)
-        has_flushed = sum(later.flushes) > sum(earlier.flushes)
-    else:
-        # A restart resets the counters.
-        evicted, has_flushed = later.evicted_keys or 0, False
-        if not is_restart_planned:
-            yield RESTARTED
+    """Yield the reasons why Redis may have lost its data between two states."""
+    is_same_process = earlier.run_id == later.run_id
+    if not (is_same_process or is_restart_planned):
+        yield RESTARTED
+    has_flushed = is_same_process and sum(later.flushes) > sum(earlier.flushes)
     if has_flushed or (is_restart_planned and not later.has_marker):
         yield EMPTIED
-    if evicted > 0:
-        yield EVICTED
 
 
 @dataclass
@@ -87,19 +81,34 @@ class ObservedRedis:
     last_answer: RedisState | None = None
     is_restart_planned: bool = False
     losses: list[str] = field(default_factory=list)
+    # Each process's count of evictions from before the run, by its `run_id`.
+    old_evictions: dict[str, int] = field(default_factory=dict)
 
     def holds(self, store: SessionStore | None) -> bool:
         if store is None:
             return False
         return self.store.has_same_sessions_as(store._replace(namespace=self.store.namespace))
 
-    def note(self, state: RedisState) -> None:
+    def note(self, *states: RedisState) -> None:
+        """Record one reading of all hosts of the group."""
+        for each in states:
+            # The kit reads all of its own hosts, so a process that appears later has just started.
+            is_new = self.hosts and self.last_answer
+            self.old_evictions.setdefault(each.run_id, 0 if is_new else each.evicted_keys or 0)
+        state = max(states, key=_relevance)
         self.first, self.latest = self.first or state, state
         if not state.answers:
             return
         if self.last_answer:
             self.losses += losses_between(self.last_answer, state, self.is_restart_planned)
+        if (state.evicted_keys or 0) > self.old_evictions[state.run_id]:
+            self.losses.append(EVICTED)
         self.last_answer = state
+
+    @property
+    def accidents(self) -> list[str]:
+        """The losses that concern sessions. An external Redis may evict only other keys."""
+        return [each for each in self.losses if self.hosts or each != EVICTED]
 
     @property
     def outage(self) -> str:
@@ -176,7 +185,7 @@ class RedisHistory:
             return read_facts(RedisState, facts_in(self._run.ask(*call, READ_SECONDS).lines))
 
         states = Group().map(state_from, list(self._calls(redis, marker_action)))
-        redis.note(max(states, key=_relevance))
+        redis.note(*states)
 
     def _calls(
         self, redis: ObservedRedis, marker_action: MarkerAction

@@ -3,7 +3,9 @@
 from collections.abc import Mapping
 from itertools import chain
 
+from roles.agent.machine.network import QUICK_SECONDS
 from roles.agent.slots.names import second_port_of
+from roles.agent.slots.readiness import PROBE_SECONDS
 from roles.app import steps as app
 from roles.app.java import DEVICE_LIBRARIES, FONT_LIBRARIES, OPENJDK, VERSIONS
 from roles.engine.errors import UnreachableError, UnreadableError
@@ -82,6 +84,8 @@ def fact_variables(
         "has_proxy_protocol": "yes" if settings.proxy_protocol else "",
         "replicas": str(max(0, len(cluster.every_redis) - 1)),
         "test_session_ids": "",
+        # A plan must not take a busy JVM for an absent one.
+        "answer_seconds": str(QUICK_SECONDS if checks_health else PROBE_SECONDS),
         **_system_variables(cluster),
         **_app_variables(cluster, member, desired_release),
         **_lb_variables(cluster, member),

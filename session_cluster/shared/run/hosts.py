@@ -149,8 +149,8 @@ class ClusterHosts(Hosts):
 
     def used_redis(self) -> set[str]:
         """Return the Redis hosts that running apps use for sessions directly, without Sentinel."""
-        running = (app for app in map(self.facts, self.cluster.app) if app.answers)
-        stores = filter(None, (app.slot("active").session_store for app in running))
+        slots = (self.facts(server).slot("active") for server in self.cluster.app)
+        stores = filter(None, (slot.session_store for slot in slots if slot.listens))
         return {
             host.strip("[]") for store in stores if not store.uses_sentinel for host in store.hosts
         }

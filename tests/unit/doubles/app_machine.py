@@ -15,7 +15,7 @@ from roles.agent.services.supervisor import supervise_slots
 from roles.agent.slots.handover import read_order
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
-from roles.agent.slots.readiness import Readiness
+from roles.agent.slots.readiness import PROBE_SECONDS, Readiness
 from roles.agent.slots.reply import SlotReply
 from roles.agent.slots.supervising import Supervisor
 from roles.app.facts import AppFacts
@@ -70,8 +70,9 @@ class Kernel:
     def listens(self, port):
         return bool(self._systemd.at(port))
 
-    def ask(self, url):
-        return ProbeResponse(200 * self.listens(int(url.split("/")[2].partition(":")[2])))
+    def ask(self, url, seconds=2):
+        jvm = self._systemd.at(int(url.split("/")[2].partition(":")[2]))
+        return ProbeResponse(200 if jvm and jvm.answers_within(seconds) else 0)
 
     def page_from_loopback(self, url):
         return ""
@@ -129,6 +130,7 @@ def _variables(root):
         **{
             "keep_releases": 3,
             "seconds": 0,
+            "answer_seconds": PROBE_SECONDS,
             "how": "deploy",
             "lock_id": "",
             "process": 0,

@@ -135,6 +135,7 @@ class FolderHost:
             "unit": "site.service",
             "url_address": "127.0.0.1",
             "sessions_metric": METRICS,
+            "answer_seconds": "2",
             "readiness": f":{app_port}{READINESS}",
             "actuator": f":{app_port}",
             "desired_release": desired_release,

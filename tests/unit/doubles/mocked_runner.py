@@ -11,7 +11,7 @@ CHECKS = ("check", "check_shared_session", "check_old_releases", "watch", "watch
 
 
 def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
-    observer = parts.pop("observer", Mock(site=read_site))
+    observer = parts.pop("observer", Mock(site=read_site, has_crashed=lambda slot: False))
     slots = parts.pop("slots", Mock(**{"act.return_value": None}))
     progress = parts.pop("progress", Mock(record=RunRecord()))
     list_sessions = parts.pop("list_sessions", SessionList)

@@ -9,7 +9,7 @@ from roles.agent.hold.backends import STANDBY
 from roles.agent.hold.holds import HoldContext
 from roles.agent.limits import SILENCE_SECONDS, STOP_SECONDS
 from roles.agent.slots.handover import read_order
-from tests.unit.doubles.app_machine import CHECKS, AppMachine, SteppingClock
+from tests.unit.doubles.app_machine import CHECKS, SESSION_SECONDS, AppMachine, SteppingClock
 from tests.unit.doubles.balancer import HELD, Balancer
 from tests.unit.doubles.browser import Browser
 from tests.unit.doubles.tomcat import Redis, Session, copies_in, sessions_in
@@ -96,6 +96,7 @@ class RunningSite:
 
     def _tick(self):
         self._renew()
+        self._expire_copies()
         for _, unit in self.units():
             unit.tick()
         self.check()
@@ -104,6 +105,13 @@ class RunningSite:
             slots = [unit for unit in host.systemd.slots.values() if unit.jvm in forwarding]
             host.supervise()
             assert all(unit.jvm or unit.due for unit in slots), "forwarded requests are cut off"
+
+    def _expire_copies(self):
+        for host in self.hosts.values():
+            written = host.files.status(path := host.layout.copies_in_redis)
+            if written and self.clock.now() - written.modified >= SESSION_SECONDS:
+                self.in_redis.difference_update(copies_in(host.files, path))
+                self._of_redis &= self.in_redis | self._exported()
 
     @contextmanager
     def slow_uploads(self):

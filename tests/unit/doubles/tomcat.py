@@ -106,6 +106,8 @@ class Jvm:
         self.sessions, self._loaded, self._expired = set(), 0, 0
         self.listens, self.oom_score, self.inspections = False, 0, 0
         self.busy_sessions = 0
+        # For each of the next probes: how many seconds pass before the JVM responds.
+        self.silences = []
         self.test_sessions, self._answered, self._shared = 0, [], None
 
     def finish_start(self, is_port_free):
@@ -128,6 +130,9 @@ class Jvm:
             self.listens = True
             self.follow_handover()
         return self.listens
+
+    def answers_within(self, seconds):
+        return not self.silences or self.silences.pop(0) <= seconds
 
     @property
     def cookie(self):

@@ -13,7 +13,7 @@ from roles.redis.restart import (
     START_SECONDS,
     RedisRestart,
     read_restart,
-    restart_sentences,
+    restart_sentence,
     rolling_restart_message,
 )
 from roles.redis.steps import announced_restart, configure
@@ -39,10 +39,10 @@ def test_restart_is_announced_with_reasons_and_duration(
     keys: int | None, size: int | None, end: str
 ) -> None:
     reasons = ("logfile from a to b", "supervised from auto to systemd")
-    assert restart_sentences("redis1", RedisRestart(reasons, keys, size)) == [
+    assert restart_sentence("redis1", RedisRestart(reasons, keys, size)) == (
         "Redis on redis1 restarts (logfile from a to b, supervised from auto to systemd): "
         f"requests that need a session fail until {end}."
-    ]
+    )
 
 
 def test_announcement_covers_several_hosts_that_restart_one_by_one() -> None:
@@ -60,26 +60,15 @@ def test_duration_depends_on_number_and_size_of_keys() -> None:
 
 
 def test_announced_outage_lasts_until_all_servers_know_new_port() -> None:
-    (sentence,) = restart_sentences("redis1", RedisRestart((PORT,), 7, 1))
+    sentence = restart_sentence("redis1", RedisRestart((PORT,), 7, 1))
     assert sentence == f"{ANNOUNCEMENT} every app server is updated."
 
 
-@pytest.mark.parametrize(
-    ("keys", "lost"),
-    [
-        (7, ["It leaves its 7 keys (1 MB) in the old location: sessions there are lost."]),
-        (None, ["It leaves its keys (1 MB) in the old location: sessions there are lost."]),
-        (0, []),
-    ],
-)
 @pytest.mark.parametrize("directive", sorted(DATA_LOCATION_DIRECTIVES))
-def test_loss_of_keys_in_old_folder_is_announced(
-    directive: str, keys: int | None, lost: list[str]
-) -> None:
-    first, *rest = restart_sentences(
-        "redis1", RedisRestart((f"{directive} from /a to /b",), keys, 9)
-    )
-    assert first.endswith("fail until it responds again.") and rest == lost
+def test_redis_loads_no_keys_from_another_location(directive: str) -> None:
+    restart = RedisRestart((f"{directive} from /a to /b",), 7, 9)
+    assert restart.starts_empty
+    assert restart_sentence("redis1", restart).endswith("fail until it responds again.")
 
 
 def test_output_of_check_is_parsed() -> None:

@@ -12,10 +12,10 @@ from roles.app.files import render_environment
 from roles.profile import Profile
 from roles.redis.facts import RedisUser
 from session_cluster.commands.deploy.redis_moves import (
-    full_replacement_warnings,
     redis_move_error,
     rollback_move_error,
 )
+from session_cluster.rollout.outside_losses import losses_by_replacement
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
 from session_cluster.shared.cluster.peers import app_peers
@@ -162,6 +162,8 @@ def test_server_that_is_down_may_catch_up_with_a_site_that_has_moved() -> None:
     moved = active(OWN._replace(namespace="shop"))
     assert not refusal(hosts(stopped(OWN), moved), session_namespace="shop")
     assert refusal(hosts(active(OWN), moved), session_namespace="shop")
+    silent = replace(active(OWN), slots=(replace(active(OWN).slots[0], listens=True),), answered=0)
+    assert refusal(hosts(silent, moved), session_namespace="shop")
 
 
 @pytest.mark.parametrize(
@@ -220,13 +222,13 @@ def test_rollback_is_refused_if_its_revision_would_not_find_the_sessions(
     ("redis_keys", "warning"),
     [(None, "Redis hosts are new"), ("old:", "has changed"), ("spring:session:", None)],
 )
-def test_plan_warns_if_only_new_app_servers_miss_the_sessions(redis_keys, warning) -> None:
+def test_it_is_a_loss_if_only_new_app_servers_miss_the_sessions(redis_keys, warning) -> None:
     new = site()
     found = dict.fromkeys(new.members, facts(balancing="round_robin"))
     if redis_keys:
         user = RedisUser(new.settings.app_name, (redis_keys,))
         found[new.redis[0]] = facts(redis="sum", redis_users=(user,))
-    sentences = full_replacement_warnings(new, found)
+    sentences = losses_by_replacement(new, found)
     assert warning in sentences[0] if warning else not sentences
 
 

@@ -1,5 +1,6 @@
 """Runs on a site in memory: the real planner decides, and the real agent acts and reports."""
 
+import re
 from contextlib import suppress
 from dataclasses import replace
 from unittest.mock import Mock
@@ -11,10 +12,11 @@ from roles.engine.member import Member
 from roles.lb.upstream import render_upstream
 from roles.profile import Profile
 from session_cluster.rollout.goals import mixes_profiles, recovery_goal
-from session_cluster.rollout.observing import slot_of
+from session_cluster.rollout.observing import seconds_of_copies, slot_of
 from session_cluster.rollout.out_of_redis import id_lines
 from session_cluster.rollout.plan.actions import Trait
 from session_cluster.rollout.plan.id_prefixes import owner_of, slots_named_by
+from session_cluster.rollout.plan.losses import loss_refusal
 from session_cluster.rollout.plan.model import (
     AFTER_LINGER,
     Goal,
@@ -30,7 +32,9 @@ from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.routing import Router
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.evidence import Unknown, losses_on_hosts
+from session_cluster.shared.reports.harm import unplanned_harm
 from session_cluster.shared.reports.redis_history import ObservedRedis, RedisState
+from tests.unit.doubles.app_machine import SESSION_SECONDS
 from tests.unit.doubles.balancer import SETTINGS
 from tests.unit.doubles.examples import site_of
 from tests.unit.doubles.running_site import RunningSite
@@ -93,6 +97,11 @@ class Model(RunningSite):
         self.started, self._announced_waits = [], None
         # The servers that the setting `without` names.
         self.skipped = set()
+        # Whether the operator repeats a refused run with allow_session_loss.
+        self.allows_loss_when_asked = True
+        self._is_loss_allowed = self._is_loss_planned = False
+        # The exit code of the last run that wasn't killed.
+        self.exit_code = 0
         for name in servers:
             self.add_host(name)
 
@@ -102,7 +111,9 @@ class Model(RunningSite):
         self._lb_facts = {lb: lb.facts for lb in self.lbs}
         for name, facts in self.facts.items():
             slots = tuple(slot_of(name, facts, each, each.revision, now) for each in facts.slots)
-            servers.append(Server(name, name, slots=slots, **self.objections.get(name, {})))
+            copies_last = seconds_of_copies(facts, SESSION_SECONDS)
+            objections = self.objections.get(name, {})
+            servers.append(Server(name, name, slots=slots, copies_last=copies_last, **objections))
         servers += [Server(name, name) for name in self.skipped]
         servers.sort(key=lambda server: server.name)
         return Site(
@@ -185,6 +196,10 @@ class Model(RunningSite):
             raise StepFailedError
         return has_succeeded
 
+    def _process_of(self, slot):
+        jvm = self.hosts[slot.server].systemd.slots[slot.name].jvm
+        return jvm.process if jvm else 0
+
     def _allow(self, losses, goal):
         losses = {str(place): count for place, count in losses.items()}
         lost = sum(n or 0 for where, n in losses.items() if where != "in Redis")
@@ -192,6 +207,8 @@ class Model(RunningSite):
         self.spare += lost
         self.doomed |= losses.keys()
         self.given_up |= {where for where, count in losses.items() if count is None}
+        # A JVM that is down may have sessions in the folder of a handover.
+        self.given_up |= {re.sub(r"\(\w+\)", "(both)", where) for where in self.given_up}
 
     def _give_up_unless_redis_suits(self, slot):
         """The plan warns that going back in place ends sessions if they don't fit into Redis."""
@@ -241,6 +258,22 @@ class Model(RunningSite):
         if not (self._has_fault or self.has_refused):
             assert keys_of(waiting_slots(plan)) <= self._announced_waits, "an unannounced wait"
 
+    def _with_permission(self, site, goal, plan):
+        if self.allows_loss_when_asked and loss_refusal(site, goal, plan):
+            self._is_loss_allowed = True
+            return replace(goal, may_end_sessions=True)
+        return goal
+
+    def _check_silence(self, site, goal, plan):
+        """A silent JVM must not cost the sessions in Redis."""
+        servers = (
+            replace(each, slots=tuple(replace(s, answers=s.listens) for s in each.slots))
+            for each in site.servers
+        )
+        if plan.gives_up_redis:
+            answering = replace(site, servers=tuple(servers))
+            assert plan_rollout(answering, goal).gives_up_redis, "a silent JVM counts as absent"
+
     def _take_steps(self, goal, fails_on, is_recovery):
         def timed(each):
             return replace(each, until=linger_ends) if each.until == AFTER_LINGER else each
@@ -255,7 +288,11 @@ class Model(RunningSite):
         failing = "watch" if goal.watches else "check"
         if "moved sessions" in fails_on:
             failing, fails_on = "watch_moved", self.inventory
-        if plan.refusal.startswith("The sessions"):
+        self._check_silence(site, goal, plan)
+        goal = self._with_permission(site, goal, plan)
+        if plan.refusal.startswith(("The sessions", "A failed swap")) or loss_refusal(
+            site, goal, plan
+        ):
             self.has_refused = True
             return False
         self.spare, done = 0, 0
@@ -271,6 +308,10 @@ class Model(RunningSite):
                 if staying:
                     goal = goal.after_refusal(step.action, staying)
                     before, plan = plan, plan_rollout(site, goal)
+                    goal = self._with_permission(site, goal, plan)
+                    if loss_refusal(site, goal, plan):
+                        self.has_refused = True
+                        return False
                     self._check_waits(site, goal, plan)
                     assert plan.steps[: done - 1] == before.steps[: done - 1]
                     done -= len(staying) == len(step.slots) or step.action == "assign"
@@ -287,6 +328,7 @@ class Model(RunningSite):
                 for lb in self.lbs:
                     lb.load(backends, upstream)
                     self._changed()
+                self._progress.nginx_reloaded(self._process_of)
             if step.action == "recheck" and "previous" in fails_on:
                 return self._carry_out(replace(goal, migrates="breaking"))
             if step.action == "start" and goal.migrates == "breaking":
@@ -320,6 +362,7 @@ class Model(RunningSite):
                 if not works or (step.action == failing and slot.server in fails_on):
                     return False
         self._progress.plan_completed(plan)
+        self._is_loss_planned = plan.risks_sessions
         assert not self.spare or not is_exact, "the plan has counted too many"
         # A dead run may have announced that loss.
         if "in Redis" in self.doomed and all(slot.profile != "clustered" for slot in self.slots()):
@@ -368,12 +411,18 @@ class Model(RunningSite):
             f"run{next(self.numbers)}", PORTS, revisions=revisions, batch=self.batch, **options
         )
         goal, has_succeeded = replace(goal, lingers=self.lingers), False
+        is_rollback = bool(revision) and goal.draining == "move"
+        self._is_loss_allowed, self._is_loss_planned = goal.draining == "stop", False
+        goal = replace(goal, may_end_sessions=self._is_loss_allowed or is_rollback)
         self._begin_record(revision)
         with suppress(KilledError), self.locked(goal.lock_id), self.slow_uploads():
             self.check()
             self._has_fault = bool(self.fuse or self.in_watch or self.recovering)
             self._has_fault |= any(host.is_about_to_fail for host in self.hosts.values())
+            self._has_fault |= any(unit.jvm and unit.jvm.silences for _, unit in self.units())
             before = self._read_hosts()
+            skipped = {s for s, (name, _) in self.in_memory().items() if name in self.skipped}
+            in_redis = set(self.in_redis)
             visitors = self.visitors.keys() - self._ended
             visitors &= self._alive | self._served_from_redis() | self._exported()
             if "in Redis" in self.doomed:
@@ -387,7 +436,14 @@ class Model(RunningSite):
             # The manual says that the last line leaves out a removed server's end of `linger`.
             past = {each.host for each in removed if each.until <= self.clock.now()}
             visitors -= {each for each, (name, _) in self.in_memory().items() if name in past}
-            self._check_last_line(before, visitors - self.visitors.keys() - self.expired)
+            lost = visitors - self.visitors.keys() - self.expired
+            losses = self._check_last_line(before, lost)
+            if self._progress.record.has_left_redis:
+                losses.append(len(in_redis))
+            harm = unplanned_harm(losses, is_rollback and self._is_loss_planned, False)
+            self.exit_code = int(not has_succeeded or bool(harm and not self._is_loss_allowed))
+            if not (self.exit_code or self._is_loss_allowed or self._is_loss_planned * is_rollback):
+                assert not lost - skipped, f"exit code 0, but {lost - skipped} have ended"
             for host in self.hosts.values() if revision else ():
                 host.files.remove(f"{host.layout.state}/moved")
         self._loses_reply = ""
@@ -430,7 +486,7 @@ class Model(RunningSite):
         )
         self._router, self._progress = Router(run), Progress(run)
         self.started, self._announced_waits = [], None
-        self._redis_history = ObservedRedis(SessionStore("", ()), ())
+        self._redis_history = ObservedRedis(SessionStore("", ()), [Member("redis", "redis")])
         self._observe_redis()
 
     def _observe_redis(self):
@@ -451,6 +507,7 @@ class Model(RunningSite):
         assert not self.unknown or self._has_fault, f"unknown without a fault: {self.unknown}"
         if not (self.unknown or record.other_losses or record.has_begun_to_leave_redis):
             assert sum(losses) >= len(lost), f"the last line misses {lost}"
+        return losses + record.other_losses
 
     def deploy(self, store, fails_on=(), watches=False, migrates="", **behaviour):
         revision = (f"r{next(self.numbers)}", store)

@@ -120,10 +120,12 @@ def test_watch_promises_a_rollback_only_if_it_would_make_one(plan, step, rolls_b
     assert WATCH in said and ("rolls it back" in said) == rolls_back
 
 
+@pytest.mark.parametrize("is_allowed", [True, False])
 @pytest.mark.parametrize("restarts", ["in_place", "auto"])
-def test_restart_that_cannot_be_avoided_may_end_sessions(plan, restarts):
-    said = plan("sticky", "sticky", ["blue_sessions 3", "blue_unsaveable 0"], restarts=restarts)
-    assert (f"{UNLOADABLE_SESSIONS} {BOTH}" in said) == (restarts == "in_place")
+def test_restart_that_cannot_be_avoided_may_end_sessions_if_allowed(plan, restarts, is_allowed):
+    facts = ["blue_sessions 3", "blue_unsaveable 0"]
+    said = plan("sticky", "sticky", facts, restarts=restarts, allow_session_loss=is_allowed)
+    assert (f"{UNLOADABLE_SESSIONS} {BOTH}" in said) == (restarts == "in_place" and is_allowed)
 
 
 def test_swap_announces_the_move_into_redis(plan, hosts):

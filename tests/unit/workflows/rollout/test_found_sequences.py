@@ -268,11 +268,6 @@ def test_plan_announces_the_waits_of_a_recovery_after_the_first_batch(state):
     state.deploy_and_fail(in_watch=False, migrates="", profile="sticky", server=3)
 
 
-def known_defect(reason):
-    return pytest.mark.xfail(reason=reason, raises=AssertionError, strict=True)
-
-
-@known_defect("a later restart in place deletes them, and no plan announces that")
 def test_copies_of_a_failed_swap_stay_in_redis_once_visitors_use_them(state):
     kinds = [{}, {"obstacle": "files"}, {}]
     state.first_deploy(profile="sticky", kinds=kinds, batch=2, lingers=False, lbs=2)
@@ -287,7 +282,6 @@ def test_copies_of_a_failed_swap_stay_in_redis_once_visitors_use_them(state):
     state.deploy_in_turn(profiles=["sticky", "clustered"])
 
 
-@known_defect("the plan announces one session more than the run ends")
 def test_plan_counts_exactly_after_three_failed_runs(state):
     kinds = [{"obstacle": "files"}, {"obstacle": "files"}, {}]
     state.first_deploy(lingers=False, lbs=1, kinds=kinds, batch=2, profile="sticky")
@@ -299,7 +293,6 @@ def test_plan_counts_exactly_after_three_failed_runs(state):
     state.swap_to_a_release_that_cannot_take_the_sessions(flaw="takes_sessions")
 
 
-@known_defect("its visitors reach another server before the reload, and the last line omits them")
 def test_last_line_counts_the_visitors_of_a_draining_jvm_that_crashes_while_it_shares(state):
     kinds, restart = [{"drawback": "memory"}, {}], Model.restart_redis_without_its_data
     state.first_deploy(lbs=2, lingers=True, batch=2, kinds=kinds, profile="sticky")
@@ -312,7 +305,6 @@ def test_last_line_counts_the_visitors_of_a_draining_jvm_that_crashes_while_it_s
     state.swap_while_redis_fails(is_lost=True, room=0, watches=False)
 
 
-@known_defect("a later run deletes them unannounced, though their visitors have logged in again")
 def test_plan_counts_the_copies_that_a_crashed_receiver_has_never_loaded(state):
     state.first_deploy(profile="sticky", batch=2, lbs=2, kinds=[{}], lingers=False)
     state.swap_back_while_redis_fails(deletions=3, watches=False)

@@ -13,10 +13,8 @@ from roles.engine.steps import locking
 from roles.engine.steps.lock import new_lock
 from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.deploy.rollout import announce, print_new_plan, roll_out
-from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.runner import Runner
 from session_cluster.shared.run.run import Run
-from tests.phrases import UNLOADABLE_SESSIONS
 from tests.unit.doubles.answering_hosts import LockedSite
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING, SENDING
 from tests.unit.doubles.locking_runs import wait_until
@@ -89,8 +87,7 @@ def test_new_plan_matches_the_current_state_of_the_hosts(
         f"Release   {app} {release} starts on app2",
         f"{app} 0ld → {release}, in place on app1",
         "Visitors  Requests for app1 (blue) wait for one restart, or two if it fails.",
-        f"Sessions  {UNLOADABLE_SESSIONS} app1 (blue), they end. {Limit.END_IN_RESTART}",
-        "No others will end.",
+        "Sessions  None will end.",
     ]
     assert lines[-1].startswith("Watch ")
 

@@ -2,6 +2,7 @@
 
 import os
 from random import randrange
+from unittest.mock import Mock
 
 import pytest
 from hypothesis import HealthCheck, Phase, seed, settings
@@ -35,10 +36,12 @@ class Rollouts(RuleBasedStateMachine):
         batch=st.integers(1, 2),
         profile=PROFILES,
         lingers=st.sampled_from([False, False, True]),
+        allows_loss=st.booleans(),
     )
-    def first_deploy(self, kinds, lbs, batch, profile, lingers):
+    def first_deploy(self, kinds, lbs, batch, profile, lingers, allows_loss=True):
         hosts = {f"app{number}": kind for number, kind in enumerate(kinds, start=1)}
         self.site = Model(hosts, lbs, batch, lingers)
+        self.site.allows_loss_when_asked = allows_loss
         self.site.deploy(profile)
 
     @rule(profile=PROFILES, watches=st.booleans(), migrates=MIGRATES)
@@ -144,6 +147,22 @@ class Rollouts(RuleBasedStateMachine):
         name, crashing = one_of(self.site.units(), unit)
         with self.site.accident(name):
             crashing.crash()
+
+    @rule(
+        unit=ANY,
+        answered=st.integers(0, 8),
+        missed=st.integers(1, 12),
+        seconds=st.sampled_from([5, 60, 60]),
+        profile=st.none() | PROFILES,
+    )
+    def run_while_a_jvm_is_silent(self, unit, answered, missed, seconds, profile):
+        jvm = one_of([each.jvm for _, each in self.site.units() if each.jvm] or [Mock()], unit)
+        jvm.silences = [0] * answered + [seconds] * missed
+        if profile:
+            self.site.deploy(profile)
+        else:
+            self.site.rollback()
+        jvm.silences = []
 
     @rule(server=ANY, changes=st.integers(0, 70))
     def lose_power_during_a_later_step(self, server, changes):
