@@ -13,7 +13,9 @@ from session_cluster.rollout.plan.projection import Projection
 
 def backends_of(future: Projection, server: Server, held: Sequence[Slot]) -> Iterator[Backend]:
     for slot in future.in_use(server.name):
-        is_unfit = not slot.answers or slot.id in future.stale_ids
+        # Out of rotation, a silent slot would leave its visitors to slots that don't use Redis.
+        is_needed = slot.listens and slot.profile.in_redis and bool(future.in_memory())
+        is_unfit = not (slot.answers or is_needed) or slot.id in future.stale_ids
         is_out = slot.state == "active" and is_unfit and future.in_rotation()
         is_held = slot in held or slot.key in future.paused
         routed = future.successors.get(slot.key, slot)

@@ -43,7 +43,7 @@ def move(draft: Draft) -> None:
     if not exporters:
         return
     # Stop the slots that miss the move, so that they keep no outdated routes.
-    down = (slot for slot in future.draining() if slot.profile.in_redis and not slot.answers)
+    down = (slot for slot in future.draining() if slot.profile.in_redis and not slot.listens)
     if crashed := [slot for slot in down if not future.has_exclusive_redis_sessions(slot)]:
         if any(_forwards_to_redis(future, future.other(slot)) for slot in crashed):
             draft.count_redis_loss()

@@ -2,6 +2,7 @@
 
 from unittest.mock import Mock, patch
 
+from roles.engine.member import Member
 from session_cluster.rollout.into_redis import IntoRedis
 from session_cluster.rollout.plan.model import SessionList
 from session_cluster.rollout.runner import Runner
@@ -47,6 +48,7 @@ def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
                 "command.installs_jar": False,
                 "settings.rehearsal_sessions": 0,
                 "settings.adopt_apps": [],
+                "cluster.app": [Member("app1", "192.0.2.11")],
             }
         )
         runner = Runner(run, goal, is_recovery=is_recovery)

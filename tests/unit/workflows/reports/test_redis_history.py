@@ -1,6 +1,7 @@
 """What a run can say about a real Redis that evicts keys, is emptied, restarts or stops."""
 
 import subprocess
+from dataclasses import replace
 
 import pytest
 
@@ -9,7 +10,14 @@ from roles.engine.scripts import ScriptResult, script_text
 from roles.engine.steps import run as engine_run
 from session_cluster.commands.check.redis import local_redis
 from session_cluster.shared.reports import redis_history
-from session_cluster.shared.reports.redis_history import EMPTIED, EVICTED, RESTARTED, RedisHistory
+from session_cluster.shared.reports.redis_history import (
+    EMPTIED,
+    EVICTED,
+    RESTARTED,
+    ObservedRedis,
+    RedisHistory,
+    RedisState,
+)
 
 STORE = SessionStore("spring:session", ("192.0.2.21:6379",))
 
@@ -85,3 +93,17 @@ def test_only_a_planned_restart_that_keeps_the_data_raises_no_doubt(
         for key in keys if keeps_data else ():
             site.redis.ask("SET", key, "1")
         assert site.doubts() == doubts
+
+
+@pytest.mark.parametrize("hosts_of_kit", [["redis1", "redis2"], []], ids=["own", "external"])
+def test_evictions_from_before_a_failover_are_not_the_runs(hosts_of_kit):
+    primary = RedisState(ping="PONG", role="master", run_id="1", evicted_keys=0)
+    promoted = replace(primary, run_id="2", evicted_keys=5)
+    replicas = [replace(promoted, role="slave", link_is_up=True)] if hosts_of_kit else []
+    redis = ObservedRedis(STORE, hosts_of_kit)
+    redis.note(primary, *replicas)
+    redis.note(promoted)
+    assert redis.losses == [RESTARTED]
+    redis.note(replace(promoted, evicted_keys=6))
+    assert redis.losses == [RESTARTED, EVICTED]
+    assert (EVICTED in redis.accidents) == bool(hosts_of_kit)

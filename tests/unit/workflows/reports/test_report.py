@@ -185,7 +185,7 @@ def test_interrupted_run_has_a_last_line(hosts, caplog):
     caplog.set_level(logging.INFO, "pyinfra")
     read_hosts(run)
     write_report(run, Outcome(HELD, INTERRUPTED, changed_or_failed=True))
-    assert "unknown on 192.0.2.1. Sessions: an unknown number in Redis, 0 ended." in caplog.text
+    assert "Requests: unknown on 192.0.2.1. Sessions: an unknown number in Redis" in caplog.text
 
 
 def test_requests_are_unknown_if_the_disk_of_the_log_was_full(hosts, caplog):

@@ -504,7 +504,8 @@ class Model(RunningSite):
         observed = [self._observe_redis()]
         losses = list(losses_on_hosts(servers, [LB], before, self._read_hosts(), observed))
         self.unknown = [each.reason for each in losses if isinstance(each, Unknown)]
-        assert not self.unknown or self._has_fault, f"unknown without a fault: {self.unknown}"
+        has_fault = self._has_fault or self.redis.is_lost
+        assert not self.unknown or has_fault, f"unknown without a fault: {self.unknown}"
         if not (self.unknown or record.other_losses or record.has_begun_to_leave_redis):
             assert sum(losses) >= len(lost), f"the last line misses {lost}"
         return losses + record.other_losses

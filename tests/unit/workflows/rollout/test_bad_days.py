@@ -1,5 +1,6 @@
 """A swap is undone without a start, stops at an unsafe Redis, and names what has gone wrong."""
 
+import json
 from unittest.mock import Mock
 
 import pytest
@@ -9,10 +10,16 @@ from roles.engine.errors import RefusedError
 from roles.profile import Profile
 from session_cluster.commands.deploy import rollout, session_check
 from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.plan import model
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import Goal, Problem, Step, StepError
 from session_cluster.shared.reports.record import record_of
-from session_cluster.shared.reports.redis_history import EVICTED, redis_history_of
+from session_cluster.shared.reports.redis_history import (
+    EMPTIED,
+    EVICTED,
+    RESTARTED,
+    redis_history_of,
+)
 from session_cluster.shared.run import hosts as cluster_hosts
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.mocked_runner import runner_for
@@ -148,3 +155,87 @@ def test_crashed_jvm_is_told_from_a_stopped_one():
     assert host.facts().is_restarting
     host.systemd.slots["blue"].stop()
     assert not (host.facts().is_restarting or host.facts().active)
+
+
+IN_MEMORY = [*RUNNING, "blue_jvm 7", "boot 1"]
+FLUSHED, EVICTING = [*WELL, "flushes 1"], ["evicted_keys 3", *WELL]
+
+
+def account(lost):
+    return ["blue_jvm 8", f"account {json.dumps([1, 'blue', ['7'], lost, '8', 'sticky'])}"]
+
+
+def harm_of(hosts, before, after=(), redis=WELL, work="deploy", prepare=None, **data):
+    """Return why a run fails at its end, or "". The lines of `after` replace those of `before`."""
+    hosts.all_facts["app1"] = [*before, *FRESH_HOST.splitlines()]
+    hosts.answers["redis_state_here"] = WELL
+    run = hosts.run(work, **data)
+    for member in run.members:
+        run.facts(member)
+    redis_history_of(run).follow_running_slots()
+    hosts.all_facts["app1"] = [*after, *hosts.all_facts["app1"]]
+    hosts.answers["redis_state_here"] = redis
+    if prepare:
+        prepare(record_of(run))
+    try:
+        session_check.require_sessions(run)
+    except RefusedError as error:
+        return str(error)
+    return ""
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "redis", "harm"),
+    [
+        (IN_MEMORY, account(2), WELL, "Sessions have ended during the run: 2."),
+        (IN_MEMORY, ["blue_jvm 8"], WELL, "the JVM of app1 (blue) has crashed"),
+        (IN_MEMORY, ["blue_jvm 8", "boot 2"], WELL, "app1 has rebooted"),
+        (IN_REDIS, [], FLUSHED, EMPTIED),
+        (IN_REDIS, [], EVICTING, EVICTED),
+        (IN_REDIS, [], ["run_id 2", *WELL], RESTARTED),
+    ],
+)
+def test_run_fails_if_sessions_have_ended_unless_that_is_allowed(hosts, before, after, redis, harm):
+    assert harm in harm_of(hosts, before, after, redis)
+    assert not harm_of(hosts, before, after, redis, allow_session_loss=True)
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "redis"),
+    [
+        (IN_MEMORY, account(0), WELL),
+        (IN_MEMORY, account(None), WELL),
+        (["blue_listens no", "blue_sessions ?", *IN_MEMORY], ["blue_jvm 8"], WELL),
+        (IN_REDIS, ["blue_jvm 8"], WELL),
+        (IN_REDIS, [], ["ping PONG", "run_id 1"]),
+    ],
+    ids=["no loss", "no count", "crash loop", "crash in clustered", "no statistics"],
+)
+def test_run_succeeds_if_nothing_has_hit_sessions(hosts, before, after, redis):
+    assert not harm_of(hosts, before, after, redis)
+
+
+def test_restart_of_redis_is_no_harm_if_the_test_session_has_survived(hosts):
+    def survive(record):
+        record.returning.survived.add(model.IN_REDIS)
+
+    assert not harm_of(hosts, IN_REDIS, redis=["run_id 2", *WELL], prepare=survive)
+
+
+def test_plan_of_a_rollback_excuses_its_losses_but_no_crash(hosts):
+    def plan_loss(record):
+        record.is_loss_planned = True
+
+    assert not harm_of(hosts, IN_MEMORY, account(2), prepare=plan_loss)
+    assert harm_of(hosts, IN_MEMORY, ["blue_jvm 8"], prepare=plan_loss)
+
+
+def test_jvm_that_has_crashed_is_not_said_to_drain(caplog):
+    site = site_with("sticky")
+    observer = Mock(site=site.site, has_crashed=lambda slot: True)
+    goal = Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)})
+    runner = runner_for(goal, site.site, observer=observer)
+    refusal = Problem("app1", "the app does not answer", is_refusal=True)
+    runner.slots.act.side_effect = lambda action, *_, **__: {Actions.offer: refusal}.get(action)
+    runner.roll_out()
+    assert "app1 (blue) has crashed" in caplog.text and "drains instead" not in caplog.text

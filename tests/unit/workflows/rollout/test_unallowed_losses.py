@@ -1,0 +1,223 @@
+"""No plan ends sessions without permission, and a plan that harms nobody needs none."""
+
+from dataclasses import replace
+
+import pytest
+from pyinfra.api.state import StateStage
+
+from roles.agent.queries.inspect_slots import Inspections, SlotInspection
+from roles.agent.steps.slot import Actions
+from roles.engine.errors import RefusedError
+from roles.profile import Profile
+from session_cluster.commands.deploy import rollout
+from session_cluster.rollout import outside_losses
+from session_cluster.rollout.goals import goal_of, recovery_goal
+from session_cluster.rollout.outside_losses import ALL_HOSTS_ARE_NEW, REDIS_STARTS_EMPTY
+from session_cluster.rollout.plan.losses import ENDS_SESSIONS, OUTDATED_COOKIES, loss_refusal
+from session_cluster.rollout.plan.model import Goal, Method, Problem, StepError
+from session_cluster.rollout.plan.planner import plan_rollout
+from session_cluster.rollout.planning import UNLOADABLE
+from tests.advice import command_in, settings_in
+from tests.unit.doubles.examples import RUNNING
+from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.replies import printed
+from tests.unit.doubles.role import FRESH_HOST
+from tests.unit.workflows.rollout.model import PORTS
+from tests.unit.workflows.rollout.test_planner import site_after
+
+LB = "192.0.2.1"
+KEPT = ["revision 0ld.1", "history 0ld.1", "installed 0ld", "kept 0ld.1 0ld sum1 sticky"]
+UNSAVEABLE = SlotInspection(unsaveable=2, reason_to_stay="shop.User is not Serializable")
+SMALL = ["available_mb 300", "blue_mb 350", "blue_needs_inspection yes"]
+
+
+def refusal(site, profile, ports=PORTS, found=None, **options):
+    goal = Goal("run", ports, revisions=dict.fromkeys(site.inventory, ("new", Profile(profile))))
+    goal, observed = replace(goal, **options), replace(site.site(), **(found or {}))
+    return loss_refusal(observed, goal, plan_rollout(observed, goal))
+
+
+@pytest.fixture
+def deploy(hosts, tmp_path):
+    """Return a function that plans a deploy to servers with some facts, and returns the run."""
+
+    def planned(facts, inspection=UNSAVEABLE, **data):
+        for server in ("app1", "app2"):
+            hosts.all_facts[server] = [*facts, *RUNNING, *KEPT, *FRESH_HOST.splitlines()]
+        hosts.answers["inspect_slots"] = printed(Inspections(inspection))
+        jar = str(write_app(tmp_path / "app.jar"))
+        run = hosts.run(app_jar=jar, **{"session_profile": "sticky", **data})
+        rollout.announce(run)
+        return run
+
+    return planned
+
+
+@pytest.mark.parametrize(
+    ("facts", "data", "cause"),
+    [
+        (SMALL, {}, "MB of memory are needed"),
+        ([*SMALL, "state_file /var/lib/shop/a.png"], {}, "/var/lib/shop/a.png"),
+        (SMALL, {"restarts": "in_place"}, 'restarts is "in_place"'),
+    ],
+)
+def test_deploy_is_refused_with_the_cause_and_a_way_out(deploy, facts, data, cause):
+    with pytest.raises(RefusedError, match=ENDS_SESSIONS) as error:
+        deploy(facts, **data)
+    said = str(error.value)
+    assert "2 on app1 (blue): shop.User is not Serializable" in said and cause in said
+    deploy(facts, **data, **settings_in(said, after="may end, add `"))
+
+
+def test_restart_that_keeps_all_sessions_needs_no_permission(deploy):
+    run = deploy(SMALL, SlotInspection(unsaveable=0))
+    assert Method.IN_PLACE in rollout.runner_of(run, goal_of(run)).plan.methods
+
+
+def test_restart_of_a_jvm_whose_sessions_are_unknown_is_refused(deploy):
+    with pytest.raises(RefusedError, match="An unknown number on app1"):
+        deploy(["blue_sessions ?", "blue_unsaveable ?"], restarts="in_place")
+    deploy(["blue_sessions 0", "blue_unsaveable ?"], restarts="in_place")
+
+
+@pytest.mark.parametrize("is_allowed", [False, True])
+def test_plan_that_changes_after_its_confirmation_ends_no_session(
+    deploy, hosts, monkeypatch, is_allowed
+):
+    run = deploy(["available_mb 9000", *SMALL], allow_session_loss=is_allowed)
+    state = run.inventory.state
+    rollout._planned(run, StateStage.Prepare).get()
+    monkeypatch.setattr(state, "should_check_for_changes", lambda: True)
+    state.current_stage = StateStage.Execute
+    hosts.all_facts["app1"] = hosts.all_facts["app1"][1:]
+    with pytest.raises(RefusedError, match="end sessions"):
+        rollout._roll_out(run, rollout.runner_of(run, goal_of(run)))
+    assert "slot" not in hosts.given
+
+
+def test_plan_that_is_made_after_a_failure_is_checked_too():
+    site = site_after("sticky")
+    site.arrive(is_saveable=False)
+    runner = runner_for(Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)}), site.site)
+    conflict = Problem("app1", "start", retry_with=Method.IN_PLACE, obstacle="its port is in use")
+    runner.slots.act.side_effect = lambda action, *_, **__: conflict
+    runner.observer.learn = lambda _: not site.objections.update(app1={"obstacle": "a port"})
+    with pytest.raises(StepError) as error:
+        runner.roll_out()
+    assert error.value.problems[0].reason == ENDS_SESSIONS and runner.slots.act.call_count == 1
+
+
+@pytest.mark.parametrize("is_allowed", [False, True])
+def test_release_that_cannot_load_the_saved_sessions_goes_back_unless_allowed(is_allowed):
+    site = site_after("sticky", obstacle="files")
+    site.allows_loss_when_asked, visitors = False, set(site.visitors)
+    goal = Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)})
+    runner = runner_for(replace(goal, may_end_sessions=is_allowed), site.site)
+    unloadable = Problem("app1", "start", retry_with=Method.BLUE_GREEN)
+    runner.slots.act.side_effect = lambda action, _, must_keep_sessions=False: (
+        unloadable if action is Actions.start and must_keep_sessions else None
+    )
+    if is_allowed:
+        runner.roll_out()
+        return
+    with pytest.raises(StepError) as error:
+        runner.roll_out()
+    assert error.value.problems[0].reason == UNLOADABLE
+    site.deploy("sticky", ["app1"], loads_sessions=False)
+    assert site.visitors.keys() == visitors
+
+
+def test_rollback_and_recovery_need_no_permission(hosts):
+    hosts.all_facts["app1"] = [*RUNNING, *KEPT, "history 2ew.1", *FRESH_HOST.splitlines()]
+    hosts.all_facts["app1"] += ["kept 2ew.1 2ew sum2 sticky", "installed 2ew"]
+    goal = goal_of(hosts.run("drain"))
+    assert not goal.may_end_sessions and recovery_goal(goal, {}).may_end_sessions
+    assert goal_of(hosts.run("rollback", release="2ew")).may_end_sessions
+
+
+def test_patch_that_would_end_sessions_is_refused():
+    site = site_after("sticky")
+    site.arrive(is_saveable=False)
+    assert "The patch stops that JVM" in refusal(site, "sticky", revisions={}, suspends="app1")
+
+
+@pytest.mark.parametrize(("old", "new"), [("sticky", "clustered"), ("clustered", "sticky")])
+def test_swap_in_place_without_a_move_is_refused(old, new):
+    site = site_after(old, obstacle="files")
+    assert not refusal(site, new)
+    assert "handover = False" in refusal(site, new, hands_over=False)
+
+
+@pytest.mark.parametrize("profile", ["sticky", "clustered"])
+@pytest.mark.parametrize("host", [{}, {"obstacle": "files"}])
+def test_app_that_is_down_can_be_replaced(profile, host):
+    site = site_after(profile, **host)
+    site.hosts["app1"].systemd.slots["blue"].end()
+    assert not refusal(site, profile)
+
+
+def test_swap_away_from_redis_succeeds_once_an_app_that_is_down_has_been_replaced():
+    site = site_after("clustered", obstacle="files")
+    site.allows_loss_when_asked, visitors = False, set(site.visitors)
+    with site.accident("app1"):
+        site.hosts["app1"].systemd.slots["blue"].crash()
+        site.hosts["app1"].systemd.slots["blue"].due += 3600
+    said = refusal(site, "sticky")
+    assert "app1 (blue) is down" in said
+    advised = settings_in(" ".join(command_in(said, "deploy", INVENTORY="production.py")))
+    site.deploy(advised["session_profile"])
+    assert site.deploy("sticky") == site.history[-1][0] and site.visitors.keys() == visitors
+
+
+def test_sessions_on_a_removed_server_are_a_loss_only_while_it_runs():
+    site = site_after("sticky", servers=2)
+    site.remove_server("app2")
+    assert "on app2 when linger ends" in refusal(site, "sticky")
+    assert not refusal(site, "sticky", found={"dead_hosts": frozenset({"app2"})})
+
+
+def test_sessions_on_a_skipped_server_are_no_loss():
+    site = site_after("sticky", servers=2)
+    site.remove_server("app2", is_skipped=True)
+    assert not refusal(site, "sticky")
+
+
+def test_swap_is_refused_while_an_outdated_cookie_could_mislead_nginx():
+    site = site_after("sticky", "clustered", servers=2)
+    assert not refusal(site, "sticky")
+    assert OUTDATED_COOKIES in refusal(site, "sticky", found={"may_have_outdated_cookies": True})
+
+
+@pytest.mark.parametrize(
+    ("answer", "is_refused"), [("open", True), (None, True), ("refused", False), ("blocked", False)]
+)
+def test_replacing_all_hosts_is_refused_unless_the_old_servers_are_dead(hosts, answer, is_refused):
+    backend = "backend 0123456789 192.0.2.77:8080 clustered active 0"
+    hosts.all_facts[LB] = [backend, "balancing round_robin", *FRESH_HOST.splitlines()]
+    hosts.answers["connections"] = [f"{answer} 192.0.2.77/8080"] if answer else []
+    run = hosts.run()
+    assert (ALL_HOSTS_ARE_NEW in rollout.runner_of(run, goal_of(run)).plan.refusal) == is_refused
+
+
+@pytest.mark.parametrize(("directive", "sessions"), [("dir", 4), ("dir", 0), ("logfile", 4)])
+def test_restart_of_redis_without_its_files_is_a_loss(hosts, directive, sessions):
+    store = "blue_session_store spring:session plain 192.0.2.21:6379"
+    hosts.all_facts["app1"] = [store, *RUNNING, *FRESH_HOST.splitlines()]
+    in_redis = ["redis_listens 6379", f"sessions_in_redis {sessions}"]
+    hosts.all_facts["redis1"] = [*in_redis, *FRESH_HOST.splitlines()]
+    hosts.answers["redis"], hosts.failing = [f"restart {directive} from /a to /b"], {"redis"}
+    found = outside_losses.losses_by_redis_changes(hosts.run())
+    assert found == [REDIS_STARTS_EMPTY] * (directive == "dir" and sessions > 0)
+
+
+def test_swap_waits_for_the_copies_of_a_failed_swap_to_expire():
+    site = site_after("sticky", servers=2, obstacle="files")
+    site.redis.room, site.redis.is_lost = 1, True
+    site.deploy("clustered")
+    site.redis.room, site.redis.is_lost = float("inf"), False
+    goal = Goal("run", PORTS, revisions=dict.fromkeys(site.inventory, ("new", Profile.CLUSTERED)))
+    assert not site.plan(goal).refusal
+    assert "wait 30 minutes" in site.plan(replace(goal, hands_over=False)).refusal
+    site.wait(1800)
+    assert not site.plan(replace(goal, hands_over=False)).refusal
