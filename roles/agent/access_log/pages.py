@@ -35,8 +35,8 @@ class RequestGroup:
     """A group of similar requests within one second.
 
     To keep the number of groups small, ordinary successful requests may be merged regardless of
-    their exact status and client. Such a group has the status 200, and "-" as its `client` and
-    `example`.
+    their exact status and client. Such a group has the status 200, and "-" as its `example`. Its
+    `client` is "-" if the requests came from several clients.
     """
 
     # A Unix time, by the clock of the machine that evaluates the requests.

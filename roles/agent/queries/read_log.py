@@ -131,7 +131,10 @@ def _aggregate(requests: Iterable[LoggedRequest]) -> list[LoggedGroup]:
         group = LoggedGroup(each.time.timestamp(), each.upstream, status, client, each.method, path)
         key = group, each.seconds >= SLOW_SECONDS
         so_far = sums.get(key, group)
+        # Name the client of a success only if there is no other, which adds no group.
+        is_only_client = key not in sums or so_far.client == each.client
         sums[key] = group._replace(
+            client=each.client if is_only_client else NOTHING,
             example=each.path if is_special else NOTHING,
             requests=so_far.requests + 1,
             longest_seconds=max(so_far.longest_seconds, each.seconds),

@@ -64,7 +64,7 @@ class Refusals:
             suspect = self._suspects.pop(page)
             self._tried.add(page)
             if self.witness.refuses(suspect.example) == (True, False):
-                return _verdict(suspect)
+                return refusal_verdict(suspect)
         refusing = [] if self._has_ended_sessions else self.pages.refusing()
         for each in refusing:
             if each.page not in self._worked - self._ignored_pages:
@@ -72,11 +72,11 @@ class Refusals:
             if each.method == "GET" and self.witness.refuses(each.example)[1]:
                 self._ignored_pages.add(each.page)
             elif not self.witness.outage():
-                return _verdict(each)
+                return refusal_verdict(each)
         return None
 
 
-def _verdict(refused: RequestGroup) -> WatchVerdict:
+def refusal_verdict(refused: RequestGroup) -> WatchVerdict:
     setting = f"removed_pages = {json.dumps([unquote(refused.path)])}"
     return WatchVerdict(
         f"{refused.page} has worked, and now refuses its visitors with {refused.status}",

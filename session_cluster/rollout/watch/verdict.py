@@ -20,6 +20,9 @@ class ReleaseProbes(Protocol):
     def fails(self, path: str) -> tuple[bool, bool]:
         """Return for each release whether `path` gets a server error or no response."""
 
+    def previous_serves(self, path: str) -> bool:
+        """Return whether the previous release responds to `path` without an error or a login."""
+
     def refuses(self, path: str) -> tuple[bool, bool]:
         """Return for each release whether `path` gets a 4xx status or a redirect to a login.
 

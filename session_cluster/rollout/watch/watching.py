@@ -19,6 +19,7 @@ from roles.agent.limits import MANY_CRASHES
 from roles.engine.replies import NoReply
 from roles.engine.steps.changes import lost_lock_message
 from roles.lb.access_log import BASELINE_BYTES, AccessLog
+from session_cluster.rollout.watch.broken_pages import BrokenPages
 from session_cluster.rollout.watch.error_rates import Tally
 from session_cluster.rollout.watch.hangs import Hangs
 from session_cluster.rollout.watch.judge import Judge
@@ -85,6 +86,7 @@ class TrafficComparison:
         self.judge = Judge(witness, Tally())
         self.refusals = Refusals(witness, pages, has_ended_sessions)
         self.hangs = Hangs(witness, earlier)
+        self.broken_pages = BrokenPages(witness, earlier, pages.removed, has_ended_sessions)
         self.judge.old.add(_answered(earlier))
 
     def add(self, new: Sequence[RequestGroup], old: Sequence[RequestGroup] = ()) -> None:
@@ -92,9 +94,11 @@ class TrafficComparison:
         self.judge.add(_answered(new))
         self.refusals.add(new)
         self.hangs.add(new)
+        self.broken_pages.add(new, old)
 
     def verdict(self) -> WatchVerdict | None:
-        return self.judge.verdict_on_error_rate() or self.refusals.verdict() or self.hangs.verdict()
+        found = self.judge.verdict_on_error_rate() or self.refusals.verdict()
+        return found or self.hangs.verdict() or self.broken_pages.verdict()
 
 
 class Watch:
@@ -138,11 +142,12 @@ class Watch:
         # in place (`previous` is empty). Both releases then have the same upstream address, so
         # their requests can't be told apart.
         during_run = _to(previous, self._read()) if previous and not cutover else []
-        has_ended_sessions = record_of(run).has_ended_sessions
+        record = record_of(run)
+        has_ended_sessions = record.has_ended_sessions or record.returning.is_loss_accepted
         self.requests = TrafficComparison(
             self.slots, before_run + during_run, run.settings.removed_pages, has_ended_sessions
         )
-        run_began = min((each.began for each in record_of(run).phases), default=self.began)
+        run_began = min((each.began for each in record.phases), default=self.began)
         self._old_errors = OldErrors(self.slots, _answered(before_run), run_began)
         self._old_errors.add([], _answered(during_run))
         self.judge = self.requests.judge
@@ -307,6 +312,8 @@ class Watch:
             return excused
         if excused and (outage := self.slots.outage()):
             return replace(excused, stays=outage)
+        if found := self.requests.broken_pages.last_verdict((self.began + time()) / 2):
+            return found
         for subject, reason in self._unseen.items():
             return WatchVerdict(f"{subject} can't be read: {reason}", stays="no fault was found")
         if harm := self._harm or self._as_harm(self._old_errors.last_verdict()):

@@ -102,6 +102,10 @@ class SlotWitness:
         new, old = self._try(path, lambda answer: not answer.is_from_app)
         return new, bool(old and not old.is_from_app)
 
+    def previous_serves(self, path: str) -> bool:
+        answer = self.old.visits(self.run).answer(path) if self.old else None
+        return answer is not None and answer.is_from_app and not _is_refusal(answer)
+
     def refuses(self, path: str) -> tuple[bool, bool]:
         new, old = self._try(path, _is_refusal)
         # The test request has no session and no query string. So even a working page may demand a

@@ -44,6 +44,14 @@ def test_each_request_is_read_once(tmp_path, rotation):
     assert read(log, position) == ([], position)
 
 
+@pytest.mark.parametrize(("clients", "named"), [("aaa", "a"), ("aba", "-")])
+def test_successes_of_one_second_name_their_client_if_there_is_only_one(tmp_path, clients, named):
+    now = time()
+    (tmp_path / "log").write_text("".join(line(at=now, client=each) for each in clients))
+    ((found,), _) = read(tmp_path / "log")
+    assert (found.count, found.client) == (3, named)
+
+
 def test_only_the_end_of_a_large_log_is_read(tmp_path):
     log = tmp_path / "log"
     with log.open("w") as stream:

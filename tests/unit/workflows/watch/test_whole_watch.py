@@ -64,6 +64,7 @@ def site(monkeypatch):
     # Test requests confirm what the log says about the new release.
     monkeypatch.setattr(SlotWitness, "fails", lambda *_: (True, False))
     monkeypatch.setattr(SlotWitness, "refuses", lambda *_: (True, False))
+    monkeypatch.setattr(SlotWitness, "previous_serves", lambda *_: True)
     return site
 
 
@@ -72,6 +73,12 @@ def test_maintenance_page_is_no_error_of_the_release(site, upstream, is_faulty):
     watch = site.watch()
     site.later = answered(503, upstream)
     assert bool(watch.verdict(0)) == is_faulty
+
+
+def test_watch_ends_with_a_test_of_the_pages_that_have_served_nobody(site):
+    watch = site.watch()
+    site.later = answered(500, NEW.address)[:1]
+    assert "fails for everyone" in watch.verdict(0).fault
 
 
 @pytest.mark.parametrize(("removed", "is_faulty"), [([], True), (["/ne*"], False)])

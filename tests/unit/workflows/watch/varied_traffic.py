@@ -28,8 +28,9 @@ FAULTS = {
 class VariedSite:
     """The cutover is at second 0. Half of the sites have pages that no test request can reach."""
 
-    def __init__(self, seed, fault=None):
+    def __init__(self, seed, fault=None, addresses=40):
         self.random = random = Random(seed)
+        self.addresses, self.naming = addresses, Random(seed)
         self.fault, self.log = FAULTS.get(fault), defaultdict(Counter)
         self.rate = 10 ** random.uniform(0, 3)
         self.method, self.is_public = random.choice(
@@ -62,9 +63,12 @@ class VariedSite:
             return
         logged, count = self.log[second + seconds], self._count(mean)
         if status == 200 and count:
-            logged[status, path, "-", seconds] += count
+            served = {self.naming.randrange(self.addresses) for _ in range(min(count, 20))}
+            client = f"client{served.pop()}" if len(served) == 1 else "-"
+            logged[status, path, client, seconds] += count
         for _ in range(count * (status != 200)):
-            logged[status, path, f"client{self.random.randrange(clients)}", seconds] += 1
+            client = self.random.randrange(clients) % self.addresses
+            logged[status, path, f"client{client}", seconds] += 1
 
     def _visit(self, second):
         for number, share in enumerate(SHARES):
@@ -105,6 +109,9 @@ class VariedSite:
         always = bool(self.is_public and path in ("/export", "/poll"))
         return always or self._meets_fault(path, range(499, 600)), always
 
+    def previous_serves(self, path):
+        return bool(self.is_public)
+
     def refuses(self, path):
         always = path.startswith("/wp-")
         return always or path.endswith(".js") or self._meets_fault(path, range(400, 499)), always
@@ -124,19 +131,25 @@ class VariedSite:
             comparison.add(self._logged(second))
             if verdict := comparison.verdict():
                 return verdict
-        return None
+        return comparison.broken_pages.last_verdict(second / 2)
 
 
-def false_rollbacks(sites):
+def false_alarms(sites, addresses=40):
     """Return the verdicts against releases that equal the previous ones, by seed."""
-    return {seed: verdict for seed in range(sites) if (verdict := VariedSite(seed).watch())}
+    verdicts = {seed: VariedSite(seed, None, addresses).watch() for seed in range(sites)}
+    return {seed: verdict for seed, verdict in verdicts.items() if verdict}
 
 
-def rollbacks(fault, sites):
-    return sum(bool(VariedSite(seed, fault).watch()) for seed in range(sites))
+def rollbacks(fault, sites, addresses=40):
+    verdicts = (VariedSite(seed, fault, addresses).watch() for seed in range(sites))
+    return sum(bool(each and not each.stays) for each in verdicts)
 
 
 if __name__ == "__main__":
-    print(f"healthy: {len(false_rollbacks(1000))} of 1,000 rolled back")
-    for name in FAULTS:
-        print(f"{name}: {rollbacks(name, 100)} of 100 rolled back")
+    for addresses in (40, 2, 1):
+        print(f"Visitors' addresses: {addresses}")
+        alarms = false_alarms(1000, addresses).values()
+        rolled_back = sum(not each.stays for each in alarms)
+        print(f"healthy: {len(alarms)} of 1,000 failed, {rolled_back} rolled back")
+        for name in FAULTS:
+            print(f"{name}: {rollbacks(name, 100, addresses)} of 100 rolled back")
