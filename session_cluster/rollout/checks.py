@@ -23,6 +23,7 @@ from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.startup.invocation import command_for
+from session_cluster.shared.visits.accepted_loss import is_loss_accepted, way_to_accept_loss
 from session_cluster.shared.visits.followed_session import (
     MOVED,
     SESSIONS,
@@ -78,6 +79,9 @@ class Checks:
         failures = self.visitors.visit(slots, held)
         if rehearses:
             failures = self._after_rehearsal(slots[0], old, failures)
+        if any(each.check == SESSIONS for each in failures.values()) and is_loss_accepted(self.run):
+            self.returning.accept_unreadable_sessions()
+            failures = {slot: each for slot, each in failures.items() if each.check != SESSIONS}
 
         def with_log(slot: Slot) -> Problem:
             # Omit the log after a rehearsal, because it may quote data from visitors' sessions.
@@ -96,8 +100,10 @@ class Checks:
         return problems_of(with_log, failures)
 
     def _way_to_correct(self, failure: Verdict) -> list[str]:
-        """If the journey may be wrong, return how to try another without starting the app."""
+        """Return how to accept unreadable sessions, or how to correct a doubtful journey."""
         error = failure.error
+        if failure.check == SESSIONS:
+            return [way_to_accept_loss(self.run)]
         if failure.check != SMOKE or not error or not self.run.command.installs_jar:
             return []
         # These errors have their own advice, or are the app's.
@@ -131,9 +137,9 @@ class Checks:
             return {new: Verdict("rehearsal", reason)}
         if not self._verdict.tolerates:
             return failures
-        # Some real sessions are unreadable, but the setting `rehearsal_tolerance` accepts their
-        # loss. So accept unreadable test sessions too.
-        self.returning.tolerate_loss_in_redis()
+        # Some real sessions are unreadable, but the operator has accepted their loss, by its ID or
+        # with `rehearsal_tolerance`. So accept unreadable test sessions too.
+        self.returning.accept_unreadable_sessions()
         return {}
 
     def check_shared_session(self, slots: Sequence[Slot]) -> list[Problem]:
@@ -387,7 +393,9 @@ class Visitors:
         # journey of `slot`, but would be tested with the last step of the receiver's journey. That
         # step could need data that the session never had.
         if self._visits(receiver).journeys[0] != visitor.journey:
-            self.progress.say(slot.server, ["no moved session is tried: the journey has changed"])
+            self.progress.say(
+                slot.server, ["no moved session is tried: the releases need different journeys"]
+            )
             return False
         with self._visits(slot).receiving(visitor, self.cluster.settings.session_gate_timeout):
             return move_session_first(visitor)

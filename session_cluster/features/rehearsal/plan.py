@@ -117,8 +117,8 @@ def verdict(reading: ReadabilityResult, tolerated: int, notes: tuple[str, ...]) 
             if name in reading.classes
         )
         advice += (
-            "Keep the classes in sessions compatible (docs/sessions.md), or accept the loss with "
-            f"--data rehearsal_tolerance={reading.unreadable}."
+            "Keep the classes in sessions compatible (docs/sessions.md), or tolerate this many "
+            f"with --data rehearsal_tolerance={reading.unreadable}."
         )
         return RehearsalVerdict(notes, f"{reading.sentence}.", advice)
     if not reading.tested:

@@ -24,6 +24,7 @@ from session_cluster.features.rehearsal.plan import (
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.accepted_loss import is_loss_accepted, way_to_accept_loss
 from session_cluster.shared.visits.followed_session import unreadable
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.sessions import session_cookies, session_keys
@@ -120,4 +121,8 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVe
         )
     if back.unreadable:
         notes.append(f"{ROLLBACK_BREAKS_SESSIONS} that the new release has saved: {back.sentence}.")
-    return verdict(forward, run.settings.tolerated_sessions(forward.tested), tuple(notes))
+    tolerated = run.settings.tolerated_sessions(forward.tested)
+    found = verdict(forward, forward.tested if is_loss_accepted(run) else tolerated, tuple(notes))
+    if found.error:
+        return replace(found, advice=f"{found.advice} {way_to_accept_loss(run)}")
+    return found

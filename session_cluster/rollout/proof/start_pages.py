@@ -109,6 +109,10 @@ class StartPages:
         )
 
     def look_before(self) -> None:
+        if any(each.held_by for each in self.facts.backends):
+            # An interrupted run has left a hold, in which the requests might wait.
+            self.recall()
+            return
         pages = self._running_pages()
         found = self.ask(self.lb, [each.request for each in pages], BEFORE)
         self._before = {
@@ -128,7 +132,7 @@ class StartPages:
         new host name, for example, could reach another site on the same nginx.
         """
         facts = self.facts
-        if not facts.sends_to or any(each.held_by for each in facts.backends):
+        if not facts.sends_to:
             return []
         if self._recorded:
             return [self._recorded[e.name] for e in self._pages if e.name in self._recorded]

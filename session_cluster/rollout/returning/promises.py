@@ -36,13 +36,22 @@ def keeps_sessions_of(slot: Slot, site: Site, plan: Plan) -> bool:
     return is_saved and not acts_on(plan.steps, (Action.STOP,), [slot])
 
 
+def may_serve_sessions(slot: Slot, site: Site) -> bool:
+    if not slot.runs or slot.state not in ("active", "draining"):
+        return False
+    if slot.profile.in_redis:
+        return site.sessions_in_redis != 0
+    return slot.profile.pins_visitors and slot.sessions.count != 0
+
+
 def reason_to_tolerate_loss(
-    slot: Slot, site: Site, plan: Plan, done: Sequence[Step], is_carried: bool
+    slot: Slot, site: Site, plan: Plan, done: Sequence[Step], *, is_carried: bool, may_end: bool
 ) -> str:
     """Return why a test session in a slot's memory may be lost, or "" if it must survive.
 
     `done` holds the steps executed so far. `is_carried` says whether the kit's Java library in the
-    app has agreed to move and save the test session like a real session.
+    app has agreed to move and save the test session like a real session. `may_end` says whether
+    the run is allowed to end sessions.
     """
     is_shared = slot.is_shared or acts_on(done, (Action.HAND_OVER,), [slot])
     # Find the slots that may have the test session. After the step "hand_over" has begun to move
@@ -57,7 +66,8 @@ def reason_to_tolerate_loss(
         return ""
     if not is_carried:
         return NOT_CARRIED
-    if has_restarted and any(s.sessions.reason_to_stay or s.sessions.unchecked for s in slots):
+    is_doubtful = any(each.sessions.reason_to_stay or each.sessions.unchecked for each in slots)
+    if has_restarted and is_doubtful and may_end:
         return ANNOUNCED
     # If no real visitor has a session, an incompatible change to the session's classes harms
     # nobody, so the loss of the test session must not fail the deploy.

@@ -225,10 +225,15 @@ class ReturningVisitor:
         return error is not None and not error.is_retryable
 
     def has_outdated_journey(self) -> bool:
-        """Return whether the session has moved to a release that may lack the journey's pages."""
+        """Return whether the session has moved to a release that lacks the journey's pages."""
         visits = self._routes.direct(self._routes.active_slot_near(self.slot))
         has_moved = self.slot.is_shared or not self._is_only_on_original_jvm
-        return has_moved and visits.journeys[0] != self._visitor.journey
+        journey, seconds = self._visitor.journey, self._routes.timeout
+        if not has_moved or visits.journeys[0] == journey:
+            return False
+        with visits:
+            error = error_of(visits.complete_journey, journey, Visitor.arrive, seconds, visits.port)
+        return error is not None
 
     def new_visitor_fails_too(self) -> bool:
         """Test whether a new visitor also gets a server error, gets no response, or is rejected.

@@ -1,7 +1,7 @@
 """Tracks which slots a test visitor can reach during a rollout, and how."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from roles.engine.member import Member
 from roles.engine.replies import NoReply
@@ -32,7 +32,12 @@ class Routes:
 
     def read(self, site: Site) -> None:
         self._slots = {slot.key: slot for slot in site.slots}
-        self._backends = next(filter(None, site.loaded), ())
+        # nginx's files may still name the hold of an interrupted run. That hold ends by itself once
+        # the slot is back.
+        self._backends = [
+            each if each.held_by == self.run.lease.id else replace(each, held_by="")
+            for each in next(filter(None, site.loaded), ())
+        ]
 
     def choose_load_balancers(self) -> None:
         """Choose the load balancers that already serve the configured host names and ports.
@@ -67,9 +72,13 @@ class Routes:
     def is_routed(self, slot: Slot) -> bool:
         """Return whether nginx currently routes a slot's existing sessions to that slot."""
         keeps_sessions = slot.profile.in_redis or slot.profile.pins_visitors
+        # After an interrupted swap in place, nginx lists a slot that uses Redis under the ID of its
+        # other profile. That routing works for both.
+        address = f"{self._server(slot).url_address}:{slot.port}"
         return keeps_sessions and any(
-            each.id == slot.id and each.state in ("active", "draining") and not each.held_by
+            each.id == slot.id or (slot.profile.in_redis and each.address == address)
             for each in self._backends
+            if each.state in ("active", "draining") and not each.held_by
         )
 
     def may_delay_requests_for(self, slot: Slot) -> bool:

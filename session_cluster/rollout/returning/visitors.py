@@ -31,6 +31,7 @@ from session_cluster.rollout.returning.promises import (
     ANNOUNCED,
     NO_REAL_SESSIONS,
     keeps_sessions_of,
+    may_serve_sessions,
     reason_to_tolerate_loss,
 )
 from session_cluster.rollout.returning.returning_visitor import (
@@ -41,12 +42,15 @@ from session_cluster.rollout.returning.returning_visitor import (
 from session_cluster.rollout.returning.visitor_routes import Routes
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.accepted_loss import is_loss_accepted, way_to_accept_loss
 from session_cluster.shared.visits.followed_session import RETURNING
 from session_cluster.shared.visits.visits import shared_user_of
 from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
 # Reasons that complete the message "Sessions were not checked: …".
 NOTHING_TO_KEEP = "no slot was serving sessions that the plan keeps"
+NOT_READY = "a JVM with sessions to keep was not ready before the change"
+NOT_ROUTED = "nginx was sending no visitors to a JVM with sessions to keep"
 IN_MAINTENANCE = "maintenance mode turns the test visitor away"
 NO_USABLE_LB = "nginx was not serving the site with the configured names and ports"
 ONE_LOGIN = (
@@ -63,7 +67,6 @@ LOST_EARLIER = "the running release lost the test session before the run had cha
 ENDED_EARLY = "the run ended before the test visitor could return"
 
 CANNOT_UNDO = "going back would not restore the sessions"
-ACCEPT_LOSS = "If these sessions may end, add `--data allow_session_loss=true`."
 
 
 class ReturningVisitors:
@@ -93,19 +96,33 @@ class ReturningVisitors:
     def arrive(self, site: Site, plan: Plan) -> None:
         """Create a test session in each place whose sessions the plan promises to keep.
 
-        A second call before `finish` only switches to `plan`, and creates no sessions.
+        Once a slot has served a test visitor, a further call before `finish` only switches to
+        `plan`.
         """
         self.follow(site, plan)
         if self._has_arrived or self._run.failure:
             return
-        self._has_arrived, self._done = True, []
+        self._done = []
         self._routes.choose_load_balancers()
-        routed = [slot for slot in site.slots if slot.answers and self._routes.is_routed(slot)]
+        kept = [slot for slot in site.slots if keeps_sessions_of(slot, site, plan)]
+        routed = [slot for slot in kept if slot.answers and self._routes.is_routed(slot)]
         # All slots that use Redis share one key in the dict `slots`, so the last of them wins. Sort
         # the active slots last, so that an active slot creates the test session in Redis.
         routed.sort(key=lambda slot: slot.state == "active")
-        slots = {place_of(slot): slot for slot in routed if keeps_sessions_of(slot, site, plan)}
-        if reason := self._reason_to_skip() if slots else NOTHING_TO_KEEP:
+        slots = {place_of(slot): slot for slot in routed}
+        missed = {
+            place_of(slot): NOT_ROUTED if slot.answers else NOT_READY
+            for slot in kept
+            if place_of(slot) not in slots and may_serve_sessions(slot, site)
+        }
+        # A rollout may first have to restore a slot that was suspended when Redis changed.
+        self._has_arrived = bool(slots)
+        if self._results.gaps.get("") == NOTHING_TO_KEEP:
+            del self._results.gaps[""]
+        self._results.gaps.update(missed.items())
+        if not slots and not missed:
+            self._results.gaps[""] = NOTHING_TO_KEEP
+        elif reason := self._reason_to_skip():
             self._results.gaps[""] = reason
         else:
             self._get_sessions(slots.values())
@@ -126,13 +143,16 @@ class ReturningVisitors:
                 session.excuse = ANNOUNCED
 
     def tolerate_loss_in_redis(self) -> None:
-        """Accept the loss of the test session in Redis.
+        """Call this if the run has announced that Redis starts empty."""
+        if self._may_end_sessions:
+            self._excuse_loss_in_redis(ANNOUNCED)
+        elif self._site.sessions_in_redis == 0:
+            self._excuse_loss_in_redis(NO_REAL_SESSIONS)
 
-        Call this after warning the user that the new release can't read some sessions in Redis.
-        """
-        for session in self._sessions:
-            if session.slot.profile.in_redis:
-                session.excuse = ANNOUNCED
+    def accept_unreadable_sessions(self) -> None:
+        """Call this if the operator has accepted that the release can't read sessions in Redis."""
+        self._results.is_loss_accepted = True
+        self._excuse_loss_in_redis(ANNOUNCED)
 
     def before(self, step: Step) -> None:
         """Check that the sessions still work right before a step; raises StepError."""
@@ -155,7 +175,12 @@ class ReturningVisitors:
             if each.excuse or each.slot.profile.in_redis:
                 continue
             each.excuse = reason_to_tolerate_loss(
-                each.slot, self._site, self._plan, self._done, each.is_carried
+                each.slot,
+                self._site,
+                self._plan,
+                self._done,
+                is_carried=each.is_carried,
+                may_end=self._may_end_sessions,
             )
             # If the app server has reported that restarting this slot lost sessions, the user
             # already knows of the loss. Accept that the test session may be among the lost ones.
@@ -270,13 +295,26 @@ class ReturningVisitors:
 
     # Deciding whether a failed session counts as lost.
 
+    @property
+    def _may_end_sessions(self) -> bool:
+        """Whether a loss that the plan only calls possible is allowed. A recovery is a rollback."""
+        run = self._run
+        return run.settings.allow_session_loss or run.command.rolls_back or bool(run.failure)
+
+    def _excuse_loss_in_redis(self, reason: str) -> None:
+        for session in self._sessions:
+            if session.slot.profile.in_redis:
+                session.excuse = reason
+
     def _loss_reason_after_export(self, start: Step) -> str:
         """Return why a move out of Redis may lose the test session, or "" if it must survive.
 
         `start` is the step that restarts the slots and loads Redis's sessions into their memory.
         """
-        # The step has already reported lost sessions, or couldn't count them (None).
-        if any(self._record.lost_by_candidate.get(slot.key, 0) != 0 for slot in start.slots):
+        lost = [self._record.lost_by_candidate.get(slot.key, 0) for slot in start.slots]
+        # A counted loss decides the exit code by itself. Without a count (None), the test session
+        # is the only evidence.
+        if any(lost) or (None in lost and self._may_end_sessions):
             return ANNOUNCED
         return NO_REAL_SESSIONS if self._site.sessions_in_redis == 0 else ""
 
@@ -293,7 +331,7 @@ class ReturningVisitors:
                 Step(Action.RETURN), [replace(each, stays=CANNOT_UNDO) for each in losses]
             )
         else:
-            advice = (ACCEPT_LOSS,) if command.installs_jar else ()
+            advice = (way_to_accept_loss(self._run),)
             raise StepError(Step(Action.RETURN), [replace(each, lines=advice) for each in losses])
 
     def _losses_of(
@@ -316,7 +354,8 @@ class ReturningVisitors:
         # Whatever has ended this session may have ended those of real visitors too.
         self._record.note_uncounted_loss("a test visitor has lost its session")
         self._end(session)
-        if self._run.settings.allow_session_loss:
+        if is_loss_accepted(self._run):
+            self._results.is_loss_accepted = True
             return None
         reason = f"a test session that had worked {session.place} fails through nginx at {error}"
         return Problem(session.slot.server, reason)

@@ -47,8 +47,6 @@ class FollowedSession:
 
         Raises StepFailedError if the journey fails.
         """
-        if not may_have_session(visits.journeys[0]):
-            return None
 
         def arrive(visitor: Visitor) -> None:
             visitor.client.headers.update(AS_MOVING)
@@ -56,7 +54,10 @@ class FollowedSession:
             with closing(visitor.client):
                 visitor.arrive()
 
-        visitor = visits.attempt(arrive, seconds)
+        visitor = visits.attempt_configured_journey(arrive, seconds)
+        if visitor is None and not may_have_session(visits.journeys[0]):
+            return None
+        visitor = visitor or visits.attempt(arrive, seconds)
         session = cls(visitor, visits)
         if isinstance(visitor.journey[-1], StartPageStep):
             return session if visits.session_cookies(visitor.cookies) else None

@@ -29,6 +29,8 @@ class Journeys:
         self._run, self.today = run, run.settings.journey
         self._own: dict[tuple[Member, str], list[JourneyStep] | None] = {}
         self._settled: dict[str, list[JourneyStep]] = {}
+        # The revisions that have failed `today` when a test session was to begin with it.
+        self._unfit_for_today = set[str]()
         self._logged_lines: set[tuple[Member, str]] = set()
 
     def of(self, member: Member, revision: str) -> list[list[JourneyStep]]:
@@ -47,6 +49,20 @@ class Journeys:
             if self.may_have_wrong_journey(member, revision)
             else [own, self.today]
         )
+
+    def is_today_worth_a_try(self, member: Member, revision: str) -> bool:
+        """Return whether to begin a session with `today`, although a revision prefers its own.
+
+        A deploy tests the new revision with `today`, so a session from that journey is the best
+        test of a move. The running revision often passes it, because a deploy that changes only the
+        journey stores nothing.
+        """
+        if not self._run.command.installs_jar or revision in self._unfit_for_today:
+            return False
+        return proves_sessions(self.today) and self.of(member, revision)[0] != self.today
+
+    def note_failure_of_today(self, revision: str) -> None:
+        self._unfit_for_today.add(revision)
 
     def may_have_wrong_journey(self, member: Member, revision: str) -> bool:
         """Return whether the revision's preferred journey may be meant for a different release.

@@ -192,6 +192,19 @@ class Visits(AbstractContextManager["Visits"]):
             journeys_of(self.run).say_once(self.member, line)
             return visitor
 
+    def attempt_configured_journey(
+        self, arrive: Callable[[Visitor], None], seconds: int
+    ) -> Visitor | None:
+        """Return a visitor of an older revision, if that revision passes the configured journey."""
+        journeys = journeys_of(self.run)
+        if not journeys.is_today_worth_a_try(self.member, self.revision):
+            return None
+        try:
+            return self.complete_journey(journeys.today, arrive, seconds, self.port)
+        except StepFailedError:
+            journeys.note_failure_of_today(self.revision)
+            return None
+
     def complete_journey(
         self,
         journey: Sequence[JourneyStep],

@@ -206,6 +206,12 @@ def test_new_site_and_held_requests_are_not_asked_before(site, lines):
     assert len(lb.asked) == 1
 
 
+def test_run_that_finds_a_hold_compares_with_the_recorded_status(site):
+    held = [*SENDING, "backend 0000000001 192.0.2.11:8080 sticky active 0 dead-run"]
+    with pytest.raises(StepError):
+        site([404, 404, 404], recorded=200, lines=held).deploy()
+
+
 def test_load_balancer_that_cannot_ask_is_only_a_warning(site):
     lb = site([None])
     lb.deploy()

@@ -20,13 +20,16 @@ from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.rollout.checks import Checks
+from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import (
     Abilities,
     Goal,
+    Plan,
     Server,
     Sessions,
     Site,
     Slot,
+    Step,
     StepError,
 )
 from session_cluster.rollout.returning import returning_visitor, visitor_routes
@@ -34,9 +37,14 @@ from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.comparison.front import desired_front
 from session_cluster.shared.reports.measuring import returning_sentences
 from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.decision import Decision
 from session_cluster.shared.visits import retrying, through_nginx, visits
+from session_cluster.shared.visits.followed_session import MOVED, SESSIONS
+from session_cluster.shared.visits.health_checks import HealthChecks
 from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from session_cluster.shared.visits.journeys import Journeys
+from session_cluster.shared.visits.retrying import Verdict
+from tests.advice import settings_in
 from tests.phrases import SESSIONS_NOT_CHECKED
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.examples import SENDING
@@ -60,7 +68,7 @@ class App:
 
     def __init__(self):
         self.sessions, self.cookie = {}, "JSESSIONID"
-        self.second_login = "allowed"
+        self.second_login, self.pages = "allowed", {"/", "/me", "/static"}
         self.has_library, self.is_bound_to_server = True, False
         self.status_of_nginx = None
 
@@ -89,7 +97,7 @@ class App:
             return self.log_in(server or cookies.get("image_studio_server"))
         if self.is_bound_to_server and server and self.sessions.get(own, server) != server:
             return httpx.Response(500)
-        if path not in ("/", "/me", "/static"):
+        if path not in self.pages:
             return httpx.Response(404)
         return httpx.Response(
             200, text="Hello" if own in self.sessions or path != "/me" else "Who?"
@@ -240,19 +248,76 @@ def test_run_does_not_go_back_to_a_release_that_has_crashed_in_the_cutover(rollo
     assert rollout.plan("sticky", "clustered").go() == [] and "has crashed" in rollout.last_line
 
 
-@pytest.mark.parametrize(("old", "new"), CHANGES)
-def test_other_journey_excuses_a_failure_unless_the_old_jvm_still_serves(
-    rollout, monkeypatch, old, new
-):
+@pytest.fixture
+def other_stored_journey(rollout, monkeypatch):
     earlier = read_journey([{"get": "/static"}, *LOGIN])
     monkeypatch.setattr(
         Journeys, "_own_journey", lambda j, _, name: earlier if name == "old" else j.today
     )
+
+
+@pytest.mark.usefixtures("other_stored_journey")
+@pytest.mark.parametrize(("old", "new"), CHANGES)
+def test_stored_journey_excuses_no_loss_if_both_releases_pass_the_configured_one(rollout, old, new):
     rollout.events["cutover"] = rollout.app.lose_sessions
-    if old == new:
-        assert rollout.plan(old, new).go() == [] and "different journeys" in rollout.last_line
+    assert rollout.plan(old, new).failure()
+
+
+@pytest.mark.usefixtures("other_stored_journey")
+@pytest.mark.parametrize("has_old_pages", [False, True])
+def test_other_journey_excuses_a_failure_only_if_the_release_lacks_its_pages(
+    rollout, has_old_pages
+):
+    def cut_over():
+        rollout.app.lose_sessions()
+        if not has_old_pages:
+            rollout.app.pages.remove("/static")
+
+    rollout.events = {"start": lambda: rollout.app.pages.add("/new"), "cutover": cut_over}
+    rollout.plan(journey=[{"get": "/new"}, *LOGIN])
+    if has_old_pages:
+        assert rollout.failure()
     else:
-        assert rollout.plan(old, new).failure()
+        assert rollout.go() == [] and "different journeys" in rollout.last_line
+
+
+@pytest.mark.usefixtures("other_stored_journey")
+def test_swap_tries_a_moved_session_after_an_earlier_deploy_has_changed_the_journey(rollout):
+    assert rollout.plan("sticky", "clustered").go() == []
+    assert MOVED in [each.check for each in record_of(rollout.run).checks]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "left"),
+    [
+        ("sticky", "clustered", {}),
+        ("sticky", "sticky", {}),
+        ("clustered", "sticky", {"id": "f" * 10, "profile": Profile.STICKY}),
+    ],
+)
+def test_run_that_heals_an_interrupted_restart_has_a_returning_visitor(rollout, old, new, left):
+    site = rollout.plan(old, new).runner.site
+    backend = replace(site.backends[0], held_by="a-dead-run", **left)
+    visitors = rollout.checks.returning
+    visitors.arrive(replace(site, loaded=((backend,),)), rollout.runner.plan)
+    assert visitors.finish() == [] and rollout.last_line == KEPT
+
+
+@pytest.mark.parametrize(("answers", "reason"), [(False, "not ready"), (True, "no visitors")])
+def test_last_line_names_a_server_that_had_no_returning_visitor(rollout, answers, reason):
+    site = rollout.plan(servers=2).runner.site
+    first, second = site.servers
+    second = replace(second, slots=(replace(second.slots[0], answers=answers), second.slots[1]))
+    site = replace(site, servers=(first, second), loaded=(site.loaded[0][:1],))
+    rollout.checks.returning.arrive(site, rollout.runner.plan)
+    assert rollout.checks.returning.finish() == []
+    assert "not fully checked" in rollout.last_line and reason in rollout.last_line
+
+
+def test_visitor_arrives_once_a_suspended_slot_is_back(rollout):
+    site = rollout.plan().runner.site
+    rollout.checks.returning.arrive(replace(site, servers=()), Plan())
+    assert rollout.go() == [] and rollout.last_line == KEPT
 
 
 def test_each_sticky_server_has_its_own_visitor(rollout):
@@ -269,9 +334,59 @@ def test_rollback_is_completed_before_it_fails(rollout):
     assert rollout.plan(work="rollback").go() and rollout.done[-1] == "stop"
 
 
-def test_allowed_loss_is_reported_but_fails_nothing(rollout):
+@pytest.mark.parametrize(("old", "new"), CHANGES)
+def test_site_that_allows_losses_gets_the_verdict_on_sessions_that_the_plan_keeps(
+    rollout, old, new
+):
     rollout.events["cutover"] = rollout.app.lose_sessions
-    assert rollout.plan(allow_session_loss=True).go() == [] and rollout.last_line == LOST
+    assert rollout.plan(old, new, allow_session_loss=True).failure()
+    assert not record_of(rollout.run).returning.is_loss_accepted
+
+
+def test_printed_id_accepts_the_loss_of_this_release_only(rollout, monkeypatch):
+    monkeypatch.setattr(Decision, "release", "1.0")
+    rollout.events["cutover"] = rollout.app.lose_sessions
+    advised = settings_in(rollout.plan().failure().lines[-1], after="may end, add `")
+    assert rollout.plan(**advised).go() == [] and rollout.last_line == LOST
+    assert record_of(rollout.run).returning.is_loss_accepted
+    assert rollout.plan(new="clustered", **advised).failure()
+    monkeypatch.setattr(Decision, "release", "1.1")
+    assert rollout.plan(**advised).failure()
+
+
+def test_same_id_accepts_a_release_that_cannot_read_the_old_sessions(rollout, monkeypatch):
+    unreadable = Verdict(SESSIONS, "a session of the previous release can't be read")
+    monkeypatch.setattr(HealthChecks, "verdict", lambda *_, **__: unreadable)
+    rollout.events["check"] = rollout.app.lose_sessions
+    problem = rollout.plan("clustered", "clustered", allow_session_loss=True).failure()
+    advised = settings_in(problem.lines[-1], after="may end, add `")
+    assert rollout.plan("clustered", "clustered", **advised).go() == []
+    assert record_of(rollout.run).returning.is_loss_accepted
+
+
+@pytest.mark.parametrize(
+    ("is_allowed", "visitors", "fails"), [(False, 3, True), (True, 3, False), (False, 0, False)]
+)
+def test_redis_may_start_empty_only_if_that_is_allowed_or_harmless(
+    rollout, is_allowed, visitors, fails
+):
+    rollout.plan("clustered", "clustered", visitors=visitors, allow_session_loss=is_allowed)
+    returning = rollout.checks.returning
+    returning.arrive(rollout.runner.site, Plan())
+    returning.tolerate_loss_in_redis()
+    rollout.app.lose_sessions()
+    assert bool(returning.finish()) == fails
+
+
+@pytest.mark.parametrize("is_allowed", [False, True])
+def test_uncounted_move_out_of_redis_excuses_a_loss_only_if_losses_are_allowed(rollout, is_allowed):
+    site = rollout.plan("clustered", "clustered", allow_session_loss=is_allowed).runner.site
+    returning, slots = rollout.checks.returning, tuple(site.slots[:1])
+    returning.arrive(site, Plan())
+    record_of(rollout.run).lost_by_candidate[slots[0].key] = None
+    returning.note(Step(Action.START, slots, owners=slots))
+    rollout.app.lose_sessions()
+    assert bool(returning.finish()) != is_allowed
 
 
 @pytest.mark.parametrize("cookie", ["JSESSIONID", "NAMED_IN_THE_JAR"])

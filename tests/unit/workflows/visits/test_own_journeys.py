@@ -193,7 +193,8 @@ def test_moved_visitor_continues_on_the_new_release(site, pages, reason):
     found = site.hand_over(CART)
     assert found.startswith(REASON + reason) if reason else found is None
     assert site.old_app.marks == site.new_app.marks == {"moving"}
-    assert site.old_app.orders == site.new_app.orders == ["end"]
+    # The old release has first failed the configured journey, whose visitor logs out too.
+    assert (site.old_app.orders, site.new_app.orders) == (["end", "end"], ["end"])
     (check,) = record_of(site.run).checks
     assert (check.check, check.passed) == ("moved session", not reason)
 

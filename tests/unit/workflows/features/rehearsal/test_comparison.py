@@ -74,8 +74,10 @@ def test_tolerance_decides(site, tolerance, passes):
     verdict = site.rehearse(*releases, rehearsal_tolerance=tolerance)
     assert (verdict.error is None, verdict.tolerates) == (passes, passes)
     if not passes:
-        advised = settings_in(verdict.advice, after="accept the loss with")
+        advised = settings_in(verdict.advice, after="tolerate this many with")
         assert site.rehearse(*releases, **advised).error is None
+        accepted = settings_in(verdict.advice, after="may end, add `")
+        assert site.rehearse(*releases, **accepted).tolerates
 
 
 @pytest.mark.parametrize(
