@@ -190,6 +190,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         profile=found.profile,
         id=found.id,
         port=found.port,
+        cookie=found.cookie,
         until=0 if has_missed_linger else found.until,
         runs=bool(found.process),
         listens=found.listens,

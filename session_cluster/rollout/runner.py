@@ -27,6 +27,7 @@ from session_cluster.rollout.out_of_redis import OutOfRedis, list_sessions
 from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.advice import refusals_as_failures
 from session_cluster.rollout.plan.limits import Limit
+from session_cluster.rollout.plan.losses import renamed_cookie
 from session_cluster.rollout.plan.model import (
     Goal,
     Method,
@@ -310,11 +311,20 @@ class Runner:
         # A JVM whose sessions have moved into Redis would forward the checks to the other release.
         emptied = (slot for slot in self.plan.methods.get(Method.RUNNING, []) if slot in step.slots)
         problems = self._act(Actions.pause_move, filter(self._may_forward, emptied))
+        problems = problems or self._check_cookie(step)
         problems = problems or self.checks.check(
             step.slots, keys_of(self.plan.held), rehearses, old
         )
         problems = problems or unreached.get() or self._check_shared_session(step)
         return problems or self._check_old_releases(step)
+
+    def _check_cookie(self, step: Step) -> list[Problem]:
+        """The journey notices a renamed cookie only if it has a session, so compare the names."""
+        if self.goal.may_end_sessions or self.goal.migrates == "breaking":
+            return []
+        cookies = self.progress.record.candidate_cookies
+        reasons = ((slot, renamed_cookie(self.site, slot, cookies)) for slot in step.slots)
+        return [Problem(slot.server, reason) for slot, reason in reasons if reason]
 
     def _may_forward(self, slot: Slot) -> bool:
         others = (each for each in self.site.slots if each.server == slot.server)

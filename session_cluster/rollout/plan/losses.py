@@ -1,6 +1,6 @@
 """Refuses a plan that ends sessions without the operator's permission, and names the ways out."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from roles.profile import Profile
 from session_cluster.rollout.plan.actions import Action
@@ -29,6 +29,26 @@ def loss_refusal(site: Site, goal: Goal, plan: Plan, other_losses: Iterable[str]
         return ""
     lines = (f"    {cause}" for cause in dict.fromkeys(causes))
     return "\n".join([ENDS_SESSIONS, *lines, f"{ALLOW_LOSS} {Limit.END}"])
+
+
+def renamed_cookie(site: Site, new: Slot, cookies: Collection[str]) -> str:
+    """Return why the sessions that a started JVM inherits would end; "" if they can be found.
+
+    `cookies` has the names that the new JVMs have reported. A JVM that drains keeps its cookie.
+    """
+    for old in (each for each in site.slots if each.server == new.server):
+        if new.profile.in_redis:
+            inherits = old.state == "active" and site.sessions_in_redis != 0
+        else:
+            inherits = old.key == new.key and old.runs and old.sessions.count != 0
+        is_renamed = old.cookie and cookies and old.cookie not in cookies
+        if inherits and old.profile == new.profile and is_renamed:
+            return (
+                f"sessions: visitors have the cookie {old.cookie}, but the new JVM reads "
+                f"{' or '.join(sorted(cookies))}, which would log them out. Keep the cookie's "
+                f"name. {ALLOW_LOSS}"
+            )
+    return ""
 
 
 def _causes(site: Site, goal: Goal, plan: Plan) -> Iterator[str]:

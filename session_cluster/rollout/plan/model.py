@@ -108,6 +108,7 @@ class Slot:
     profile: Profile = Profile.NONE
     id: str = ""
     port: int = 0
+    cookie: str = ""
     until: int = 0
     runs: bool = False
     # A JVM that listens but doesn't answer may only be busy, so it still counts as having sessions.

@@ -22,6 +22,7 @@ from lab.engine import engine
 from lab.network import visitor_addresses
 from lab.topology import STATE, Topology
 from lab.visitor_threads import VisitorThreads
+from session_cluster.rollout.plan.losses import ENDS_SESSIONS
 from session_cluster.rollout.progress import STEP
 from tests.lab import agreement
 from tests.lab.counters import environment
@@ -79,6 +80,7 @@ class Operator:
     def __init__(self, rig, folder, random):
         self.rig, self.folder, self.label = rig, folder, "r0"
         self.profile = random.choice(("sticky", "clustered"))
+        self.allows_loss = False
         self.sticky_by = random.choice(("address", "cookie"))
 
     def run(self, number, step):
@@ -87,6 +89,14 @@ class Operator:
             self.profile = "clustered" if self.profile == "sticky" else "sticky"
         if step.is_new_release:
             self.label = f"r{number}"
+        self.allows_loss = False
+        exit_code, output = self._run(step)
+        if exit_code == 1 and ENDS_SESSIONS in output and not agreement.SUMMARY.search(output):
+            self.allows_loss = True
+            return self._run(step)
+        return exit_code, output
+
+    def _run(self, step):
         if step.interrupted_at:
             return self._interrupt(step)
         if step.moment:
@@ -147,6 +157,7 @@ class Operator:
             "release_label": self.label,
             "restarts": "in_place" if step.in_place else "side_by_side",
             "linger": step.linger,
+            "allow_session_loss": self.allows_loss and "true",
             "without": ",".join(step.skipped),
             "watch_seconds": BAD_RELEASE_WATCH if step.fault == "500" else 1,
         }
@@ -266,6 +277,11 @@ class Life:
         is_interrupted = bool(step.interrupted_at) and exit_code == INTERRUPTED
         if step.fault in HARMLESS_TO_SESSIONS and unannounced(self.rig, output, seen.losses):
             faults.append(f"the recovery has ended the sessions {seen.losses}")
+        needs_permission = not (self.operator.allows_loss or step.action == "rollback")
+        if exit_code == 0 and needs_permission:
+            skipped = "\n".join(each[0] for each in LOST_ON_SKIPPED.finditer(output))
+            if losses := unannounced(self.rig, skipped, seen.losses):
+                faults.append(f"the run exited with 0 after the losses {losses}")
         if not has_fault:
             faults += harm_without_fault(self.rig, step, output, seen)
             if exit_code != 0 and not is_interrupted:

@@ -1,5 +1,6 @@
 """No plan ends sessions without permission, and a plan that harms nobody needs none."""
 
+from contextlib import nullcontext
 from dataclasses import replace
 
 import pytest
@@ -221,3 +222,24 @@ def test_swap_waits_for_the_copies_of_a_failed_swap_to_expire():
     assert "wait 30 minutes" in site.plan(replace(goal, hands_over=False)).refusal
     site.wait(1800)
     assert not site.plan(replace(goal, hands_over=False)).refusal
+
+
+@pytest.mark.parametrize(
+    ("profile", "host", "is_allowed", "fails"),
+    [
+        ("clustered", {}, False, True),
+        ("clustered", {}, True, False),
+        ("sticky", {"obstacle": "files"}, False, True),
+        ("sticky", {}, False, False),
+    ],
+)
+def test_release_that_renames_the_cookie_fails_unless_the_old_jvm_drains(
+    profile, host, is_allowed, fails
+):
+    revisions = {"app1": ("new", Profile(profile))}
+    goal = Goal("run", PORTS, revisions=revisions, may_end_sessions=is_allowed)
+    runner = runner_for(goal, site_after(profile, **host).site)
+    runner.progress.record.candidate_cookies.add("SID")
+    with pytest.raises(StepError) if fails else nullcontext() as error:
+        runner.roll_out()
+    assert not fails or "the new JVM reads SID" in error.value.problems[0].reason
