@@ -20,10 +20,10 @@ def listing(lab: Lab, namespace: str) -> str:
 class Visitor:
     """Somebody who uploads a picture, and keeps their cookies like a browser."""
 
-    def __init__(self, lab: Lab) -> None:
+    def __init__(self, lab: Lab, picture: Image.Image | None = None) -> None:
         self._client = httpx.Client(base_url=lab.url, follow_redirects=True, timeout=60)
         stream = BytesIO()
-        Image.linear_gradient("L").save(stream, "PNG")
+        (picture or Image.linear_gradient("L")).save(stream, "PNG")
         self._picture = stream.getvalue()
 
     def upload(self) -> None:

@@ -89,6 +89,9 @@ class SlotFacts:
     # The JVM's memory use in MB: now, and right after its start.
     mb: int = number(0)
     start_mb: int = number(0)
+    # The running JVM's limits: the options for its heap, and the time for its stop.
+    heap_options: str = text("")
+    stop_seconds: int = number(0)
     # Where in Redis the slot stores its sessions; None if it doesn't store them in Redis.
     session_store: SessionStore | None = fact(_session_store)
     # The number of sessions in the JVM's memory, and how many of them a restart would lose. None
@@ -196,6 +199,8 @@ class AppFacts(SystemFacts):
     # Whether a class data sharing archive, which speeds up the JVM's start, needs to be created.
     # This fact refers to the desired release, or to the running release if none is being deployed.
     wants_archive: bool = flag()
+    # The memory of the JVM that is creating an archive. A move of sessions stops that JVM.
+    archiving_mb: int = number(0)
     fingerprint: str | None = text()
     # The fingerprint of the revision that last passed the health checks.
     healthy: str | None = text()

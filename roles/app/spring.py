@@ -198,6 +198,11 @@ def stop_seconds(*settings: Mapping[str, Any]) -> int:
     return SHUTDOWN_PHASES * shutdown_seconds(*settings) + SPARE_SECONDS
 
 
+def shutdown_seconds_for(stop: int) -> int:
+    """Return the timeout of one shutdown phase with which systemd waits `stop` seconds or more."""
+    return ceil((stop - SPARE_SECONDS) / SHUTDOWN_PHASES)
+
+
 def boot2_variables(environment: Mapping[str, str], configured: Set[str]) -> dict[str, str]:
     """Return aliases of the kit's environment variables, with the names that Spring Boot 2 reads.
 

@@ -106,6 +106,10 @@ def _replication(found: Found) -> FoundReplication | None:
     return FoundReplication(role == "master", follows or None, link == "up")
 
 
+def _session_bytes(found: Found) -> tuple[int, ...]:
+    return tuple(map(int, _first(found, "redis_session_bytes").split()))
+
+
 def _first(found: Found, name: str) -> str:
     return next(iter(found.get(name, ())), "")
 
@@ -144,8 +148,14 @@ class RedisFacts(SystemFacts):
     # only if the app connects without TLS.
     external_redis_addresses: tuple[str, ...] = all_of("external_redis_address")
     sessions_in_redis: int | None = number()
-    # The memory that is left until Redis reaches maxmemory.
-    redis_room_kb: int | None = number()
+    # The memory that each session of a sample takes.
+    redis_session_bytes: tuple[int, ...] = facts(_session_bytes)
+    # An upper bound for the number of sessions, if there are too many to count them in time.
+    redis_expiring_keys: int = number(0)
+    redis_used_bytes: int | None = number()
+    # The running Redis's maxmemory, or 0 for no limit. After CONFIG SET, it differs from
+    # `redis_memory_mb`, which is the limit in Redis's files.
+    redis_limit_bytes: int = number(0)
     # The primary's address according to the host's Sentinel; "-" if Sentinel returns no address.
     sentinel_primary: str | None = text()
     sentinel_listens: int | None = number()

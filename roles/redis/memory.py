@@ -57,12 +57,30 @@ def redis_share_mb(
 
 
 def planned_room_kb(group: RedisGroup, member: Member, facts: RedisFacts) -> int | None:
-    """Return the room for sessions under the limit that the deploy will set; None if unknown."""
-    if facts.redis_room_kb is None or facts.redis_memory_mb is None:
-        return facts.redis_room_kb
+    """Return the room for sessions after the deploy has set Redis up; None if unknown or endless.
+
+    A limit from CONFIG SET remains, unless the deploy changes the limit in Redis's files.
+    """
     limit_mb = redis_share_mb(group, member, facts.memory_mb, facts.redis_memory_mb)
-    used_kb = facts.redis_memory_mb * 1024 - facts.redis_room_kb
-    return max(0, limit_mb * 1024 * FULL_PERCENT // 100 - used_kb)
+    is_kept = facts.redis_memory_mb in (None, limit_mb)
+    limit = facts.redis_limit_bytes if is_kept else limit_mb * 2**20
+    if facts.redis_used_bytes is None or not limit:
+        return None
+    return max(0, limit * FULL_PERCENT // 100 - facts.redis_used_bytes) // 1024
+
+
+def stored_sessions(facts: RedisFacts) -> tuple[int, int]:
+    """Return the number of sessions in a host's Redis, and their total size in bytes.
+
+    Where the host has reported no exact value, the result is an upper bound.
+    """
+    used, sample = facts.redis_used_bytes or 0, facts.redis_session_bytes
+    count = facts.sessions_in_redis
+    if count is None:
+        count = facts.redis_expiring_keys
+    if not count:
+        return 0, 0
+    return count, min(used, sum(sample) * count // len(sample)) if sample else used
 
 
 def memory_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:

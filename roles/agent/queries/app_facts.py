@@ -35,6 +35,7 @@ from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
 from roles.agent.slots.handover import is_shared, read_order, staying
 from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.into_redis import can_take
+from roles.agent.slots.jvm_limits import heap_options_in, stop_seconds_in
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.outdated import missing_java
 from roles.agent.slots.readiness import readiness_of
@@ -153,6 +154,8 @@ def _running(
         if is_restarting
         else name_of_jvm(machine, slot, process),
         "mb": machine.processes.megabytes(process),
+        "heap_options": heap_options_in(environment, files.text(slot.unit_file)) or None,
+        "stop_seconds": stop_seconds_in(files.text(slot.unit_file)),
         "is_fresh": is_fresh,
         "fingerprint": app_fingerprint(environment, properties, unit, release),
         "session_store": store.text() if store else None,

@@ -24,6 +24,7 @@ class Layout(NamedTuple):
     unit: str
     unit_file: str
     supervisor_unit: str
+    archive_unit: str
 
     @property
     def active_link(self) -> str:

@@ -22,6 +22,8 @@ from roles.agent.slots.reasons import Code, code_named
 from roles.agent.slots.released_reasons import code_of
 from roles.agent.slots.slot import HostSlot, read_other
 
+MOVING_PHASES = ("move", "take", "save", "load")
+
 
 class MoveOrder(NamedTuple):
     """An order for the slot with the ID `slot_id`.
@@ -58,6 +60,9 @@ class Moved(NamedTuple):
 
 
 def give(machine: Machine, phase: str, slot: HostSlot, redis_slot: HostSlot) -> MoveOrder:
+    # The JVM that builds a class archive after a release would take the memory that a move needs.
+    if phase in MOVING_PHASES and machine.systemd.is_active(slot.layout.archive_unit):
+        machine.systemd.stop(slot.layout.archive_unit)
     earlier = read(machine.files, slot.layout)
     order = MoveOrder(
         phase=phase,

@@ -20,12 +20,17 @@ from roles.agent.slots import move_order
 from roles.agent.slots.counts import read_report, reason_in
 from roles.agent.slots.description import has_flag
 from roles.agent.slots.handover import REFUSED
+from roles.agent.slots.jvm_limits import stop_seconds_in
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
 from roles.agent.slots.slot import HostSlot, read_other, read_slots, save_slot_record
 
 CANNOT_IMPORT = "the active release doesn't use Tomcat's own sessions, or their saving is off"
-NOT_EXPORTED = "the old JVM has not written them to the disk before it was stopped"
+NOT_EXPORTED = (
+    "the old JVM has ended before it had written them to the disk. The time limit of its stop is "
+    '{} s. To raise that, set "spring.lifecycle.timeout-per-shutdown-phase" in spring_properties, '
+    "and deploy that change first, with the current session_profile"
+)
 LACKS_SPRING_SESSION = "the active release has no Spring Session for Redis"
 
 
@@ -74,8 +79,9 @@ def order_export(machine: Machine, redis_slot: HostSlot, id_lines: str) -> None:
 def export_failure(files: Files, slot: HostSlot) -> Moved:
     """Return why the JVM that has just stopped has not exported all of its sessions, if so."""
     result = read_report(files, f"{slot.sessions_folder}/SESSIONS.count")
-    reason = reason_in(result) if result else NOT_EXPORTED
-    return Moved(reason=reason, code=move_order.code_in(result))
+    if not result:
+        return Moved(reason=NOT_EXPORTED.format(stop_seconds_in(files.text(slot.unit_file))))
+    return Moved(reason=reason_in(result), code=move_order.code_in(result))
 
 
 def reason_to_keep_release(files: Files, redis_slot: HostSlot) -> str:

@@ -38,6 +38,9 @@ print_app_facts() {
     release=${desired_release:-$(readlink "$current")}
     [ -z "$java" ] || ! wants_archive "$java" "$releases/${release##*/}" ||
         systemctl is-active --quiet "$archive_unit" || echo "wants_archive yes"
+    for process in $(pgrep -f "^[^ ]*java .*-XX:ArchiveClassesAtExit=$releases/"); do
+        awk '/^RssAnon:/ { print "archiving_mb", int($2 / 1024) }' "/proc/$process/status" 2>/dev/null
+    done
     for record in "$slots" "$healthy" "$state/revisions" "$releases"/*/SHA256SUMS; do
         [ ! -e "$record" ] || { ask_agent queries.app_facts || exit; return; }
     done

@@ -48,22 +48,31 @@ count_logged_out() { # count_logged_out SESSIONS
         query_redis_with_password "$redis_admin_password_file" --no-raw | grep -cE '^"0"$|xp(\\x00){4}"$'
 }
 
-# Prints whether the app can log in, Redis's free memory, and the number of sessions. The sessions are listed as the
-# administrator, because the app's user may lack the permission to list keys.
+# Prints the memory that each of up to 500 SESSIONS takes, on one line. Their order is random, so they are a fair sample.
+print_session_sizes() { # print_session_sizes SESSIONS
+    printf '%s\n' "$1" | awk '/^[A-Za-z0-9:._-]+ [01]$/ && ++asked <= 500 { print "memory usage", $1, "samples 0" }' |
+        query_redis_with_password "$redis_admin_password_file" |
+        awk '/^[0-9]+$/ { sizes = sizes " " $1 } END { if (sizes) print "redis_session_bytes" sizes }'
+}
+
+# Prints whether the app can log in, Redis's memory, and the number and size of the sessions. The sessions are listed as
+# the administrator, because the app's user may lack the permission to list keys.
 print_sessions() {
     find_redis_options
     case "$(query_redis_with_password "$redis_password_file" --user "$app_name" ping)" in
     *PONG*) echo "redis_answers yes" ;;
     *) return 0 ;;
     esac
-    query_redis_with_password "$redis_admin_password_file" info memory | awk -F: '{ bytes[$1] = $2 + 0 }
-        END { if (bytes["maxmemory"]) printf "redis_room_kb %d\n",
-            (bytes["maxmemory"] > bytes["used_memory"] ? bytes["maxmemory"] - bytes["used_memory"] : 0) / 1024 }'
+    query_redis_with_password "$redis_admin_password_file" info | sed -n '
+        s/^used_memory:\([0-9]*\).*/redis_used_bytes \1/p
+        s/^maxmemory:\([0-9]*\).*/redis_limit_bytes \1/p
+        s/^db0:.*expires=\([0-9]*\),avg.*/redis_expiring_keys \1/p'
     installed_namespace=$(print_installed_namespace)
     listed=$(query_redis_with_password "$redis_admin_password_file" \
         --scan --pattern "${installed_namespace:-$session_namespace}:sessions:*") || return 0
     listed=$(visitors_sessions "$listed")
     echo "sessions_in_redis $(($(printf '%s' "$listed" | grep -c .) - $(count_logged_out "$listed")))"
+    print_session_sizes "$listed"
 }
 
 # Prints the replication state, a password checksum, and whether a password rotation is unfinished. The checksum covers

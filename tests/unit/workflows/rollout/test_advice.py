@@ -115,7 +115,7 @@ def test_higher_memory_limit_counts_before_redis_has_it(hosts):
     found = site_after("sticky").site()
     (server,) = found.servers
     server = with_slots(server, redis_fitness=RedisFitness(kilobytes=300_000))
-    lines = ["redis_memory_mb 200", "redis_room_kb 200000"]
+    lines = ["redis_memory_mb 200", "redis_used_bytes 5000000", f"redis_limit_bytes {200 << 20}"]
     hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), *lines]
 
     def refusal(percent):

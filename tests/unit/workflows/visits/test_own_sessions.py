@@ -5,8 +5,10 @@ import subprocess
 import pytest
 
 from roles.engine.scripts import script_part, script_text
+from roles.redis.memory import stored_sessions
 from session_cluster.commands.check.redis import local_redis
 from session_cluster.rollout.out_of_redis import list_sessions
+from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.sessions import session_keys
 from tests.unit.doubles.examples import cluster
@@ -34,14 +36,28 @@ def files(redis, tmp_path):
     return {name: str(tmp_path / name) for name in (*contents, "redis_tls")}
 
 
-def count(hosts, run, files):
+def redis_facts(hosts, run, files):
     """Run the part of the facts that counts, with the variables that the run sends."""
     member = run.cluster.redis[0]
     run.refresh(member)
     parts = [script_part(f"redis/scripts/parts/{name}.sh") for name in ("redis_cli", "facts")]
     command = ["sh", "-c", "\n".join([*parts, "print_sessions"])]
     output = subprocess.check_output(command, env=hosts.given["facts"] | files, text=True)
-    return int(output.partition("sessions_in_redis ")[2])
+    return parse_facts(output.splitlines())
+
+
+def count(hosts, run, files):
+    return redis_facts(hosts, run, files).sessions_in_redis
+
+
+def test_size_of_the_sessions_leaves_out_other_keys(hosts, redis, files):
+    store = "redis.call('HSET', KEYS[1], 'a', ('x'):rep(1e6)); redis.call('EXPIRE', KEYS[1], 60)"
+    for key in (f"{SESSIONS}1", f"{SESSIONS}2", "cache::1"):
+        redis.ask("eval", store, "1", key)
+    redis.ask("config", "set", "maxmemory", "6mb")
+    facts = redis_facts(hosts, hosts.run(), files)
+    assert stored_sessions(facts) == (2, pytest.approx(2e6, rel=0.1))
+    assert (facts.redis_limit_bytes, facts.redis_expiring_keys) == (6 << 20, 3)
 
 
 @pytest.mark.parametrize("visitors", [0, 3])

@@ -1,0 +1,20 @@
+"""Reads the limits with which a slot's JVM has started. The settings may have changed since."""
+
+import re
+
+from roles.agent.slots.environment import value_in
+
+HEAP_OPTION = re.compile(r"(?:-Xmx|-XX:MaxHeapSize=|-XX:MaxRAMPercentage=)[0-9.]+[kKmMgGtT]?")
+
+
+def stop_seconds_in(unit: str) -> int:
+    """Return how long systemd waits for a unit's stop; 0 if the unit's text doesn't say."""
+    found = re.search(r"^TimeoutStopSec=([0-9]+)$", unit, re.MULTILINE)
+    return int(found[1]) if found else 0
+
+
+def heap_options_in(environment: str, unit: str) -> str:
+    """Return the options for the size of the heap, in the order in which the JVM reads them."""
+    before = (value_in(environment, name) for name in ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"))
+    sources = (*before, unit, value_in(environment, "JAVA_OPTS"))
+    return " ".join(option for source in sources for option in HEAP_OPTION.findall(source))
