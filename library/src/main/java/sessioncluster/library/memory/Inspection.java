@@ -22,6 +22,8 @@ public final class Inspection {
     // The delay before retrying a session that has an open request.
     public static final Duration PAUSE = Duration.ofMillis(10);
     public static final int SAMPLE = 200;
+    // The busy sessions of the sample get another try after this time, even if many other sessions are left.
+    private static final Duration LONGEST_ROUND = Duration.ofMillis(200);
 
     private final TomcatSessions tomcat;
     private final AppState appState;
@@ -57,7 +59,8 @@ public final class Inspection {
         while (hasTime() && (!sample.isEmpty() || (!others.isEmpty() && shared.hasRoom()))) {
             tomcat.requests.endFinished();
             sample.removeIf(session -> hasTime() && inspectIfIdle(session));
-            others.removeIf(session -> hasTime() && shared.hasRoom() && inspectIfIdle(session));
+            long retryAt = System.nanoTime() + LONGEST_ROUND.toNanos();
+            others.removeIf(session -> System.nanoTime() - retryAt < 0 && hasTime() && shared.hasRoom() && inspectIfIdle(session));
             LockSupport.parkNanos(PAUSE.toNanos());
         }
         unchecked.addAll(sample);
