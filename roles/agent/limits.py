@@ -40,6 +40,9 @@ NO_STOP_SECONDS = 5 * STOP_SECONDS
 # downtime, the slot's visitors may have continued on another JVM and logged out. Loading the file
 # would revive their old sessions.
 SAVED_SESSIONS_SECONDS = 15 * 60
+# How long one database migration may log nothing before its JVM counts as hung, unless the setting
+# readiness_timeout is longer.
+MIGRATION_SECONDS = 3600
 # The timeout for each phase of a handover, which moves in-memory sessions to the new JVM.
 HANDOVER_SECONDS = 90
 # How long a run waits for sessions to move into or out of Redis. After this timeout, the JVMs

@@ -3,6 +3,8 @@
 import re
 from collections.abc import Iterable, Mapping
 
+from roles.agent.slots.migrating import ALL_END, BEGINS, CHANGE_SET_ENDS, FAILS
+
 # This includes a changeset that Liquibase has skipped on purpose, as with MARK_RAN.
 RAN = "completed"
 ROLLED_BACK = "failed, and the database undid it"
@@ -21,13 +23,10 @@ EVENTS = {
     re.compile(f"Migration failed for change ?set {LIQUIBASE}(:$|: |:\\\\n)"): FAILED,
 }
 # The tools don't log the end of every migration, but they go on only after it has ended.
-GOES_ON = "Migrating schema |Successfully applied [0-9]|Running Changeset: |Update has been success"
+GOES_ON = f"{BEGINS}|{ALL_END}"
 MOST_NAMES = 3
 # The pattern with which the host filters the app's log. The host sends only the matching lines.
-LINES = (
-    f"{GOES_ON}|Migration of schema |Migration failed for change"
-    "|ChangeSet .* (ran successfully|encountered an exception)"
-)
+LINES = f"{GOES_ON}|{CHANGE_SET_ENDS}|{FAILS}"
 
 
 def outcomes(lines: Iterable[str], has_started: bool = False) -> dict[str, str]:

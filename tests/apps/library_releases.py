@@ -30,6 +30,8 @@ MIGRATIONS = {
         "alter table loan add column due date;",
         "addColumn: {tableName: loan, columns: [column: {name: due, type: date}]}",
     ),
+    # Only for MariaDB.
+    "slow": ("do sleep(60);", "sql: {sql: do sleep(60)}"),
     "rename": (
         "alter table loan rename column title to book;",
         "renameColumn: {tableName: loan, oldColumnName: title, newColumnName: book, "

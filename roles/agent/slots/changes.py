@@ -11,7 +11,8 @@ empty                                      stop the slot permanently
 systemd must not restart a candidate that has crashed. The slot's unit therefore checks two marker
 files (see the drop-in 00-slot.conf):
 
-.unchecked    blocks starts of the unit until the candidate is accepted or rolled back
+.unchecked    blocks starts of the unit until the candidate is accepted or rolled back, and contains
+              the time of the candidate's start
 .start        lets the kit's own `systemctl start` through, and is deleted right afterwards
 """
 
@@ -21,6 +22,7 @@ from roles.agent.slots import accounts, handover, move_order, out_of_redis
 from roles.agent.slots.description import reported_cookie
 from roles.agent.slots.environment import with_profile_of
 from roles.agent.slots.installing import install_slot
+from roles.agent.slots.migrating import await_migration
 from roles.agent.slots.readiness import Readiness, await_readiness
 from roles.agent.slots.saved_sessions import (
     SessionCounts,
@@ -96,7 +98,7 @@ def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 
     are_for_new_jvm = checked.record.id == slot.record.id or checked.record.profile.in_redis
     offer_saved(machine, slot, are_for_new_jvm and not slot.record.profile.in_redis)
     machine.systemd.reload()
-    files.write(slot.runtime(".unchecked"), "")
+    files.write(slot.runtime(".unchecked"), f"{machine.clock.now()}\n")
     files.write(slot.runtime(".start"), "")
     has_started = machine.systemd.start(slot.unit, timeout=checks.start_timeout)
     files.remove(slot.runtime(".start"))
@@ -154,6 +156,7 @@ def activate(machine: Machine, slot: HostSlot) -> HostSlot:
 
 def revert(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
     """Restart the checked revision with the saved sessions; return an error message, or ""."""
+    await_migration(machine, slot, checks.readiness_timeout)
     kill_candidate(machine, slot)
     if machine.files.exists(slot.path("former")) and not machine.files.exists(slot.path("checked")):
         machine.files.move(slot.path("former"), slot.path("checked"))

@@ -8,6 +8,12 @@ from roles.agent.machine.network import ProbeResponse
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.description import read_description
 from roles.agent.slots.environment import comment_in
+from roles.agent.slots.migrating import (
+    has_just_migrated,
+    has_unfinished_migration,
+    is_migrating,
+    silence_limit,
+)
 from roles.agent.slots.slot import HostSlot
 
 # A generous timeout, so that a busy server isn't mistaken for a dead one.
@@ -16,6 +22,8 @@ PROBE_SECONDS = 10
 # when the app has started, so a longer wait would rarely change the status. The brief retry is for
 # apps that serve a placeholder page at first.
 STATUS_RETRY_SECONDS = 3
+# How often to read the log of a JVM that is past readiness_timeout because of a migration.
+MIGRATION_LOOK_SECONDS = 2
 READINESS_ENDPOINT = "/health/readiness"
 READY, NOT_READY = ProbeResponse(200), ProbeResponse(503)
 
@@ -72,19 +80,38 @@ def await_readiness(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
             return (
                 f"readiness: {_describe(url, answer)}, and waiting does not change that. {advice}"
             )
-        if not retry_deadline and now >= deadline and readiness != answer:
-            return (
-                f"readiness: the app's start-up tasks have not ended in {checks.readiness_timeout} "
-                "s. Raise readiness_timeout; if one never ends, set readiness_path to a page."
-            )
         if not retry_deadline and now >= deadline:
-            return (
-                f"readiness: {_describe(url, answer)} for {checks.readiness_timeout} s, while the "
-                "JVM kept running. If the app is only slow to start, raise readiness_timeout."
-            )
+            if not _is_late_for_migration(machine, slot, checks.readiness_timeout):
+                answered = _describe(url, answer) if readiness == answer else ""
+                return _timeout_reason(machine, slot, checks.readiness_timeout, answered)
+            deadline = now + MIGRATION_LOOK_SECONDS
         machine.clock.rest(requested_at)
         requested_at = machine.clock.now()
     return "start: the app did not stay up"
+
+
+def _is_late_for_migration(machine: Machine, slot: HostSlot, timeout: int) -> bool:
+    """The timeout doesn't run during a migration, and begins again when the last one has ended."""
+    return is_migrating(machine, slot, timeout) or has_just_migrated(machine, slot, timeout)
+
+
+def _timeout_reason(machine: Machine, slot: HostSlot, timeout: int, answered: str) -> str:
+    """`answered` describes the readiness URL's response; "" if the library has reported instead."""
+    if has_unfinished_migration(machine, slot):
+        return (
+            f"readiness: a migration has logged nothing for {silence_limit(timeout)} s. Look in "
+            "the database for its statement, which may still run or wait for a lock. If it is "
+            "only slow, set readiness_timeout to more than it needs."
+        )
+    if not answered:
+        return (
+            f"readiness: the app's start-up tasks have not ended in {timeout} s. Raise "
+            "readiness_timeout; if one never ends, set readiness_path to a page."
+        )
+    return (
+        f"readiness: {answered} for {timeout} s, while the JVM kept running. If the app is only "
+        "slow to start, raise readiness_timeout."
+    )
 
 
 def probe(machine: Machine, slot: HostSlot, checks: Readiness) -> str:

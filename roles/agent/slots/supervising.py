@@ -14,6 +14,7 @@ from roles.agent.slots import accounts, changes, handover, move_order, out_of_re
 from roles.agent.slots.counts import Counts, count_sessions
 from roles.agent.slots.inspection import inspect_sessions
 from roles.agent.slots.installing import install_slot
+from roles.agent.slots.migrating import await_migration
 from roles.agent.slots.readiness import Readiness, await_readiness
 from roles.agent.slots.saved_sessions import outcome, saved_count
 from roles.agent.slots.slot import HostSlot, is_standby, is_suspended, read_other, save_slot_record
@@ -33,14 +34,20 @@ class Supervisor(NamedTuple):
         The candidate is killed if the run that started it has died. It is also killed if the host
         is short of memory while both the candidate and the active JVM are up.
 
+        The kill waits for a running migration, and so does the supervisor's other work. An old
+        release that started now would fail at the migration's lock, and lose its saved sessions.
+
         Call this method without the step lock, which serializes changes to the host. A deploy may
         hold that lock for the candidate's whole start-up, so waiting would delay the kill too long.
         """
         files = self.machine.files
         if not files.exists(slot.path("candidate")):
             return
-        is_second_jvm = slot.state == "empty" and files.exists(slot.layout.active_link)
-        if is_second_jvm and self._is_short_of_memory():
+        if not (self._is_one_jvm_too_many(slot) or self._is_abandoned(slot)):
+            return
+        await_migration(self.machine, slot, self.checks.readiness_timeout)
+        # Ask again, because the memory or the run may be back after a long migration.
+        if self._is_one_jvm_too_many(slot):
             files.write(slot.runtime(".full"), "")
             changes.kill_candidate(self.machine, slot)
         elif self._is_abandoned(slot):
@@ -195,6 +202,10 @@ class Supervisor(NamedTuple):
     def _is_abandoned(self, slot: HostSlot) -> bool:
         owner = self.machine.files.line(slot.path("suspended"))
         return bool(owner) and not is_alive(self.machine, slot.layout.lock_file, owner)
+
+    def _is_one_jvm_too_many(self, slot: HostSlot) -> bool:
+        is_second_jvm = slot.state == "empty" and self.machine.files.exists(slot.layout.active_link)
+        return is_second_jvm and self._is_short_of_memory()
 
     def _is_short_of_memory(self) -> bool:
         return self.machine.processes.available_mb() < MIN_AVAILABLE_MB

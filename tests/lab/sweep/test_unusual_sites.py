@@ -295,3 +295,7 @@ class TestSiteWithMariadb:
         hotfix = release("3.jar", "rename")
         rig.deploy_well(*hotfix)
         rig.verify_well(*hotfix, only="sessions")
+
+    def test_migration_may_outlast_the_readiness_timeout(self, rig, release):
+        slow = (*release("4.jar", "rename", "slow"), "migrations=compatible")
+        assert "::slow::library: completed" in rig.deploy_well(*slow, "readiness_timeout=45").output

@@ -39,7 +39,8 @@ wait_for_other_runs() { # wait_for_other_runs STATE_FOLDER SECONDS
     [ -e "$1/step" ] || : >"$1/step"
     exec 9<"$1/step"
     flock -w "$2" 9 || {
-        say "a step of another run is still running on this host after $2 s"
+        say "a step of another run is still running on this host after $2 s." \
+            "If it waits for a database migration, let that end, and run the command again."
         return 1
     }
     refuse_without_lock "$lock_id"
