@@ -3,8 +3,10 @@
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
+from typing import Any, Self
 
 from roles.app.artifact import Artifact
+from roles.app.documents import Document
 from roles.app.jar_properties import active_profiles, active_properties
 from roles.app.limits import MAX_PLACEHOLDER_CHARACTERS
 from roles.app.settings import AppSettings
@@ -14,10 +16,13 @@ PLACEHOLDER = re.compile(r"\$\{([^${}:]+)(?::((?:[^{}]|(?<!\$)\{\w*\})*))?\}")
 VARIABLE = re.compile(r"[A-Z][A-Z0-9_]*")
 SYSTEM_PROPERTY = re.compile(r"""-D([\w.-]+)=["']?([^\s"']*)""")
 JVM_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS")
+JVM_OPTIONS = "the JVM's options"
 # The maximum number of placeholders to replace in one text. Without a limit, properties that refer
 # to each other would cause an endless loop.
 MOST_REPLACEMENTS = 50
 TRUE, FALSE = ("true", "yes", "on", "1"), ("false", "no", "off", "0")
+# The properties from outside the JAR, by the name of their source, lowest precedence first.
+Sources = Mapping[str, Mapping[str, Any]]
 
 
 @dataclass(frozen=True)
@@ -36,20 +41,35 @@ class Configuration:
         self, artifact: Artifact, settings: AppSettings, secrets: Mapping[str, str]
     ) -> None:
         environment = {**settings.app_environment, **settings.env_file_variables, **secrets}
-        options = [*(environment.get(name, "") for name in JVM_VARIABLES), settings.app_java_opts]
         sources = {
             "spring_properties": settings.spring_properties,
             "app_environment": settings.app_environment,
             "app_secrets": secrets,
             "app_env_file": settings.env_file_variables,
-            "the JVM's options": dict(SYSTEM_PROPERTY.findall(" ".join(options))),
-            "SPRING_APPLICATION_JSON": application_json(environment),
+            **_sources_within(environment, settings.app_java_opts),
         }
-        documents = artifact.documents + settings.file_documents
-        packaged = active_properties(documents, settings.active_profiles, *sources.values())
-        self.active_profiles = active_profiles(
-            documents, settings.active_profiles, *sources.values()
-        )
+        self._apply(artifact.documents + settings.file_documents, settings.active_profiles, sources)
+
+    @classmethod
+    def of_revision(
+        cls,
+        documents: tuple[Document, ...],
+        properties: Mapping[str, Any],
+        environment: Mapping[str, str],
+    ) -> Self:
+        """Return the configuration of a revision, from the files that a server has stored."""
+        sources = {
+            "spring_properties": properties,
+            "the environment": environment,
+            **_sources_within(environment, environment.get("JAVA_OPTS", "")),
+        }
+        configuration = cls.__new__(cls)
+        configuration._apply(documents, environment.get("SPRING_PROFILES_ACTIVE", ""), sources)
+        return configuration
+
+    def _apply(self, documents: tuple[Document, ...], profiles: str, sources: Sources) -> None:
+        packaged = active_properties(documents, profiles, *sources.values())
+        self.active_profiles = active_profiles(documents, profiles, *sources.values())
         entries = [
             PropertyEntry(each.name, str(each.value), each.document.file) for each in packaged
         ]
@@ -59,7 +79,7 @@ class Configuration:
                 for name, value in flattened(properties)
             ]
         self.entries = {canonical(entry.name): entry for entry in entries}
-        self.in_order, self._profiles = entries, settings.active_profiles
+        self.in_order, self._profiles = entries, profiles
 
     def value(self, name: str) -> str:
         """Return a property with its placeholders replaced; "" if it is not set."""
@@ -121,6 +141,14 @@ class Configuration:
             return self._profiles
         entry = self.entries.get(canonical(name))
         return entry.text if entry and (entry.name.isupper() or not name.isupper()) else default
+
+
+def _sources_within(environment: Mapping[str, str], java_options: str) -> Sources:
+    options = [*(environment.get(name, "") for name in JVM_VARIABLES), java_options]
+    return {
+        JVM_OPTIONS: dict(SYSTEM_PROPERTY.findall(" ".join(options))),
+        "SPRING_APPLICATION_JSON": application_json(environment),
+    }
 
 
 def boolean(text: str) -> bool | None:

@@ -15,7 +15,6 @@ from session_cluster.rollout.possible_waits import possible_waits
 from session_cluster.rollout.routing import longest_linger
 from session_cluster.rollout.visitor_plan import by_reason, redis_test, sessions, waits
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.output.plan import Section, Topic, names
@@ -90,7 +89,6 @@ class Announcer:
         return [
             (Topic.RELEASE, self._release(site, plan)),
             (Topic.SETTINGS, self._settings(plan)),
-            (Topic.DATABASE, self._database(plan)),
             (Topic.VISITORS, waits(plan, possible_waits(site, goal, plan))),
             (Topic.SESSIONS, self._sessions(site, plan, other_losses)),
             (Topic.SESSIONS, redis_test(plan)),
@@ -190,10 +188,6 @@ class Announcer:
                 f"Sessions like those on {listed(group)} fail in Redis: {reason}. "
                 f"{Limit.DRAIN_AFTER_SWAP}"
             )
-
-    def _database(self, plan: Plan) -> Iterator[str]:
-        if (artifact := self.decision.artifact) and plan.slots(Action.START):
-            yield from ddl_warnings(artifact, self.cluster.settings)
 
     def _jobs(self, plan: Plan) -> Iterator[str]:
         if (artifact := self.decision.artifact) and plan.slots(Action.START):

@@ -1,15 +1,19 @@
 """Starts and stops the app: sends actions and each revision's files to the agent on a server."""
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Literal
 
+from gevent import spawn
+
 from roles.agent.health.broken_hooks import ADVICE, loss_of
-from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS
+from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS, RENEW_SECONDS
 from roles.agent.slots.candidate import CurrentRedisAccess, NewRevision, file_lines
 from roles.agent.slots.description import Description
 from roles.agent.slots.environment import redis_place_in
+from roles.agent.slots.migrating import silence_limit
 from roles.agent.slots.reasons import Code
 from roles.agent.slots.reply import ActionFailure, SlotReply
 from roles.agent.steps import slot as agent
@@ -25,7 +29,8 @@ from roles.engine.agent import call_of
 from roles.engine.known_secrets import known_secrets
 from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
-from roles.engine.steps.changes import change
+from roles.engine.scripts import ScriptResult
+from roles.engine.steps.changes import change, lost_lock_message
 from roles.profile import Profile
 from roles.redis.app_environment import redis_connection
 from roles.system.steps import mark_format
@@ -34,6 +39,9 @@ from session_cluster.features.migrations.wording import unplanned_warnings
 from session_cluster.rollout.migration_log import LINES
 from session_cluster.rollout.plan.model import Method, Problem, Slot
 from session_cluster.rollout.progress import Progress, SlotAction
+from session_cluster.shared.cluster.accepting import accepting_option
+from session_cluster.shared.cluster.harms import SESSIONS_IN_MEMORY
+from session_cluster.shared.cluster.journey import may_have_session
 from session_cluster.shared.cluster.journey import variables as variables_of_journey
 from session_cluster.shared.cluster.redis_sessions import is_configured_redis
 from session_cluster.shared.cluster.secrets import secrets_in_settings
@@ -92,6 +100,8 @@ class SlotController:
         if started := reply.started:
             if started.description and self.how == "deploy" and slot.state == "active":
                 self._record_app_report(slot, started.description)
+                if self._loses_session_store(slot, started.description):
+                    return Problem(slot.server, self._session_store_error())
             hooks = (f"{loss_of(hook)}. {ADVICE}" for hook in started.broken_hooks)
             self.progress.warn(slot.server, hooks)
         if action is Actions.accept:
@@ -158,7 +168,30 @@ class SlotController:
         moves = (Actions.try_redis, Actions.try_move, Actions.move, Actions.move_out)
         if action in moves or slot.takes_saved:
             timeout += MOVE_SECONDS
-        return reply_in(SlotReply, change(self.run, self.run.host(member), *call, timeout))
+        send = partial(change, self.run, self.run.host(member), *call)
+        if action in (Actions.start, Actions.revert):
+            return reply_in(SlotReply, self._allowing_for_migrations(send, timeout))
+        return reply_in(SlotReply, send(timeout))
+
+    def _allowing_for_migrations(
+        self, send: Callable[[int], ScriptResult], timeout: int
+    ) -> ScriptResult:
+        """Run an action that waits for the app's migrations, which the host limits one by one.
+
+        After `timeout`, wait only as long as the hosts still renew the deploy lock.
+        """
+        count = len(desired_migrations(self.run).planned())
+        step = spawn(send, timeout + count * silence_limit(self.cluster.settings.readiness_timeout))
+        try:
+            step.join(timeout)
+            while not step.ready():
+                if silent := self.run.lease.lost_on:
+                    return ScriptResult(False, [lost_lock_message(silent)])
+                step.join(RENEW_SECONDS)
+            result: ScriptResult = step.get()
+            return result
+        finally:
+            step.kill(block=False)
 
     def _facts_of(self, slot: Slot) -> SlotFacts:
         """Return the slot's facts from the time when the plan was made."""
@@ -260,6 +293,28 @@ class SlotController:
         self.progress.warn(slot.server, store_warnings(slot.profile, app.sessions))
         desired_migrations(self.run).reported[slot.server] = locations
         self.progress.warn(slot.server, unplanned_warnings(self.run, member))
+
+    def _loses_session_store(self, slot: Slot, app: Description) -> bool:
+        """Return whether a release has turned off the Spring Session that the site relies on.
+
+        The plan can't know that, because the JAR still has the library. The slots can pass the
+        health checks, which need no session by default.
+        """
+        settings = self.cluster.settings
+        if not (slot.profile.in_redis and app.sessions == "memory"):
+            return False
+        active = (self.facts(server).slot("active") for server in self.cluster.app)
+        is_worse = any(each.profile.pins_visitors or each.can_export for each in active)
+        is_accepted = SESSIONS_IN_MEMORY in settings.accepted_differences
+        return is_worse and may_have_session(settings.journey) and not is_accepted
+
+    def _session_store_error(self) -> str:
+        option = accepting_option([*self.cluster.settings.accepted_differences, SESSIONS_IN_MEMORY])
+        return (
+            "start: the app keeps its sessions in memory, so round robin and each restart would "
+            "log visitors out. Remove what turns Spring Session off, or set session_profile to "
+            f"sticky. If visitors have no sessions, add {option}"
+        )
 
 
 def described(server: str, store: str, locations: Sequence[str]) -> str:

@@ -5,18 +5,19 @@ from collections.abc import Iterator
 
 from roles.app.artifact import Artifact, is_sample
 from roles.app.built_jars import newer_build_warning
-from roles.app.dependencies import keeps_own_sessions, missing_session_starters, own_session_store
+from roles.app.dependencies import keeps_own_sessions, own_session_store
 from roles.app.environment import COOKIE, configured_cookie_value
-from roles.engine.errors import RefusedError
 from roles.lb.conflicts import displaced_defaults
 from roles.lb.own_routes import visitors_path
+from session_cluster.commands.deploy.app_harms import is_first_deploy, refuse_known_harm
+from session_cluster.commands.deploy.separate_folders import separate_folder_warnings
 from session_cluster.features.adoption.steps import nginx_warnings
 from session_cluster.features.certificates.steps import chain_warnings
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import bypass_errors
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
 from session_cluster.shared.cluster.jar_checks import other_profiles
-from session_cluster.shared.cluster.journey import StartPageStep, may_have_session
+from session_cluster.shared.cluster.journey import StartPageStep
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.cluster.redis_use import (
     data_without_redis,
@@ -36,32 +37,23 @@ SAMPLE_PAGE = "/image/raw"
 def announced_app_warnings(run: Run) -> list[str]:
     """Return the warnings about the JAR and the settings.
 
-    Raises RefusedError for a problem that would make a first deploy or a swap fail. A deploy counts
-    as a first deploy if no server has a working app yet.
+    Raises RefusedError for a problem that this deploy would add. So a warning is about a harm that
+    the kit can't be sure of, or that the site already has.
     """
     artifact, settings = run.decision.artifact, run.settings
     if artifact is None:
         return []
-    all_facts = [run.facts(server) for server in run.cluster.app]
-    is_new = not any(facts.healthy or facts.answered == 200 for facts in all_facts)
-    if is_new and (reason := _first_deploy_error(artifact, settings)):
-        raise RefusedError(reason)
-    bypasses = bypass_errors(artifact, settings, run.decision.secrets)
-    if is_new and bypasses:
-        raise RefusedError("\n".join(bypasses))
-    runs_clustered = any(facts.profile.in_redis for facts in all_facts)
-    forced = forced_redis_sessions(artifact, settings)
-    # An annotation such as @EnableRedisHttpSession keeps the sessions in Redis, whatever the
-    # settings say. So refuse a swap from Redis to in-memory sessions. If no server runs
-    # `clustered`, the annotation only causes a warning below.
-    if forced and runs_clustered:
-        raise RefusedError("\n".join(forced))
+    refuse_known_harm(run, artifact)
     is_changing = any(map(run.needs_update, run.cluster.app))
+    about_redis = [
+        *forced_redis_sessions(artifact, settings),
+        *data_without_redis(artifact, settings),
+    ]
     to_do = [
-        *bypasses,
-        *([*forced, *data_without_redis(artifact, settings)] if is_changing else []),
+        *bypass_errors(artifact, settings, run.decision.secrets),
+        *(about_redis if is_changing else []),
         *_profiles(artifact, settings),
-        *(_journey(artifact, settings) if is_new else []),
+        *(_journey(artifact, settings) if is_first_deploy(run) else []),
         *_two_stores_warnings(artifact),
         *_smoke_setting_warnings(run),
         *_unrouted_steps(settings),
@@ -69,7 +61,7 @@ def announced_app_warnings(run: Run) -> list[str]:
     return [
         *map(ToDo, to_do),
         *redis_warnings(artifact, settings),
-        *_separate_folder_warnings(run),
+        *separate_folder_warnings(run),
         *_nginx_upgrade_warnings(run),
         *_tcp_timeout_warnings(run),
         *filter(None, [newer_build_warning(artifact.path)]),
@@ -77,30 +69,6 @@ def announced_app_warnings(run: Run) -> list[str]:
         *chain_warnings(run),
         *nginx_warnings(run),
     ]
-
-
-def _first_deploy_error(artifact: Artifact, settings: Settings) -> str | None:
-    if profiles := ",".join(other_profiles(artifact, settings)):
-        return (
-            f"app_jar has spring.profiles.active={profiles}, but the kit would start it with "
-            f"{settings.active_profiles}: set spring_profiles={profiles} or "
-            f"spring_profiles={settings.active_profiles}."
-        )
-    starters = missing_session_starters(artifact)
-    needs_redis = settings.session_profile.in_redis and may_have_session(settings.journey)
-    if keeps_own_sessions(artifact) and needs_redis:
-        return (
-            f"app_jar stores its sessions with {own_session_store(artifact)}, not in Redis: set "
-            "session_profile to sticky, which leaves them there."
-        )
-    if starters and needs_redis:
-        return (
-            "app_jar has no Spring Session, which stores the sessions in Redis: add "
-            f"{' and '.join(each.partition(':')[2] for each in starters)} to the app, or set "
-            "session_profile to sticky. For a site without sessions, set "
-            'journey = [{"get": "/"}].'
-        )
-    return None
 
 
 def _profiles(artifact: Artifact, settings: Settings) -> list[str]:
@@ -130,22 +98,6 @@ def _smoke_setting_warnings(run: Run) -> list[str]:
         return []
     names = " and ".join(name for name in DEFAULTS if name in data)
     return [f"Set journey = {json.dumps(journey)} instead of {names}: it means the same."]
-
-
-def _separate_folder_warnings(run: Run) -> Iterator[str]:
-    """Warn in the one deploy in which a server of several gets its app_folders."""
-    all_facts = [run.facts(server) for server in run.cluster.app]
-    new = [
-        folder
-        for folder in run.settings.app_folders
-        if any(folder not in facts.running_folders for facts in all_facts)
-    ]
-    if new and len(run.cluster.every_app) > 1:
-        yield (
-            f"Each app server has its own {', '.join(new)}, so an upload stays on one server and "
-            "the others answer 404. Mount shared storage there, or keep uploads in the database "
-            "or an object store: docs/apps.md."
-        )
 
 
 def _nginx_upgrade_warnings(run: Run) -> list[str]:

@@ -15,6 +15,7 @@ from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.hibernate import schema_mode
 from roles.app.revisions import has_stored_revision
+from roles.app.schema_drops import schema_drops
 from roles.engine.member import Member
 from roles.engine.steps.once import Once
 from session_cluster.features.migrations.analysis.judging import judge
@@ -33,6 +34,7 @@ from session_cluster.features.migrations.stored import (
     read_list,
 )
 from session_cluster.shared.run.run import Run
+from session_cluster.shared.run.running_drops import drops_at_stop
 
 Method = Literal["", "compatible", "breaking"]
 Setting = Literal["auto", "compatible", "breaking"]
@@ -51,6 +53,9 @@ class Changes:
     `left` holds the migrations that remain applied in the database although the desired revision
     lacks them, as after a rollback. `unseen` holds messages about possible schema changes that the
     kit can't analyse. `doubts` holds warnings that the kit may not have found all migrations.
+
+    `drops_schema` is true if the new release drops the tables at its start, or the old one at its
+    stop. The old release must then stop first, or it would take the new release's tables with it.
     """
 
     new: Sequence[Judgement] = ()
@@ -59,10 +64,11 @@ class Changes:
     unseen: Sequence[str] = ()
     method: Method = ""
     doubts: Sequence[str] = ()
+    drops_schema: bool = False
 
     @property
     def judged_method(self) -> Method:
-        if any(each.risk != "compatible" for each in self.new):
+        if self.drops_schema or any(each.risk != "compatible" for each in self.new):
             return "breaking"
         return "compatible" if self.new or self.unseen else ""
 
@@ -154,11 +160,15 @@ def _replaced(run: Run) -> dict[str, Member]:
 def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Changes:
     desired, setting = desired_migrations(run).planned(), run.settings.migrations
     changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
+    configuration = Configuration(artifact, run.settings, run.decision.secrets)
+    if schema_drops(artifact, configuration) or any(
+        each.drop for each in drops_at_stop(run, configuration)
+    ):
+        return replace(changes, drops_schema=True, method="breaking")
     if all(run.facts(server).release == run.decision.release for server in replaced.values()):
         # The JAR is unchanged, and only the settings differ. There can still be new migrations, if
         # the settings point Flyway or Liquibase to another location.
         return _with_method(replace(changes, unseen=()), setting if changes.new else "auto")
-    configuration = Configuration(artifact, run.settings, run.decision.secrets)
     return for_new_release(changes, configuration, setting)
 
 

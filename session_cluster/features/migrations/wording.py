@@ -47,6 +47,8 @@ def planned(changes: Changes, introduction: str = "") -> Iterator[str]:
             f"The database keeps migrations that this release doesn't know: {names(changes.left)}. "
             "It gets visitors only if it passes its health checks with them."
         )
+    if changes.drops_schema:
+        yield "The app drops its tables in this deploy."
     yield from (*changes.unseen, *changes.doubts)
     if changes.method != changes.judged_method:
         yield f"The setting `migrations` makes this release count as {changes.method}."

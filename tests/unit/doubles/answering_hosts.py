@@ -13,6 +13,7 @@ from pyinfra.api.host import Host
 
 from roles.agent.queries.old_files import OldFiles
 from roles.agent.queries.read_journey import StoredJourney
+from roles.agent.queries.read_release import ReleaseContent
 from roles.agent.queries.read_settings import SettingsFiles
 from roles.app import steps as app
 from roles.engine.command import Command
@@ -67,6 +68,7 @@ class AnsweringHosts(ScriptedHosts):
         self.answers |= {
             "old_files": printed(OldFiles({})),
             "read_journey": printed(StoredJourney("")),
+            "read_release": printed(ReleaseContent("", ())),
             "read_settings": printed(SettingsFiles("")),
         }
         # The output of scripts that send or receive a stream.

@@ -59,7 +59,7 @@ def test_new_app_that_would_fail_is_refused(
 
 def test_running_app_is_accepted_with_a_warning(hosts: AnsweringHosts, tmp_path: Path) -> None:
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "healthy 0123"]
-    message = " ".join(announced_app_warnings(hosts.run(app_jar=app(tmp_path, PROFILES, BOOT))))
+    message = " ".join(announced_app_warnings(hosts.run(app_jar=app(tmp_path, PROFILES))))
     assert "runs with the profile prod, not with secure" in message
     assert "journey" not in message
 
@@ -102,9 +102,11 @@ def test_annotation_that_forces_redis_stops_a_swap_to_sticky_but_no_release(host
 
 def test_plan_says_once_that_uploads_stay_on_one_server(hosts):
     def warnings():
-        found = announced_app_warnings(hosts.run(app_folders=["/srv/uploads"]))
+        run = hosts.run(app_folders=["/srv/uploads"], session_profile="sticky")
+        found = announced_app_warnings(run)
         return [each for each in found if "its own /srv/uploads" in each]
 
+    hosts.answers["folder_storage"] = ["storage /srv/uploads empty ext4 /dev/vda1"]
     running = [*FRESH_HOST.splitlines(), *RUNNING, "running_folders /srv/uploads"]
     hosts.all_facts["app1"] = running
     assert len(warnings()) == 1, "app2 is new"

@@ -30,6 +30,7 @@ READ_ONLY = {
     "survey",
     "try_nginx",
     "has_rebooted",
+    "folder_storage",
     "list_migrations",
     "lock_holder",
     "packet_filter",
@@ -133,7 +134,7 @@ def test_step_times_out_while_another_runs_step_is_running(sandbox: Sandbox) -> 
     with sandbox.lock.with_name("step").open("a") as step:
         fcntl.flock(step, fcntl.LOCK_EX)
         result = sandbox.run("command", command="true", busy_timeout="0")
-    assert result.stdout == "a step of another run is still running on this host after 0 s\n"
+    assert result.stdout.startswith("a step of another run is still running on this host after 0 s")
 
 
 @pytest.mark.parametrize(

@@ -26,6 +26,7 @@ from roles.redis.steps import install_cache_eviction
 from roles.system import steps as package_lists
 from session_cluster.commands.deploy import differences
 from session_cluster.commands.deploy.app_user import app_user_error
+from session_cluster.commands.deploy.separate_folders import separate_folder_harms
 from session_cluster.commands.retire import steps as retiring
 from session_cluster.commands.retire.settings import RetireSettings
 from session_cluster.features.baseline import steps as baseline
@@ -105,6 +106,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     in_redis.refused_sessions(run, 1)
     with_more = hosts.run(redis_key_prefixes=["prices::"], app_folders=["/srv/uploads"])
     in_redis.clear_caches(with_more)
+    list(separate_folder_harms(with_more))
     hosts.failing = {"app_folders"}
     (create,) = app.create_app_folders._inner(with_more, server)
     hosts.failing = set()

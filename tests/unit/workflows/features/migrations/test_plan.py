@@ -15,9 +15,7 @@ from session_cluster.features.migrations.comparison import changes_of
 from session_cluster.features.migrations.stored import desired_migrations, render_list
 from session_cluster.features.migrations.wording import planned, unplanned_warnings
 from session_cluster.rollout import announcement
-from session_cluster.rollout.announcement import Announcer
 from session_cluster.rollout.goals import goal_of
-from session_cluster.shared.output.plan import plan_lines
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -103,14 +101,6 @@ def test_stored_list_follows_the_locations_that_the_new_release_reports(run_with
     stored = migrations.files("app1")
     assert "V4__d.sql" in stored["migrations"] and stored["locations"] == "flyway classpath:more\n"
     assert "the plan has not judged: V4__d.sql" in warning
-
-
-def test_plan_warns_of_a_release_that_drops_its_tables(run_with):
-    run = run_with(CREATE, CREATE, "spring.jpa.hibernate.ddl-auto: create-drop")
-    runner = runner_of(run, goal_of(run))
-    assert "Hibernate drops the app's tables" in " ".join(
-        plan_lines(Announcer(run).sections(runner.site, runner.goal, runner.plan))
-    )
 
 
 def test_app_without_migrations_costs_no_round_trip(hosts):
