@@ -119,7 +119,7 @@ class SlotFacts:
     can_import: bool = flag()
     # The path and domain of Spring Session's cookie, as in Set-Cookie; "" if the JVM reports none.
     cookie_scope: str = text("")
-    # The next five facts are set only by the inspection before a swap to Redis.
+    # The next four facts are set only by the inspection before a swap to Redis.
     # Why Java's serialization can't store an attribute in Redis, so that new visitors would fail.
     redis_fault: str = text("")
     # Whether that fault is only a lost value, which may be a cache that the app refills.
@@ -127,7 +127,7 @@ class SlotFacts:
     # Why the existing sessions can't move into Redis: the fault, or for example a shared object.
     redis_obstacle: str = text("")
     is_tested_for_redis: bool = flag()
-    # The total size of the sessions.
+    # The total size of the sessions, according to an inspection.
     kilobytes: int = number(0)
     # Whether a handover is in progress, during which both slots can serve every session.
     is_shared: bool = flag()

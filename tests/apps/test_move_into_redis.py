@@ -332,7 +332,7 @@ def test_oauth2_tokens_outside_the_sessions_prevent_the_move_but_not_the_test(tm
             Visitor(url, note="lock")
             assert "gives 1" not in report.read_text()
             assert "HttpSessionOAuth2AuthorizedClientRepository" in report.read_text()
-            assert swap.inspect()[-1].startswith("unfit the class java.lang.Object")
+            assert swap.inspect()[-2].startswith("unfit the class java.lang.Object")
         (tmp_path / "sessions/SESSIONS.ser").rename(tmp_path / "sessions/saved.ser")
         with swap.running(Profile.CLUSTERED, NEW_ID, options=["--json=plain"]) as swap.new:
             swap.give("test", NEW_ID)

@@ -64,7 +64,7 @@ def test_only_a_whole_session_of_a_jar_goes_on_in_a_war(slot, tmp_path, boot):
     slot.hand_over()
     with slot.running(war, must_load=1) as client:
         slot.await_report(*counts(loaded=1, live=1))
-        assert slot.inspect() == ["unsaveable 0", "unchecked 0"]
+        assert slot.inspect()[:2] == ["unsaveable 0", "unchecked 0"]
         assert client.get("/extra").text == DEFAULT_BEANS
         assert client.cookies["JSESSIONID"] != session
     assert "session-cluster: cannot" not in slot.log

@@ -34,6 +34,8 @@ public final class Inspection {
     private final Set<StandardSession> unchecked = new HashSet<>();
     private final SharedObjectFinder shared = new SharedObjectFinder();
     private Optional<Obstacle> obstacle = Optional.empty();
+    private long measured;
+    private long bytes;
     // The additional checks for Redis; null unless the site is about to store its sessions in Redis.
     private final RedisFit redis;
 
@@ -48,8 +50,7 @@ public final class Inspection {
     /**
      * Inspects the manager's sessions, and returns a report with one result per line. "unsaveable N" counts the
      * sessions that can't move intact. "unchecked N" counts the sessions that were busy, or were skipped for lack of
-     * time or heap. "stays REASON" explains why a session can't move. library/README.md lists the extra lines for
-     * Redis.
+     * time or heap. "stays REASON" explains why a session can't move. library/README.md lists the other lines.
      */
     String run() {
         List<StandardSession> all = tomcat.real();
@@ -70,7 +71,8 @@ public final class Inspection {
         double scale = all.isEmpty() ? 1 : (double) all.size() / (all.size() - others.size());
         return "unsaveable " + Math.round(unsaveable.size() * scale) + "\nunchecked " + Math.round(unchecked.size() * scale) + "\n"
                 + obstacle.map(reason -> "stays " + reason.getMessage() + "\n").orElse("")
-                + (redis == null ? "" : redis.lines(all.size()));
+                + (redis == null ? "" : redis.lines())
+                + "kilobytes " + (measured == 0 ? 0 : bytes * all.size() / measured / 1024) + "\n";
     }
 
     private boolean inspectIfIdle(StandardSession session) {
@@ -91,6 +93,8 @@ public final class Inspection {
     }
 
     private void recordResult(StandardSession session, Packing packing) {
+        measured++;
+        bytes += packing.size();
         shared.add(session, packing);
         if (redis != null) {
             redis.add(session, packing, System.nanoTime() - redisDeadline < 0);

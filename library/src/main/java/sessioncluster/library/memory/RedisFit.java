@@ -10,8 +10,8 @@ import sessioncluster.library.copying.RoundTrip;
 import sessioncluster.library.support.Tasks;
 
 /**
- * Tests whether Java's serialization could store a sample of the in-memory sessions in Redis, and estimates the size of
- * all sessions. New visitors will create the same kinds of object, so the result matters even if no session moves.
+ * Tests whether Java's serialization could store a sample of the in-memory sessions in Redis. New visitors will create
+ * the same kinds of object, so the result matters even if no session moves.
  */
 final class RedisFit {
     // A test holds the session's bytes in a growing buffer, and a deserialized copy.
@@ -20,20 +20,16 @@ final class RedisFit {
     private final CopyContext copying;
     private Optional<Obstacle> fault = Optional.empty();
     private long tested;
-    private long measured;
-    private long bytes;
 
     RedisFit(CopyContext copying) {
         this.copying = copying;
     }
 
     /**
-     * Measures a session that no request is using, and tests it if the sample isn't complete yet. `packing` is the
-     * result of checking that session for a move.
+     * Tests a session that no request is using, if the sample isn't complete yet. `packing` is the result of
+     * checking that session for a move.
      */
     void add(StandardSession session, Packing packing, boolean hasTime) {
-        measured++;
-        bytes += packing.size();
         boolean isWanted = tested == 0 || (hasTime && tested < Inspection.SAMPLE);
         if (isWanted && obstacleOf(packing, Obstacle.Kind.NO_ROOM).isEmpty()
                 && Tasks.attemptSilently(() -> copying.heap.require(packing.size() * FREE_BYTES_PER_BYTE))) {
@@ -54,9 +50,9 @@ final class RedisFit {
         tested++;
     }
 
-    /** Returns the lines for Inspection's report. `all` includes the sessions outside the sample. */
-    String lines(int all) {
-        return "tested " + tested + "\nkilobytes " + (measured == 0 ? 0 : bytes * all / measured / 1024) + "\n"
+    /** Returns the lines for Inspection's report. */
+    String lines() {
+        return "tested " + tested + "\n"
                 + fault.map(found -> "unfit " + found.getMessage() + "\n" + (found.mayBeHarmless ? "doubtful 1\n" : "")).orElse("");
     }
 

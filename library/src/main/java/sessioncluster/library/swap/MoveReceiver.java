@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
 import sessioncluster.library.copying.CopyContext;
+import sessioncluster.library.copying.Heap;
 import sessioncluster.library.copying.Obstacle;
 import sessioncluster.library.copying.SessionInput;
 import sessioncluster.library.memory.Inspection;
@@ -181,7 +182,10 @@ public final class MoveReceiver {
         answered = order.attempt;
         try {
             if (order.phase.equals("load")) {
-                order.answer(moveSavedSessions(order), 0, Answer.DONE);
+                int moved = moveSavedSessions(order);
+                // All sessions were in the heap at once. On a small host, Redis needs that memory from now on.
+                Heap.shrink();
+                order.answer(moved, 0, Answer.DONE);
             } else {
                 testSavedSessions(order);
                 order.answer(0, 0, Answer.DONE);

@@ -112,6 +112,7 @@ class InspectionTest {
         IntStream.range(0, 3).forEach(made -> app.sessionWith(new byte[2 * 1024 * 1024]));
         app.freeHeap = 1_000_000;
         assertEquals(ALL_FINE + "tested 0\nkilobytes 6144\n", inspect(" redis"));
+        assertEquals(ALL_FINE + "kilobytes 6144\n", inspect(""));
     }
 
     @ParameterizedTest
@@ -224,7 +225,7 @@ class InspectionTest {
     }
 
     private String inspect() throws Exception {
-        return inspect("");
+        return inspect("").replaceFirst("kilobytes [0-9]+\n$", "");
     }
 
     private String inspect(String topic) throws Exception {
