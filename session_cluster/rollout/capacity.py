@@ -37,7 +37,9 @@ def capacity_refusal(run: Run, site: Site, plan: Plan) -> str:
 
 
 def second_jvm_obstacles(run: Run, site: Site, plan: Plan) -> dict[str, str]:
-    """Return the servers that have memory for a second JVM, but not also for a swap's sessions."""
+    """Return the servers that should restart in place, since two JVMs leave no room for a swap."""
+    if run.cluster.settings.restarts != "auto":
+        return {}
     side_by_side = [m for m in moves_of(run, site, plan) if m.in_heap.count and not m.is_in_place]
     return {
         each.move.host: f"a swap with two JVMs needs {each.needed} MB of memory, and "

@@ -41,6 +41,8 @@ def test_swap_restarts_in_place_if_two_jvms_leave_no_memory_for_the_sessions(rig
     rig.deploy_well(STICKY)
     arrive(rig, visitors, 95)
     assert "in place on app1" in rig.deploy_well().output
+    # A JVM that kept the sessions' heap would leave about 250 MB.
+    assert int(rig.run("app1", "grep MemAvailable /proc/meminfo").split()[1]) > 350 * 1024
     assert not missing_pictures(visitors)
 
 

@@ -128,7 +128,7 @@ def test_two_jvms_need_more_memory_than_one(site, profile):
 
 @pytest.mark.parametrize(("sessions", "crowded"), [(50, []), (100, ["app1"])])
 def test_server_without_memory_for_two_jvms_and_the_sessions(site, profile, sessions, crowded):
-    run = site(profile, sessions).run(restarts="side_by_side")
+    run = site(profile, sessions).run()
     runner = runner_of(run, goal_of(run))
     assert list(second_jvm_obstacles(run, runner.site, runner.plan)) == crowded
 
