@@ -9,7 +9,7 @@ from pyinfra import logger
 from roles.lb.backends import Backend
 from roles.profile import Profile
 from session_cluster.features.adoption.state import backends_with_visitors
-from session_cluster.rollout.capacity import capacity_refusal
+from session_cluster.rollout.capacity import capacity_refusal, second_jvm_obstacles
 from session_cluster.rollout.goals import with_serializer_known
 from session_cluster.rollout.load_balancers import LoadBalancers
 from session_cluster.rollout.observing import Observer
@@ -127,10 +127,20 @@ class Planning:
                 slots_named_in_redis=slots_named_by(found.ids - found.test_ids),
             )
             plan = plan_rollout(self.site, self.goal)
+        plan = self._with_room_for_sessions(plan)
         if self.goal.migrates == "breaking" and self.old_apps:
             plan.refusal = OLD_APP_HAS_VISITORS.format(drain=_drain_command(self.site))
         self._note_dead_hosts(plan)
         return plan
+
+    def _with_room_for_sessions(self, plan: Plan) -> Plan:
+        """Swap in place on the servers whose memory can't take two JVMs and the sessions."""
+        obstacles = second_jvm_obstacles(self.run, self.site, plan)
+        if not (obstacles and self.observer.learn(obstacles)):
+            return plan
+        self.site = replace(self.site, servers=self.observer.site().servers)
+        # The other servers may now get more sessions.
+        return self._with_room_for_sessions(plan_rollout(self.site, self.goal))
 
     def _note_dead_hosts(self, plan: Plan) -> None:
         """Find out which removed servers are dead, if the plan may end sessions there."""

@@ -36,7 +36,8 @@ def main(machine: Machine, layout: Layout, destination: TargetProfile) -> Inspec
         if destination.next_profile.in_redis:
             counts, fit = inspect_for_redis(machine, slot)
         else:
-            counts, fit = inspect_sessions(machine, slot), RedisFit()
+            counts = inspect_sessions(machine, slot)
+            fit = RedisFit(kilobytes=counts.kilobytes)
         return SlotInspection(counts.unsaveable, counts.unchecked, counts.reason_to_stay, fit)
 
     return Inspections(*map(inspect, read_slots(machine.files, layout)))

@@ -55,6 +55,8 @@ class Counts(NamedTuple):
     # The number of sessions that weren't inspected, for example because they were busy or too
     # large.
     unchecked: int = 0
+    # The total size of the sessions, according to an inspection.
+    kilobytes: int = 0
     # True if the JVM can send its sessions to a slot that stores them in Redis (into_redis.py).
     can_give: bool = False
 

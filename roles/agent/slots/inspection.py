@@ -77,6 +77,7 @@ def _with_answer(counts: Counts, answer: str) -> Counts:
         needs_inspection=False,
         unsaveable=found.get("unsaveable", 0),
         unchecked=found.get("unchecked", counts.real or 0),
+        kilobytes=found.get("kilobytes", 0),
         reason_to_stay=counts.reason_to_stay or reason,
     )
 

@@ -14,7 +14,6 @@ from pyinfra.api.state import State
 from roles.agent.queries.inspect_slots import Inspections, SlotInspection
 from roles.agent.slots.inspection import RedisFit
 from session_cluster.commands.deploy.rollout import runner_of
-from session_cluster.rollout.capacity import second_jvm_obstacles
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.room import Load, Move, Resource, shortages
@@ -126,11 +125,10 @@ def test_two_jvms_need_more_memory_than_one(site, profile):
     assert not site(profile, 100).refusal(**settings_in(refusal, after="Set "))
 
 
-@pytest.mark.parametrize(("sessions", "crowded"), [(50, []), (100, ["app1"])])
-def test_server_without_memory_for_two_jvms_and_the_sessions(site, profile, sessions, crowded):
-    run = site(profile, sessions).run()
-    runner = runner_of(run, goal_of(run))
-    assert list(second_jvm_obstacles(run, runner.site, runner.plan)) == crowded
+@pytest.mark.parametrize(("sessions", "method"), [(50, "blue-green"), (100, "in place")])
+def test_swap_restarts_in_place_if_two_jvms_leave_no_memory(site, profile, sessions, method):
+    plan = site(profile, sessions).plan()
+    assert list(plan.methods) == [method] and not plan.refusal
 
 
 @pytest.mark.parametrize("restarts", ["in_place", "side_by_side"])
