@@ -82,8 +82,9 @@ release = ""
 # updated, so that every server runs the same release. "host": only the failed server.
 rollback_on_failure = "fleet"
 
-# Whether `session-cluster patch` may restart a site's only app server. A reboot can take longer
-# than nginx can delay requests, so visitors may get errors.
+# Whether `session-cluster patch` may restart a site's only app server, or reboot a host for which
+# no other host stands in. A reboot can take longer than nginx can delay requests, so visitors may
+# get errors.
 allow_downtime = False
 
 # How app servers restart for a new release, session profile or settings. With "side_by_side"

@@ -1,8 +1,10 @@
 """Finds the sessions that a deploy ends by its changes to Redis, outside the rollout's steps."""
 
 from collections.abc import Mapping
+from math import ceil
 
 from roles.engine.member import Member
+from roles.redis.memory import redis_share_mb
 from roles.redis.steps import planned_changes
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts
@@ -24,13 +26,23 @@ NAMESPACE_HAS_CHANGED = (
 
 
 def losses_by_redis_changes(run: Run) -> list[str]:
-    cluster = run.cluster
+    cluster, group = run.cluster, run.cluster.redis_group
     losses = losses_by_replacement(cluster, {each: run.facts(each) for each in run.members})
     is_used = any(slot.session_store for each in cluster.app for slot in run.facts(each).slots)
+    if not is_used or count_redis_sessions(cluster, run.facts) == 0:
+        return losses
     # A host of a replicated group gets its data back from the others.
-    if is_used and not cluster.redis_group.replicates and count_redis_sessions(cluster, run.facts):
-        restarts = filter(None, planned_changes(run.redis))
-        losses += [REDIS_STARTS_EMPTY for restart in restarts if restart.starts_empty]
+    restarts = () if group.replicates else filter(None, planned_changes(run.redis))
+    losses += [REDIS_STARTS_EMPTY for restart in restarts if restart.starts_empty]
+    for member in filter(group.deploys, cluster.redis):
+        facts = run.facts(member)
+        limit = redis_share_mb(group, member, facts.memory_mb, facts.redis_memory_mb)
+        used = ceil((facts.redis_used_bytes or 0) / 2**20)
+        if limit < min(used, facts.redis_memory_mb or 0):
+            losses.append(
+                f"Redis on {member.name} uses {used} MB, and would evict sessions to fit into its "
+                f"new limit of {limit} MB. Raise redis_memory_percent."
+            )
     return losses
 
 

@@ -8,8 +8,8 @@ from pyinfra import logger
 
 from roles.lb.backends import Backend
 from roles.profile import Profile
-from session_cluster.features.adoption.state import backends_with_visitors
-from session_cluster.rollout.capacity import capacity_refusal, second_jvm_obstacles
+from session_cluster.features.adoption.state import backends_with_visitors, forgotten_old_apps
+from session_cluster.rollout.capacity import second_jvm_obstacles
 from session_cluster.rollout.goals import with_serializer_known
 from session_cluster.rollout.load_balancers import LoadBalancers
 from session_cluster.rollout.observing import Observer
@@ -76,6 +76,7 @@ class Planning:
     observer: Observer
     lbs: LoadBalancers
     list_sessions: Callable[[], SessionList]
+    capacity_refusal: Callable[[Site, Plan], str]
     on_new_plan: Callable[[Site, Plan], None]
 
     def __post_init__(self) -> None:
@@ -83,6 +84,8 @@ class Planning:
         # restarts must fail rather than lose sessions, because the printed plan didn't warn the
         # user of that loss.
         self.unannounced_restarts = set[str]()
+        # Whether the rollout ends a harm that is worse than any that it could cause.
+        self._is_urgent = self.is_recovery or self.run.command.rolls_back
         self.plan = self._checked(self._make_plan())
         self._first_plan = self.site, self.goal, self.plan
 
@@ -151,17 +154,19 @@ class Planning:
     @cached_property
     def outside_losses(self) -> list[str]:
         """Sentences about the sessions that the run ends outside the plan's steps."""
-        is_deploy = self.run.command.installs_jar and not self.is_recovery
-        return losses_by_redis_changes(self.run) if is_deploy else []
+        if self.is_recovery or not self.run.command.installs_jar:
+            return []
+        return [*losses_by_redis_changes(self.run), *forgotten_old_apps(self.run)]
 
     def _checked(self, plan: Plan) -> Plan:
         """Refuse a plan that would harm visitors. Every plan passes here before it runs."""
+        if self._is_urgent:
+            return plan
         outside = list(self.outside_losses)
         if all(each.host in self.site.dead_hosts for each in self.site.removed_backends):
             outside = [each for each in outside if each != ALL_HOSTS_ARE_NEW]
         plan.refusal = plan.refusal or loss_refusal(self.site, self.goal, plan, outside)
-        if not (plan.refusal or self.is_recovery or self.run.command.rolls_back):
-            plan.refusal = capacity_refusal(self.run, self.site, plan)
+        plan.refusal = plan.refusal or self.capacity_refusal(self.site, plan)
         return plan
 
     def plan_again(self) -> None:
@@ -255,7 +260,7 @@ class Planning:
             f"    The previous release on {problem.host} fails after the migration: "
             f"{problem.reason}. All visitors move to the new one now."
         )
-        self.goal = replace(self.goal, migrates="breaking")
+        self.goal, self._is_urgent = replace(self.goal, migrates="breaking"), True
 
     def _leave_draining(self, step: Step, problems: list[Problem]) -> None:
         self._record_refusal(step, problems)

@@ -19,6 +19,7 @@ from roles.agent.steps.slot import Actions
 from roles.engine.member import Member
 from roles.lb.steps import Routing
 from session_cluster.features.adoption import steps as adoption
+from session_cluster.rollout.capacity import capacity_refusal
 from session_cluster.rollout.goals import sessions_to_rehearse
 from session_cluster.rollout.into_redis import IntoRedis
 from session_cluster.rollout.load_balancers import LoadBalancers
@@ -51,10 +52,13 @@ from session_cluster.rollout.proof.start_pages import start_pages_of
 from session_cluster.rollout.routing import Router
 from session_cluster.rollout.slots import SlotController
 from session_cluster.rollout.start_page_check import StartPageCheck
+from session_cluster.shared.catalog import PATCH
 from session_cluster.shared.run.run import Run
 
 if TYPE_CHECKING:
     from session_cluster.rollout.checks import Checks
+
+COOKIE_RENAMED = "the release has renamed the session cookie"
 
 
 class Runner:
@@ -75,10 +79,10 @@ class Runner:
         self.lbs = LoadBalancers(run.cluster, run, self.progress)
         self._out_of_redis = OutOfRedis(self.slots, partial(list_sessions, run), self.progress)
         self.into_redis = IntoRedis(run, self.slots)
-        # Checks through nginx that the site's start pages still work after the cutover. The purpose
-        # is to roll back a faulty deploy, so other commands and recoveries skip the check.
+        # Checks through nginx that the site's start pages still work after the cutover, which also
+        # installs `nginx_site`. A restored release may lack a page, and `patch` has its own checks.
         self.start_pages: StartPageCheck | None = None
-        if run.command.installs_jar and not is_recovery:
+        if not (is_recovery or run.command.rolls_back or run.command is PATCH):
             pages = partial(start_pages_of, run)
             self.start_pages = StartPageCheck(pages, self.observer, self.progress)
         # The Unix time at which the sessions of a swap began to move.
@@ -93,6 +97,7 @@ class Runner:
             observer=self.observer,
             lbs=self.lbs,
             list_sessions=self._out_of_redis.list_sessions,
+            capacity_refusal=partial(capacity_refusal, run),
             on_new_plan=lambda site, plan: self.checks.returning.follow(site, plan),
         )
 
@@ -320,11 +325,16 @@ class Runner:
 
     def _check_cookie(self, step: Step) -> list[Problem]:
         """The journey notices a renamed cookie only if it has a session, so compare the names."""
-        if self.goal.may_end_sessions or self.goal.migrates == "breaking":
+        if self.goal.may_end_sessions:
             return []
         cookies = self.progress.record.candidate_cookies
         reasons = ((slot, renamed_cookie(self.site, slot, cookies)) for slot in step.slots)
-        return [Problem(slot.server, reason) for slot, reason in reasons if reason]
+        problems = [Problem(slot.server, reason) for slot, reason in reasons if reason]
+        if problems and self.goal.migrates == "breaking":
+            # The old release may not fit the migrated database, so the run can only report this.
+            self.progress.record.note_uncounted_loss(COOKIE_RENAMED, is_accident=True)
+            return []
+        return problems
 
     def _may_forward(self, slot: Slot) -> bool:
         others = (each for each in self.site.slots if each.server == slot.server)

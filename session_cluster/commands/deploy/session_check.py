@@ -73,9 +73,10 @@ def require_sessions(run: Run) -> None:
 def _unplanned_harm(run: Run) -> str:
     record = record_of(run)
     losses = losses_so_far(run)
-    if run.settings.allow_session_loss or record.returning.is_loss_accepted:
+    if run.settings.allow_session_loss:
         return ""
-    return unplanned_harm(losses, record.is_loss_planned, IN_REDIS in record.returning.survived)
+    is_expected = record.is_loss_planned or record.returning.is_loss_accepted
+    return unplanned_harm(losses, is_expected, IN_REDIS in record.returning.survived)
 
 
 def _failure_of_redis(run: Run) -> tuple[str, str] | None:

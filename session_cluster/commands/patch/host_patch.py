@@ -115,6 +115,7 @@ class HostPatch:
         self._errors = needs.install_errors
         if needs.unsafe_to_reboot:
             needs = replace(needs, needs_reboot=False)
+        self.updates = replace(self.updates, needs_reboot=needs.needs_reboot)
         self._take_out_of_service(filter(needs.restarts, self.roles))
         if needs.needs_reboot:
             self._reboot()

@@ -41,15 +41,28 @@ def shares_address(cluster: Cluster) -> bool:
     return bool(cluster.settings.virtual_ip) and len(cluster.lb) > 1
 
 
+def _outage(cluster: Cluster, facts: HostFacts, role: str, updates: Updates) -> str:
+    """Return why the restart of a host's role takes a site down; "" if it doesn't."""
+    if role == "app" and len(cluster.app) == 1:
+        return "is the only app server and needs a restart, so the site would be down"
+    if not updates.will_reboot:
+        return ""
+    if role == "lb" and not shares_address(cluster):
+        return "needs a reboot, and no other load balancer can take over its visitors"
+    if role == "redis" and not cluster.redis_group.replicates:
+        return "is the only Redis host and needs a reboot, so requests with a session would fail"
+    if others := sorted({each.app for each in facts.neighbours}):
+        return f"needs a reboot, which would also stop {' and '.join(others)}"
+    return ""
+
+
 def restart_error(
     cluster: Cluster, all_facts: AllFacts, member: Member, role: str, updates: Updates
 ) -> str | None:
     """Return the reason why a host's service must not restart, or None if a restart is allowed."""
-    if role == "app" and len(cluster.app) == 1 and not cluster.settings.allow_downtime:
-        return (
-            f"{member.name} is the only app server and needs a restart, so the site would be "
-            "down: allow that with --data allow_downtime=true."
-        )
+    outage = _outage(cluster, all_facts[member], role, updates)
+    if outage and not cluster.settings.allow_downtime:
+        return f"{member.name} {outage}: allow that with --data allow_downtime=true."
     lacks_nftables = any("nftables" not in all_facts[each].packages for each in cluster.lb)
     if role == "lb" and shares_address(cluster) and lacks_nftables:
         return "The load balancers need nftables to move the virtual address: deploy first."

@@ -81,3 +81,13 @@ def adoption_errors(run: Run, member: Member) -> Iterator[str]:
         )
     elif member == run.cluster.lb[0] and not run.command.installs_jar and is_pending(run):
         yield "it still serves the site that was set up by hand: deploy first."
+
+
+def forgotten_old_apps(run: Run) -> Iterator[str]:
+    """Yield a sentence if nginx routes visitors to old apps that the settings no longer name."""
+    is_routed = any(run.facts(lb).has_adopted_backends for lb in run.cluster.lb)
+    if is_routed and not run.settings.adopt_apps:
+        yield (
+            "nginx still sends visitors to the app from before the adoption, but adopt_apps no "
+            "longer names it. Keep that setting until a deploy says that the old app has stopped."
+        )

@@ -21,10 +21,12 @@ def loss_refusal(site: Site, goal: Goal, plan: Plan, other_losses: Iterable[str]
 
     `other_losses` are sentences about sessions that the run ends outside the plan's steps.
     """
-    # The runner plans again after it has reverted a restart, and only that plan is carried out.
-    if goal.may_end_sessions or plan.slots(Action.REVERT):
+    if goal.may_end_sessions:
         return ""
-    causes = [*_causes(site, goal, plan), *stranded_visitors(site, plan), *other_losses]
+    causes = list(other_losses)
+    # The runner plans again after it has reverted a restart, and only that plan is carried out.
+    if not plan.slots(Action.REVERT):
+        causes += [*_causes(site, goal, plan), *stranded_visitors(site, plan)]
     if not causes:
         return ""
     lines = (f"    {cause}" for cause in dict.fromkeys(causes))

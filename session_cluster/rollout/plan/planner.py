@@ -16,7 +16,16 @@ from session_cluster.rollout.plan import draining, restarts, swap_into_redis, sw
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.choosing import batches, method_of, target_of
 from session_cluster.rollout.plan.draft import Draft
-from session_cluster.rollout.plan.model import AFTER_LINGER, Goal, Method, Plan, Site, Slot, keys_of
+from session_cluster.rollout.plan.model import (
+    AFTER_LINGER,
+    IN_REDIS,
+    Goal,
+    Method,
+    Plan,
+    Site,
+    Slot,
+    keys_of,
+)
 from session_cluster.rollout.plan.projection import Projection
 
 
@@ -74,6 +83,10 @@ def _note_method(draft: Draft, new: Slot) -> None:
     if method is Method.BLUE_GREEN and other.profile.saves_sessions and not other.runs:
         # The old slot gets no route, although systemd may restart it before the cutover.
         draft.note_uncountable_loss(other.place)
+    is_leaving_redis = other.state == "active" and other.profile.in_redis
+    if is_leaving_redis and not (new.profile.in_redis or draft.future.in_redis()):
+        # Until that JVM is back, its visitors reach the new one, which gives them new sessions.
+        draft.count_loss(IN_REDIS, 0 if draft.future.site.sessions_in_redis == 0 else None)
     draft.plan.replaced += [
         replace(old, runs=old.runs and old.key not in draft.future.paused)
         for old in draft.future.active(new.server)

@@ -65,14 +65,13 @@ def losses_in_jvms(
     A JVM that uses Redis then matters too. While it is down, nginx may send its visitors to a JVM
     that doesn't know their sessions, and replaces their cookies.
     """
-    # A JVM that wasn't serving when the run began, as in a crash loop, had no sessions to lose.
-    not_serving = {slot.jvm for slot in before.slots if not (slot.listens or slot.sessions)}
+    harmless = {slot.jvm for slot in before.slots if _has_nothing_to_lose(slot)}
     for jvm in crashed_jvms(before, after):
         if jvm.profile.saves_sessions or is_swapping:
             event = "was down" if jvm.name.endswith(DOWN) else "has crashed"
             crashed = f"the JVM of {server} ({jvm.slot}) {event}"
             reason = crashed if before.boot == after.boot else f"{server} has rebooted"
-            yield Unknown(reason, is_accident=jvm.name not in not_serving)
+            yield Unknown(reason, is_accident=jvm.name not in harmless)
     for slot in before.slots:
         if is_swapping and slot.profile.in_redis and not (slot.listens or slot.is_suspended):
             yield Unknown(f"the JVM of {server} ({slot.name}) was down")
@@ -81,7 +80,16 @@ def losses_in_jvms(
         yield uncounted if each.lost is None else each.lost
     for slot in after.slots:
         if slot.is_suspended and slot.state != "empty" and _may_have_saved(slot, after):
-            yield Unknown(f"{server} ({slot.name}) has not finished its restart", is_accident=True)
+            # The host itself restarts a draining slot when `linger` ends.
+            reason = f"{server} ({slot.name}) has not finished its restart"
+            yield Unknown(reason, is_accident=slot.state == "active")
+
+
+def _has_nothing_to_lose(slot: SlotFacts) -> bool:
+    """Return whether a JVM isn't serving, as in a crash loop, or stores its sessions elsewhere."""
+    can_save = slot.needs_inspection or slot.unsaveable is not None
+    is_stored_elsewhere = slot.profile.saves_sessions and slot.sessions == 0 and not can_save
+    return is_stored_elsewhere or not (slot.listens or slot.sessions or slot.has_sessions_to_load)
 
 
 def uses_both_profiles(servers: Iterable[tuple[AppFacts, AppFacts]]) -> bool:

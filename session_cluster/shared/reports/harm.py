@@ -6,10 +6,10 @@ from session_cluster.shared.reports.evidence import Loss, Unknown
 from session_cluster.shared.reports.redis_history import RESTARTED
 
 
-def unplanned_harm(losses: Iterable[Loss], is_loss_planned: bool, has_redis_kept: bool) -> str:
+def unplanned_harm(losses: Iterable[Loss], is_loss_expected: bool, has_redis_kept: bool) -> str:
     """Return a sentence about the harm, or "".
 
-    `is_loss_planned` is for a rollback whose plan has said that sessions end, or may end.
+    `is_loss_expected` means that a rollback has planned a loss, or the operator has accepted one.
     `has_redis_kept` means that a test session in Redis has survived the whole run.
     """
     losses = list(losses)
@@ -18,7 +18,7 @@ def unplanned_harm(losses: Iterable[Loss], is_loss_planned: bool, has_redis_kept
     )
     if has_redis_kept:
         accidents.pop(RESTARTED, None)
-    counted = 0 if is_loss_planned else sum(each for each in losses if isinstance(each, int))
+    counted = 0 if is_loss_expected else sum(each for each in losses if isinstance(each, int))
     sentences = []
     if counted:
         sentences.append(f"Sessions have ended during the run: {counted}.")

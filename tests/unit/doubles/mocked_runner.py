@@ -35,6 +35,7 @@ def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
             LoadBalancers=lambda *_: Mock(
                 **{"load.return_value": [], "unreached.return_value": []}
             ),
+            capacity_refusal=lambda *_: "",
             list_sessions=lambda run: list_sessions(),
         ),
         patch.multiple(
@@ -46,12 +47,14 @@ def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
         run = Mock(
             **{
                 "command.installs_jar": False,
+                "command.rolls_back": False,
                 "settings.rehearsal_sessions": 0,
                 "settings.adopt_apps": [],
                 "cluster.app": [Member("app1", "192.0.2.11")],
             }
         )
         runner = Runner(run, goal, is_recovery=is_recovery)
+    runner.start_pages = None
     runner.checks = checks or Mock(
         **{f"{name}.return_value": [] for name in CHECKS},
         try_handover=lambda giver, receiver, offer: offer(),

@@ -13,12 +13,9 @@ interval=0.1
 wait_for_other_runs "$redis_state" "$busy_timeout"
 refuse_replica
 load "$taken" all
-evicted=$(redis_info_field stats evicted_keys)
 move_sessions
 say "$restored_count sessions restored$([ "$existing_count" = 0 ] ||
     echo "; $existing_count others already existed and did not change")"
 say "$((alive_count - restored_count - existing_count)) sessions in the backup have expired, and were left out"
 [ "$restored_count" = 0 ] ||
     say "the backup can't know of later logouts: such a visitor is logged in again if the browser kept the cookie"
-evicted=$(($(redis_info_field stats evicted_keys) - evicted))
-[ "$evicted" = 0 ] || say "Redis is full (redis_memory_percent): evicted the $evicted keys closest to expiry"

@@ -211,3 +211,15 @@ def test_drill_sends_the_live_redis_only_its_own_session(host, own, said):
     assert host.stored() == before
     restores = re.findall(r"cmdstat_restore:calls=(\d+)", host.ask("info", "commandstats"))
     assert restores == (["1"] if own else [])
+
+
+def test_restore_stops_before_redis_would_evict_live_sessions(host):
+    for number in range(100):
+        host.add(f"old{number}")
+        host.write("hset", f"{SESSIONS}:old{number}", "picture", os.urandom(50_000))
+    host.back_up()
+    host.ask("flushall")
+    host.add("live", ttl=60)
+    host.ask("config", "set", "maxmemory-policy", "volatile-ttl", "maxmemory", "4mb")
+    said = host.run("restore_sessions")
+    assert "Redis is full after" in said and "live" in host.stored() and len(host.stored()) > 1

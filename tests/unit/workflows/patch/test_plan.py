@@ -107,3 +107,18 @@ def test_release_of_an_interrupted_deploy_is_not_started(hosts):
         hosts.all_facts[name] = [*KEPT_REVISIONS, "healthy sum2", f"fingerprint {files}"]
     with pytest.raises(RefusedError, match="app2 has changed files"):
         refuse_unhealthy(hosts.run("patch"), [])
+
+
+@pytest.mark.parametrize("role", ["lb", "redis"])
+def test_reboot_of_a_host_without_a_spare_needs_permission(role):
+    small = cluster()
+    (member,), found = getattr(small, role), dict.fromkeys(small.members, facts())
+    assert restart_error(small, found, member, role, Updates(outdated=(role,))) is None
+    advised = settings_in(restart_error(small, found, member, role, KERNEL), "allow that")
+    assert restart_error(cluster(**advised), found, member, role, KERNEL) is None
+
+
+def test_reboot_that_stops_another_app_needs_permission():
+    shared = FACTS | {SITE.app[0]: parse_facts(["neighbour blog app_port 9090"])}
+    assert "also stop blog" in restart_error(SITE, shared, SITE.app[0], "app", KERNEL)
+    assert restart_error(SITE, FACTS, SITE.app[0], "app", KERNEL) is None

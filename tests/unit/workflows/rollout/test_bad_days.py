@@ -206,10 +206,18 @@ def test_run_fails_if_sessions_have_ended_unless_that_is_allowed(hosts, before, 
         (IN_MEMORY, account(0), WELL),
         (IN_MEMORY, account(None), WELL),
         (["blue_listens no", "blue_sessions ?", *IN_MEMORY], ["blue_jvm 8"], WELL),
+        (["blue_sessions 0", "blue_unsaveable ?", *IN_MEMORY], ["blue_jvm 8"], WELL),
         (IN_REDIS, ["blue_jvm 8"], WELL),
         (IN_REDIS, [], ["ping PONG", "run_id 1"]),
     ],
-    ids=["no loss", "no count", "crash loop", "crash in clustered", "no statistics"],
+    ids=[
+        "no loss",
+        "no count",
+        "crash loop",
+        "crash with JDBC",
+        "crash in clustered",
+        "no statistics",
+    ],
 )
 def test_run_succeeds_if_nothing_has_hit_sessions(hosts, before, after, redis):
     assert not harm_of(hosts, before, after, redis)

@@ -243,3 +243,42 @@ def test_release_that_renames_the_cookie_fails_unless_the_old_jvm_drains(
     with pytest.raises(StepError) if fails else nullcontext() as error:
         runner.roll_out()
     assert not fails or "the new JVM reads SID" in error.value.problems[0].reason
+
+
+@pytest.mark.parametrize(("percent", "is_loss"), [(10, True), (20, False)])
+def test_limit_below_what_redis_holds_is_a_loss(hosts, percent, is_loss):
+    store = "blue_session_store spring:session plain 192.0.2.21:6379"
+    hosts.all_facts["app1"] = [store, *RUNNING, *FRESH_HOST.splitlines()]
+    in_redis = ["redis_memory_mb 1200", f"redis_used_bytes {300 * 2**20}", "sessions_in_redis 4"]
+    hosts.all_facts["redis1"] = ["redis_listens 6379", *in_redis, *FRESH_HOST.splitlines()]
+    found = outside_losses.losses_by_redis_changes(hosts.run(redis_memory_percent=percent))
+    assert any("would evict sessions" in each for each in found) == is_loss
+
+
+def test_old_app_is_not_forgotten_while_nginx_routes_visitors_to_it(hosts):
+    hosts.all_facts[LB] = ["has_adopted_backends yes", *FRESH_HOST.splitlines()]
+    run = hosts.run()
+    assert "adopt_apps no longer names it" in rollout.runner_of(run, goal_of(run)).plan.refusal
+
+
+def test_release_goes_on_after_a_migration_has_broken_the_old_one():
+    site = site_after("sticky")
+    site.arrive(is_saveable=False)
+    revisions = {"app1": ("new", Profile.STICKY)}
+    runner = runner_for(Goal("run", PORTS, revisions=revisions, migrates="compatible"), site.site)
+    runner.roll_out()
+    assert runner.goal.migrates == "breaking" and runner.plan.losses
+
+
+def test_swap_is_refused_while_the_only_jvm_that_uses_redis_is_down():
+    site = site_after("clustered")
+    site.hosts["app1"].systemd.slots["blue"].end()
+    assert "app1 (blue) is down" in refusal(site, "sticky")
+
+
+@pytest.mark.parametrize("work", ["deploy", "drain", "rotation"])
+def test_command_that_installs_nginx_site_checks_the_start_page(hosts, work):
+    for server in ("app1", "app2"):
+        hosts.all_facts[server] = [*RUNNING, *KEPT, *FRESH_HOST.splitlines()]
+    run = hosts.run(work, session_profile="sticky", redis_key_prefixes=["cache:"])
+    assert rollout.runner_of(run, goal_of(run)).start_pages

@@ -20,12 +20,22 @@ refuse_replica() {
         give_up "Redis is not the primary here or does not answer: see session-cluster status, then try again"
 }
 
+# Prints the size of the next batch, which must leave 5 % of Redis's memory free. A full Redis would evict live sessions.
+next_batch() {
+    limit=$(redis_info_field memory maxmemory)
+    room=$((limit * 95 / 100 - $(redis_info_field memory used_memory)))
+    if [ "$limit" = 0 ] || [ "$room" -gt "$at_once" ]; then echo "$at_once"; else echo "$room"; fi
+}
+
 # Sets `restored_count` and `existing_count`.
 move_sessions() {
     restored_count=0 existing_count=0 left=1
     tls_port=$(redis_tls_value tls-port)
     while [ "$left" != 0 ]; do
-        said=$(ask_temporary_redis -x eval "$move" 0 "$sessions" "${tls_port:-$port}" "$at_once" \
+        batch=$(next_batch)
+        [ "$batch" -gt 0 ] ||
+            give_up "Redis is full after $restored_count sessions: raise redis_memory_percent, deploy, and try again"
+        said=$(ask_temporary_redis -x eval "$move" 0 "$sessions" "${tls_port:-$port}" "$batch" \
             <"$redis_admin_password_file")
         case "$said" in
         [0-9]*) ;;
