@@ -167,11 +167,11 @@ removed_pages: list[str] = []
 
 # Timeouts for updating one server, in seconds. drain_timeout limits the wait for open requests to
 # finish. start_timeout limits the wait for systemd to start the unit. readiness_timeout limits the
-# wait for the readiness path to return 200. smoke_timeout applies to the smoke check, which sends
-# the test requests in the `journey` setting. session_gate_timeout applies to the session check,
-# which tests whether the new release can read a session of the previous release. A new JVM is slow
-# at first, so these two checks may get a 5xx or no response. The check is then retried until its
-# timeout expires, and at least twice.
+# wait for the readiness path to return 200, not counting migrations. smoke_timeout applies to the
+# smoke check, which sends the test requests in the `journey` setting. session_gate_timeout applies
+# to the session check, which tests whether the new release can read a session of the previous
+# release. A new JVM is slow at first, so these two checks may get a 5xx or no response. The check
+# is then retried until its timeout expires, and at least twice.
 drain_timeout = 30
 start_timeout = 30
 readiness_timeout = 120

@@ -52,8 +52,8 @@ MOVE_SECONDS = 600
 # open requests to end. The JVM closes idle event streams after 3 s, which is within this limit.
 LET_GO_SECONDS = 5
 # How long the kit waits for a JVM to test whether its sessions can be serialized. The JVM limits
-# the test to 2 s, but can exceed that limit if the app's serialization code blocks.
-INSPECTION_SECONDS = 5
+# the test to 2 s, but can exceed that limit if it is busy, or the app's serialization code blocks.
+INSPECTION_SECONDS = 10
 # The timeout for stopping an app that was started by hand. It equals systemd's default.
 OLD_STOP_SECONDS = 90
 

@@ -98,6 +98,8 @@ class SlotFacts:
     # means unknown.
     sessions: int | None = number()
     unsaveable: int | None = number()
+    # Whether a `sticky` JVM has its sessions in a store of its own, as with Spring Session JDBC.
+    stores_outside: bool = flag()
     # Whether `unsaveable` is unknown until the kit requests an inspection. In an inspection, the
     # JVM tries to serialize a sample of its sessions.
     needs_inspection: bool = flag()

@@ -210,6 +210,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
             reason_to_stay=found.reason_to_stay,
             staying=found.staying,
             unmovable=found.unmovable,
+            are_outside=found.stores_outside,
             are_on_disk=found.has_sessions_to_load,
         ),
         redis_fitness=RedisFitness(

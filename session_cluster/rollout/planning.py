@@ -333,7 +333,7 @@ def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> b
     old = next(each for each in site.slots if each.key == slot.key)
     server = next(each for each in site.servers if each.name == slot.server)
     has_choice = _may_use_second_jvm(server) and slot in plan.methods.get(Method.IN_PLACE, [])
-    reloads = old.profile.saves_sessions and slot.profile.saves_sessions and old.answers
+    reloads = old.profile.saves_sessions and slot.profile.saves_sessions
     return has_choice or (reloads and not goal.may_end_sessions)
 
 

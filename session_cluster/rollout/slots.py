@@ -8,7 +8,7 @@ from typing import Literal
 
 from gevent import spawn
 
-from roles.agent.health.broken_hooks import ADVICE, loss_of
+from roles.agent.health.broken_hooks import ADVICE, SAVING_HOOKS, loss_of
 from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS, RENEW_SECONDS
 from roles.agent.slots.candidate import CurrentRedisAccess, NewRevision, file_lines
 from roles.agent.slots.description import Description
@@ -39,7 +39,7 @@ from session_cluster.features.migrations.wording import unplanned_warnings
 from session_cluster.rollout.migration_log import LINES
 from session_cluster.rollout.plan.model import Method, Problem, Slot
 from session_cluster.rollout.progress import Progress, SlotAction
-from session_cluster.shared.cluster.accepting import accepting_option
+from session_cluster.shared.cluster.accepting import accepting_option, difference_id
 from session_cluster.shared.cluster.harms import SESSIONS_IN_MEMORY
 from session_cluster.shared.cluster.journey import may_have_session
 from session_cluster.shared.cluster.journey import variables as variables_of_journey
@@ -102,6 +102,8 @@ class SlotController:
                 self._record_app_report(slot, started.description)
                 if self._loses_session_store(slot, started.description):
                     return Problem(slot.server, self._session_store_error())
+                if error := self._broken_hook_error(slot, started.broken_hooks):
+                    return Problem(slot.server, error)
             hooks = (f"{loss_of(hook)}. {ADVICE}" for hook in started.broken_hooks)
             self.progress.warn(slot.server, hooks)
         if action is Actions.accept:
@@ -307,6 +309,20 @@ class SlotController:
         is_worse = any(each.profile.pins_visitors or each.can_export for each in active)
         is_accepted = SESSIONS_IN_MEMORY in settings.accepted_differences
         return is_worse and may_have_session(settings.journey) and not is_accepted
+
+    def _broken_hook_error(self, slot: Slot, hooks: Sequence[str]) -> str:
+        """Return an error if the new JVM would lose changes to sessions that the site now keeps."""
+        all_facts = [self.facts(server) for server in self.cluster.app]
+        if not (slot.profile.in_redis and any(each.revision for each in all_facts)):
+            return ""
+        accepted = self.cluster.settings.accepted_differences
+        known = [line for each in all_facts if each.profile.in_redis for line in each.warnings]
+        for hook in (each for each in hooks if each in SAVING_HOOKS):
+            loss, identity = loss_of(hook), difference_id("hook", hook)
+            if identity not in accepted and not any(loss in line for line in known):
+                option = accepting_option([*accepted, identity])
+                return f"start: {loss}. {ADVICE}. To deploy all the same, add {option}"
+        return ""
 
     def _session_store_error(self) -> str:
         option = accepting_option([*self.cluster.settings.accepted_differences, SESSIONS_IN_MEMORY])

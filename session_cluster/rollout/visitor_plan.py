@@ -225,7 +225,7 @@ def _reasons_to_stay_in_redis(settings: Settings, site: Site, plan: Plan) -> Ite
 
 
 def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
-    held = {slot.key: slot for slot in plan.held}.values()
+    held = {slot.key: slot for slot in plan.held if slot.sessions.count != 0}.values()
     for reason, group in by_reason(held, lambda slot: slot.sessions.reason_to_stay).items():
         yield (
             f"Sessions on {listed(group)} may not survive the restart, because {reason}. "
@@ -235,7 +235,7 @@ def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
         if slot.sessions.unchecked:
             yield (
                 f"{slot.sessions.unchecked} of the sessions on {slot} could not be inspected. "
-                f"They may lose attributes in the restart. {Limit.END_IN_RESTART}"
+                f"Any that can't be saved will end. {Limit.END_IN_RESTART}"
             )
 
 
@@ -255,7 +255,7 @@ def _may_fail_to_load(site: Site, plan: Plan, may_end: bool) -> list[Slot]:
         for slot in plan.held
         if slot.profile.saves_sessions and slot.sessions.count and slot.server not in with_fallback
         if slot.key not in swapping
-        if may_end or not slot.answers or plan.slots(Action.SUSPEND)
+        if may_end or plan.slots(Action.SUSPEND)
         if revisions.get(slot.key, slot.revision) != slot.revision
     }
     return list(slots.values())

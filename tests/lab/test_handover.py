@@ -11,8 +11,9 @@ from contextlib import closing
 import pytest
 
 from lab.counting import User, counter_data
+from session_cluster.rollout.plan.losses import ENDS_SESSIONS
 from tests.lab.counters import assert_all_have_moved, assert_unharmed, counting, edition
-from tests.lab.habit_sites import browse, editions_of, habit_sites, log_out
+from tests.lab.habit_sites import SETTINGS, browse, editions_of, habit_sites, log_out
 from tests.lab.rig import APP, Rig
 from tests.lab.summaries import Sessions, sessions_in
 
@@ -132,8 +133,13 @@ class TestSameSessions:
         log_out(newcomer)
         site.assert_same_as_untouched()
 
-    def test_restart_in_place_ends_only_those_sessions_and_counts_them(self, site, regulars, stuck):
-        assert sessions_in(site.release("e", "restarts=in_place")) == Sessions(moved=2, ended=5)
+    def test_restart_in_place_ends_those_sessions_only_if_allowed(
+        self, site, regulars, stuck
+    ):
+        refused = site.rig.deploy(*SETTINGS, "restarts=in_place", "release_label=refused")
+        assert refused.exit_code == 1 and ENDS_SESSIONS in refused.output, refused.output
+        allowed = site.release("e", "restarts=in_place", "allow_session_loss=true")
+        assert sessions_in(allowed) == Sessions(moved=2, ended=5)
         site.assert_fresh_start(stuck)
         assert_all_go_on(site, "e", regulars)
 

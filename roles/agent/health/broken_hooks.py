@@ -3,7 +3,7 @@
 The codes are those of `Hook` in the library.
 """
 
-REMEDY = "Upgrade the kit, or return to the framework versions of a release without this warning"
+REMEDY = "Upgrade the kit, or return to the framework versions of a release without this problem"
 ADVICE = f"The app's log has the cause, after `session-cluster: cannot`. {REMEDY}"
 # The framework that each hook needs, and what is lost without the hook.
 LOSSES = {
@@ -47,6 +47,8 @@ LOSSES = {
         "Redis may be logged out",
     ),
 }
+# Without these hooks, a JVM that uses Redis loses changes to sessions.
+SAVING_HOOKS = ("spring", "repository", "changes")
 
 
 def loss_of(hook: str) -> str:

@@ -20,7 +20,7 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.accounts import account_lines, name_of_jvm, remembered_jvm
 from roles.agent.slots.actuator import url_of
-from roles.agent.slots.counts import Counts, count_sessions, is_vacant
+from roles.agent.slots.counts import Counts, count_sessions, is_vacant, names_store_outside
 from roles.agent.slots.description import broken_hooks, has_flag, reported_cookie_scope
 from roles.agent.slots.environment import (
     CONFIGURE_ACTIONS,
@@ -160,6 +160,7 @@ def _running(
         "fingerprint": app_fingerprint(environment, properties, unit, release),
         "session_store": store.text() if store else None,
         "sessions": counts.real,
+        "stores_outside": counts.real == 0 and names_store_outside(files, slot),
         "unsaveable": counts.unsaveable,
         "needs_inspection": counts.needs_inspection,
         "is_vacant": is_vacant(machine, slot, counts),
@@ -181,7 +182,8 @@ def _running(
         for place in redis_places(checked_environment):
             yield "redis_in_clear", place.rpartition(":")[0]
     if slot.state == "active":
-        yield from (("fresh", is_fresh), ("sessions_in_memory", counts.real), ("answered", status))
+        yield from (("fresh", is_fresh), ("answered", status))
+        yield "sessions_in_memory", None if counts.are_hidden else counts.real
         yield from _active(machine, slot, process)
         yield from _settings(environment)
 

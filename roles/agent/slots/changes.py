@@ -21,7 +21,7 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots import accounts, handover, move_order, out_of_redis
 from roles.agent.slots.description import reported_cookie
 from roles.agent.slots.environment import with_profile_of
-from roles.agent.slots.installing import install_slot
+from roles.agent.slots.installing import install_slot, install_variables
 from roles.agent.slots.migrating import await_migration
 from roles.agent.slots.readiness import Readiness, await_readiness
 from roles.agent.slots.saved_sessions import (
@@ -102,6 +102,8 @@ def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 
     files.write(slot.runtime(".start"), "")
     has_started = machine.systemd.start(slot.unit, timeout=checks.start_timeout)
     files.remove(slot.runtime(".start"))
+    # After a crash, the JVM has no sessions to load, and must still start.
+    install_variables(files, slot)
     if has_started:
         return ""
     return (

@@ -102,6 +102,10 @@ def _has_none_in_memory(files: Files, slot: HostSlot, is_empty: int | None) -> b
     if is_empty is not None:
         return is_empty == 1
     # A JVM that kit 0.7.0 has started only names its store.
+    return names_store_outside(files, slot)
+
+
+def names_store_outside(files: Files, slot: HostSlot) -> bool:
     description = read_description(files, slot)
     return bool(description and re.fullmatch(STORE_OUTSIDE_JVM, description.sessions))
 

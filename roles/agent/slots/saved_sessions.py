@@ -97,6 +97,12 @@ def saved_count(files: Files, slot: HostSlot) -> int:
     return (_read_saved(files, slot) or _Saved()).written
 
 
+def count_to_load(files: Files, slot: HostSlot) -> int:
+    """Return how many sessions a start can load. A JVM that was killed has left no file."""
+    has_file = files.status(f"{slot.sessions_folder}/saved.ser", follow_link=False)
+    return saved_count(files, slot) if has_file else 0
+
+
 def has_saved_none(files: Files, slot: HostSlot) -> bool:
     """Return whether the slot is known to have stopped without a real visitor's session."""
     saved = _read_saved(files, slot)

@@ -31,7 +31,12 @@ from roles.agent.slots.revisions import (
     remove_old,
     remove_unused_releases,
 )
-from roles.agent.slots.saved_sessions import SessionCounts, outcome, saved_count, saved_counts
+from roles.agent.slots.saved_sessions import (
+    SessionCounts,
+    count_to_load,
+    outcome,
+    saved_counts,
+)
 from roles.agent.slots.slot import (
     HostSlot,
     SlotRecord,
@@ -306,7 +311,7 @@ class Actions:
         machine, slot = self._machine, self._slot
         lost = count_remaining_sessions(machine, slot).real
         if is_suspended(machine.files, slot) and machine.files.exists(slot.path("saved")):
-            lost = saved_count(machine.files, slot)
+            lost, _ = saved_counts(machine.files, slot)
         if lost is None:
             lost = accounts.uncounted_loss(machine, slot)
         changes.empty(machine, slot, lost)
@@ -360,7 +365,7 @@ class Actions:
         if moved.reason and self._order.must_keep_sessions:
             _refuse_swap(moved)
         saved, damaged = saved_counts(machine.files, slot)
-        counts = SessionCounts(max(moved.sessions - damaged, 0), damaged)
+        counts = SessionCounts(min(moved.sessions, saved - damaged), damaged)
         if moved.reason:
             counts = SessionCounts(0, saved)
         slot = changes.accept(machine, slot, counts.lost)
@@ -406,7 +411,7 @@ class Actions:
 
     def _start(self, candidate: HostSlot) -> None:
         machine = self._machine
-        must_load = saved_count(machine.files, candidate) if self._order.must_keep_sessions else 0
+        must_load = count_to_load(machine.files, candidate) if self._order.must_keep_sessions else 0
         self._began = machine.clock.now()
         failure = changes.start(machine, candidate, self._checks, must_load)
         started = machine.clock.now()

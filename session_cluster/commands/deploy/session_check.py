@@ -18,7 +18,7 @@ from roles.redis.steps import planned_changes
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import IN_REDIS, Plan
 from session_cluster.shared.reports.harm import unplanned_harm
-from session_cluster.shared.reports.measuring import losses_so_far
+from session_cluster.shared.reports.measuring import expired_requests, losses_so_far
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.reports.redis_history import ObservedRedis, redis_history_of
 from session_cluster.shared.run.run import Run
@@ -65,7 +65,7 @@ def require_sessions(run: Run) -> None:
         )
         reasons = (f"    {each.reason}" for each in losses)
         raise RefusedError("\n".join([SESSION_LOST, *reasons, *causes, advice]))
-    if harm := _unplanned_harm(run):
+    if harm := _unplanned_harm(run) or _expired_wait(run):
         run.failure = Failure(run.members[0].name, harm, harm.rstrip("."))
         raise RefusedError(f"{harm} {CHANGES_STAY}")
 
@@ -77,6 +77,11 @@ def _unplanned_harm(run: Run) -> str:
         return ""
     is_expected = record.is_loss_planned or record.returning.is_loss_accepted
     return unplanned_harm(losses, is_expected, IN_REDIS in record.returning.survived)
+
+
+def _expired_wait(run: Run) -> str:
+    count = expired_requests(run)
+    return f"{count} requests have failed after waiting for a migration." if count else ""
 
 
 def _failure_of_redis(run: Run) -> tuple[str, str] | None:

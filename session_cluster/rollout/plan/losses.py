@@ -42,7 +42,8 @@ def renamed_cookie(site: Site, new: Slot, cookies: Collection[str]) -> str:
         if new.profile.in_redis:
             inherits = old.state == "active" and site.sessions_in_redis != 0
         else:
-            inherits = old.key == new.key and old.runs and old.sessions.count != 0
+            has_sessions = old.sessions.count != 0 or old.sessions.are_outside
+            inherits = old.key == new.key and old.runs and has_sessions
         is_renamed = old.cookie and cookies and old.cookie not in cookies
         if inherits and old.profile == new.profile and is_renamed:
             return (

@@ -78,6 +78,7 @@ class Sessions:
     staying: int = 0
     unmovable: int = 0
     are_on_disk: bool = False
+    are_outside: bool = False
 
 
 @dataclass(frozen=True)

@@ -87,9 +87,8 @@ def losses_in_jvms(
 
 def _has_nothing_to_lose(slot: SlotFacts) -> bool:
     """Return whether a JVM isn't serving, as in a crash loop, or stores its sessions elsewhere."""
-    can_save = slot.needs_inspection or slot.unsaveable is not None
-    is_stored_elsewhere = slot.profile.saves_sessions and slot.sessions == 0 and not can_save
-    return is_stored_elsewhere or not (slot.listens or slot.sessions or slot.has_sessions_to_load)
+    is_serving = slot.listens or slot.sessions or slot.has_sessions_to_load
+    return slot.stores_outside or not is_serving
 
 
 def uses_both_profiles(servers: Iterable[tuple[AppFacts, AppFacts]]) -> bool:

@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 
 from gevent import Greenlet, GreenletExit, spawn
 
+from roles.app.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
 from roles.engine.errors import UnreadableError
 from roles.engine.member import Member
@@ -119,6 +120,19 @@ def losses_so_far(run: Run) -> list[Loss]:
     return [] if _is_new_site(before) else _losses(run, Measured(before, after, {}))
 
 
+def expired_requests(run: Run) -> int:
+    """Count the requests that have failed because a start outlasted nginx's patience.
+
+    Only a migration lets such a start succeed.
+    """
+    record, limit = record_of(run), run.settings.readiness_timeout
+    if not any(each.check == "readiness" and each.seconds > limit for each in record.checks):
+        return 0
+    logs = (_read_log(run, lb, record.phases[0].began, OPEN_SECONDS) for lb in run.cluster.lb)
+    failed = (each for log, _ in filter(None, logs) for each in log.failed)
+    return sum(each.count for each in failed if each.longest_wait_seconds >= limit)
+
+
 def _is_new_site(before: Readings) -> bool:
     return all(
         isinstance(each, HostFacts) and not (each.upstream or each.release or each.has_old_app)
@@ -190,6 +204,10 @@ def _format_total(counts: Sequence[int | None]) -> str:
     return f"at least {known}" if known else "an unknown number"
 
 
+def _served_by(slot: SlotFacts) -> int | None:
+    return None if slot.stores_outside else slot.sessions
+
+
 def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
     """Count the sessions still on the old release. None in the result is an unknown count.
 
@@ -209,7 +227,7 @@ def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
         if facts.has_old_app:
             counts.append(None)
         elif is_old and slot.profile.saves_sessions:
-            counts.append(slot.staying if slot.is_shared else slot.sessions)
+            counts.append(slot.staying if slot.is_shared else _served_by(slot))
         elif is_old and slot.profile.in_redis and not active.profile.in_redis:
             drains_redis = True
     # All servers share the sessions in Redis, so add their count only once.

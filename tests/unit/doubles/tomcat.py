@@ -338,14 +338,17 @@ class Jvm:
             self.sessions = set()
         if not (self.listens and self._folder and self.app.saves_sessions):
             return
-        if self.sessions:
-            saved = json.dumps([each.after_saving() for each in self.sessions])
-            self._files.write(f"{self._folder}/SESSIONS.ser", saved)
-        for each in self._unsaveable():
-            self._log(f"Cannot serialize session attribute [cart] for session [{each.number}]")
-        if not (self.app.hides_sessions or self.app.is_of_earlier_kit):
-            count = f"saved {len(self.sessions)}\ndamaged {len(self._unsaveable())}\n"
+        ended = self._unsaveable()
+        saved = self.sessions.difference(ended)
+        if self.app.is_of_earlier_kit:
+            saved = {each.after_saving() for each in self.sessions}
+            for each in ended:
+                self._log(f"Cannot serialize session attribute [cart] for session [{each.number}]")
+        elif not self.app.hides_sessions:
+            count = f"saved {len(saved)}\nended {len(ended)}\n"
             self._files.write(f"{self._folder}/SESSIONS.count", count)
+        if saved:
+            self._files.write(f"{self._folder}/SESSIONS.ser", json.dumps(sorted(saved)))
 
     def _unsaveable(self):
         return [each for each in self.sessions if not each.is_saveable]
@@ -358,7 +361,7 @@ class Jvm:
         )
         report = f"loaded {self._loaded}\nlive {live}\nexpired {self._expired}\n"
         if app.hides_sessions:
-            report = "hidden the app has its own session repository\n"
+            report = "hidden the app has its own session repository\nempty 0\n"
         elif app.is_of_earlier_kit:
             saves = str(app.saves_sessions).lower()
             report = f"{self._loaded} {live} {self._expired} {unsaveable} {saves}\n"

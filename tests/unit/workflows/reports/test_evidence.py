@@ -61,7 +61,7 @@ def test_stop_and_restart_report_numbers(server):
     server.release("blue", "new")
     assert server.ended() == 1
     server.release("green", "newer")
-    assert server.do("stop", "blue") and server.ended() == 1 + 4
+    assert server.do("stop", "blue") and server.ended() == 1 + 3
 
 
 def test_losses_of_earlier_runs_do_not_count(server):

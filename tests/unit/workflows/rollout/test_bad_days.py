@@ -13,13 +13,15 @@ from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan import model
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import Goal, Problem, Step, StepError
-from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.reports import measuring
+from session_cluster.shared.reports.record import HealthCheckResult, record_of
 from session_cluster.shared.reports.redis_history import (
     EMPTIED,
     EVICTED,
     RESTARTED,
     redis_history_of,
 )
+from session_cluster.shared.reports.requests import ClassifiedRequests
 from session_cluster.shared.run import hosts as cluster_hosts
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.mocked_runner import runner_for
@@ -206,7 +208,7 @@ def test_run_fails_if_sessions_have_ended_unless_that_is_allowed(hosts, before, 
         (IN_MEMORY, account(0), WELL),
         (IN_MEMORY, account(None), WELL),
         (["blue_listens no", "blue_sessions ?", *IN_MEMORY], ["blue_jvm 8"], WELL),
-        (["blue_sessions 0", "blue_unsaveable ?", *IN_MEMORY], ["blue_jvm 8"], WELL),
+        (["blue_stores_outside yes", *IN_MEMORY], ["blue_jvm 8"], WELL),
         (IN_REDIS, ["blue_jvm 8"], WELL),
         (IN_REDIS, [], ["ping PONG", "run_id 1"]),
     ],
@@ -247,3 +249,19 @@ def test_jvm_that_has_crashed_is_not_said_to_drain(caplog):
     runner.slots.act.side_effect = lambda action, *_, **__: {Actions.offer: refusal}.get(action)
     runner.roll_out()
     assert "app1 (blue) has crashed" in caplog.text and "drains instead" not in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("start", "wait", "fails"), [(400, 300, True), (400, 1, False), (9, 300, False)]
+)
+def test_run_fails_if_held_requests_have_expired_during_a_migration(
+    hosts, monkeypatch, start, wait, fails
+):
+    failed = ClassifiedRequests(failed=[Mock(count=7, longest_wait_seconds=wait)])
+    monkeypatch.setattr(measuring, "_read_log", lambda *_: (failed, []))
+
+    def note_start(record):
+        record.begin_phase("Start")
+        record.checks.append(HealthCheckResult("app1", "readiness", start, passed=True))
+
+    assert ("7 requests have failed" in harm_of(hosts, IN_MEMORY, prepare=note_start)) == fails

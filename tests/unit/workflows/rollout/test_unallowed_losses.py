@@ -282,3 +282,18 @@ def test_command_that_installs_nginx_site_checks_the_start_page(hosts, work):
         hosts.all_facts[server] = [*RUNNING, *KEPT, *FRESH_HOST.splitlines()]
     run = hosts.run(work, session_profile="sticky", redis_key_prefixes=["cache:"])
     assert rollout.runner_of(run, goal_of(run)).start_pages
+
+
+def test_jvm_starts_after_a_crash_although_its_last_start_had_to_load_sessions():
+    site = site_after("sticky", "sticky", lingers=True)
+    site.run(draining="move", hands_over=False)
+    site.reboot("app1")
+    site.wait()
+    assert len(site.hosts["app1"].systemd.jvms()) == 2 and not site.recovering
+
+
+def test_app_that_was_killed_at_its_stop_is_replaced_all_the_same():
+    site = site_after("sticky", obstacle="files")
+    site.allows_loss_when_asked, site.given_up = False, {"on app1 (blue)"}
+    site.hosts["app1"].systemd.slots["blue"].jvm.shut_down = lambda: None
+    assert site.deploy("sticky") == site.history[-1][0] and site.exit_code == 1
