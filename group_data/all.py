@@ -11,9 +11,10 @@ from roles.engine.ssh.transport import nodelay_transport
 # Where sessions are stored. "clustered" keeps them in Redis, and balances requests by round robin.
 # "sticky" keeps them in each server's memory, and pins each visitor to a server (see sticky_by).
 # "local" combines in-memory sessions with round robin, so it loses sessions and exists only for
-# comparison. allow_session_loss = True permits three things: (1) You may choose "local". (2) The
-# `drain` command may stop JVMs that still have sessions. (3) A command continues after a test
-# visitor has lost a session from before the change.
+# comparison. A run that would end sessions is refused, and a run during which sessions end exits
+# with 1. allow_session_loss = True permits both. It also lets you choose "local", and lets the
+# `drain` command stop JVMs that still have sessions. A test visitor must still keep a session that
+# the plan keeps.
 session_profile = "clustered"
 allow_session_loss = False
 
@@ -116,11 +117,11 @@ without = ""
 allow_empty = ""
 replace_site = False
 
-# A deploy compares the site's responses before and after the change. A difference, such as status
-# 404 instead of 200, can make the deploy roll back. The deploy then prints an ID for each
-# difference. If the difference is intended, deploy again with its ID: --data
-# accept_differences=c41f07. A deploy that is refused because of a public address between two hosts
-# prints such an ID too.
+# The IDs of harms that you accept, such as --data accept_differences=c41f07. A run prints an ID if
+# it refuses something that would break the site, such as a schema that the app drops at its start.
+# It also prints one if it rolls back because a response has changed, such as status 404 instead of
+# 200, or because the test visitor has lost its session. Repeat the command with that ID if the harm
+# is intended.
 accept_differences = ""
 
 # Shell commands (hooks) that run on this machine; "" runs nothing. before_roll runs before a

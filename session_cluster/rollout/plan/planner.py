@@ -3,7 +3,7 @@
 A run may be killed after any step, so each step keeps these invariants:
 1. Every nginx backend is running, has a fallback, or is held.
 2. No visitor reaches a revision that hasn't passed its health checks.
-3. No session ends unless the plan reports the loss in `Plan.losses`.
+3. No session ends unless the plan reports the loss in `Plan.losses`, which losses.py then judges.
 4. A session that has ended never becomes valid again.
 5. No visitor reaches the previous revision while a run carries out a database migration that
    breaks that revision.
