@@ -45,6 +45,11 @@ NOT_SHAREABLE = (
     "proxy or a local file, out of the session, or use `--data session_profile=sticky`. "
     f"{Limit.CANNOT_MOVE}"
 )
+NOT_MIXABLE = (
+    "rehearsal: the running release can't read the new one's sessions, and both would serve "
+    "visitors while the servers restart in turn. Keep the sessions readable for one more release, "
+    "or give each server room for a second JVM."
+)
 CORRECT_ON_NEW_SITE = (
     "To correct the journey without a start for each attempt, deploy once with "
     "`--data 'journey=[]'`, which opens the site to visitors. Then repeat `{verify}`."
@@ -141,6 +146,12 @@ class Checks:
         # with `rehearsal_tolerance`. So accept unreadable test sessions too.
         self.returning.accept_unreadable_sessions()
         return {}
+
+    def check_mixed_releases(self, slot: Slot) -> list[Problem]:
+        """Fail if round robin would send the new release's sessions to one that can't read them."""
+        if not (self._verdict and self._verdict.breaks_old_release) or is_loss_accepted(self.run):
+            return []
+        return [Problem(slot.server, NOT_MIXABLE, lines=(way_to_accept_loss(self.run),))]
 
     def check_shared_session(self, slots: Sequence[Slot]) -> list[Problem]:
         """Create a session on the first slot, use it on each other slot, and on the first again."""

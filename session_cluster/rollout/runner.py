@@ -320,6 +320,8 @@ class Runner:
         problems = problems or self.checks.check(
             step.slots, keys_of(self.plan.held), rehearses, old
         )
+        if rehearses and self.plan.mixes_releases:
+            problems = problems or self.checks.check_mixed_releases(step.slots[0])
         problems = problems or unreached.get() or self._check_shared_session(step)
         return problems or self._check_old_releases(step)
 

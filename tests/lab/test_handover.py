@@ -133,9 +133,7 @@ class TestSameSessions:
         log_out(newcomer)
         site.assert_same_as_untouched()
 
-    def test_restart_in_place_ends_those_sessions_only_if_allowed(
-        self, site, regulars, stuck
-    ):
+    def test_restart_in_place_ends_those_sessions_only_if_allowed(self, site, regulars, stuck):
         refused = site.rig.deploy(*SETTINGS, "restarts=in_place", "release_label=refused")
         assert refused.exit_code == 1 and ENDS_SESSIONS in refused.output, refused.output
         allowed = site.release("e", "restarts=in_place", "allow_session_loss=true")

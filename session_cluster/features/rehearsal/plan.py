@@ -25,13 +25,14 @@ class RehearsalVerdict:
     """The result of a rehearsal, with the `lines` to print.
 
     An `error` stops the rollout. `tolerates` means that the rollout continues despite unreadable
-    sessions.
+    sessions. `breaks_old_release` means that the running release can't read the new one's sessions.
     """
 
     lines: tuple[str, ...] = ()
     error: str | None = None
     advice: str = ""
     tolerates: bool = False
+    breaks_old_release: bool = False
 
 
 @dataclass(frozen=True)

@@ -58,7 +58,7 @@ def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> RehearsalVerd
                 f"{ROLLBACK_BREAKS_SESSIONS}: the running release can't read a session that the "
                 f"new release has created ({error})."
             )
-            return replace(result, lines=(*result.lines, line))
+            return replace(result, lines=(*result.lines, line), breaks_old_release=True)
         return result
     finally:
         visits.forget()
@@ -123,6 +123,7 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVe
         notes.append(f"{ROLLBACK_BREAKS_SESSIONS} that the new release has saved: {back.sentence}.")
     tolerated = run.settings.tolerated_sessions(forward.tested)
     found = verdict(forward, forward.tested if is_loss_accepted(run) else tolerated, tuple(notes))
+    found = replace(found, breaks_old_release=bool(back.unreadable))
     if found.error:
         return replace(found, advice=f"{found.advice} {way_to_accept_loss(run)}")
     return found

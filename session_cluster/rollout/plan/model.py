@@ -391,6 +391,15 @@ class Plan:
         return any(step.owners for step in self.steps)
 
     @property
+    def mixes_releases(self) -> bool:
+        """Whether nginx sends visitors to updated servers while others have yet to restart."""
+        later = dropwhile(lambda step: step.action is not Action.ACCEPT, self.steps)
+        after_reload = dropwhile(lambda step: step.action is not Action.ROUTE, later)
+        return any(
+            step.action is Action.START and step.slots[0].state == "active" for step in after_reload
+        )
+
+    @property
     def risks_sessions(self) -> bool:
         """Whether the plan ends sessions, or restarts a JVM whose successor must load them."""
         reloads = any(slot.profile.saves_sessions for slot in self.held)

@@ -64,6 +64,8 @@ def reason_to_tolerate_loss(
     has_restarted = acts_on(done, (Action.SUSPEND, Action.START, Action.REVERT), running)
     if not (is_shared or has_restarted or acts_on(done, (Action.MOVE, Action.STOP), slots)):
         return ""
+    if slot.sessions.are_outside:
+        return ""
     if not is_carried:
         return NOT_CARRIED
     is_doubtful = any(each.sessions.reason_to_stay or each.sessions.unchecked for each in slots)

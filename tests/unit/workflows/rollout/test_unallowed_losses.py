@@ -11,13 +11,16 @@ from roles.agent.steps.slot import Actions
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
 from session_cluster.commands.deploy import rollout
+from session_cluster.features.rehearsal.plan import RehearsalVerdict
 from session_cluster.rollout import outside_losses
+from session_cluster.rollout.checks import NOT_MIXABLE, Checks
 from session_cluster.rollout.goals import goal_of, recovery_goal
 from session_cluster.rollout.outside_losses import ALL_HOSTS_ARE_NEW, REDIS_STARTS_EMPTY
 from session_cluster.rollout.plan.losses import ENDS_SESSIONS, OUTDATED_COOKIES, loss_refusal
-from session_cluster.rollout.plan.model import Goal, Method, Problem, StepError
+from session_cluster.rollout.plan.model import Goal, Method, Problem, Sessions, StepError
 from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.planning import UNLOADABLE
+from session_cluster.rollout.returning.promises import reason_to_tolerate_loss
 from tests.advice import command_in, settings_in
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
@@ -25,7 +28,7 @@ from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.workflows.rollout.model import PORTS
-from tests.unit.workflows.rollout.test_planner import site_after
+from tests.unit.workflows.rollout.test_planner import plan, site_after, with_slots
 
 LB = "192.0.2.1"
 KEPT = ["revision 0ld.1", "history 0ld.1", "installed 0ld", "kept 0ld.1 0ld sum1 sticky"]
@@ -297,3 +300,33 @@ def test_app_that_was_killed_at_its_stop_is_replaced_all_the_same():
     site.allows_loss_when_asked, site.given_up = False, {"on app1 (blue)"}
     site.hosts["app1"].systemd.slots["blue"].jvm.shut_down = lambda: None
     assert site.deploy("sticky") == site.history[-1][0] and site.exit_code == 1
+
+
+@pytest.mark.parametrize(
+    ("servers", "host", "fails"),
+    [(3, {"obstacle": "files"}, True), (1, {"obstacle": "files"}, False), (3, {}, False)],
+)
+def test_releases_that_cannot_share_sessions_never_serve_together(hosts, servers, host, fails):
+    site = site_after("clustered", servers=servers, **host)
+    revisions = dict.fromkeys(site.inventory, ("new", Profile.CLUSTERED))
+    runner, checks = (
+        runner_for(Goal("run", PORTS, revisions=revisions), site.site),
+        Checks(hosts.run()),
+    )
+    checks._verdict = RehearsalVerdict(breaks_old_release=True)
+    runner.rehearses, runner.checks.check_mixed_releases = True, checks.check_mixed_releases
+    with pytest.raises(StepError) if fails else nullcontext() as error:
+        runner.roll_out()
+    assert not fails or error.value.problems[0].reason == NOT_MIXABLE
+
+
+@pytest.mark.parametrize("is_outside", [True, False])
+def test_test_session_in_a_store_outside_the_jvm_must_survive_a_restart(is_outside):
+    site = site_after("sticky", obstacle="files")
+    planned, (server,) = plan(site, "sticky"), site.site().servers
+    server = with_slots(server, sessions=Sessions(unsaveable=None, are_outside=is_outside))
+    found = replace(site.site(), servers=(server,))
+    excuse = reason_to_tolerate_loss(
+        server.slots[0], found, planned, planned.steps, is_carried=False, may_end=False
+    )
+    assert bool(excuse) != is_outside

@@ -133,6 +133,7 @@ def test_blocked_way_back_is_reported(site):
     site.log.write_text("java.lang.ClassNotFoundException: shop.Sack")
     verdict = site.rehearse(site.release(migrates), site.release(fails_with("Sack", 500)))
     assert verdict.error is None and verdict.lines[1].startswith("A rollback would break")
+    assert verdict.breaks_old_release
     assert "2 of 3 " in verdict.lines[1] and "1 contains shop.Sack" in verdict.lines[1]
 
 
