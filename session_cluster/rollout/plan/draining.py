@@ -18,14 +18,17 @@ def free_slots(draft: Draft) -> None:
     def blocking() -> list[Slot]:
         return [slot for slot in future.draining() if _blocks_rollout(future, slot)]
 
-    # Complete any handover on a server that is about to be patched, by stopping the draining slot.
-    # The server may reboot, and a reboot during a handover would lose sessions.
-    draft.stop([s for s in future.draining() if s.is_shared and s.server == goal.suspends])
+    def patched() -> list[Slot]:
+        return [slot for slot in future.draining() if slot.server == goal.suspends]
+
     # If the active JVM has crashed and the draining JVM serves its visitors, make the draining slot
     # active again, and stop the crashed slot.
-    for slot in (slot for slot in blocking() if _serves_as_fallback(future, slot)):
+    for slot in (slot for slot in blocking() + patched() if _serves_as_fallback(future, slot)):
         draft.add(Action.ACCEPT, [replace(slot, state="active", until=0)])
         draft.stop([future.other(slot)])
+    # Complete any handover on a server that is about to be patched, by stopping the draining slot.
+    # The server may reboot, and a reboot during a handover would lose sessions.
+    draft.stop([slot for slot in patched() if slot.is_shared])
     for slot in (slot for slot in blocking() if _is_vacant(future, slot)):
         abilities = replace(slot.abilities, can_share=False)
         future.note(replace(slot.with_session_count(0), abilities=abilities))

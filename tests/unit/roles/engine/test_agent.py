@@ -60,6 +60,7 @@ def test_host_without_python_reports_the_same_facts(tmp_path):
     variables = {name: f"{tmp_path}/{name}" if path[0] == "/" else path for name, path in paths}
     variables |= dict.fromkeys(("sessions_metric", "desired_release", "shared_paths"), "")
     variables |= {"url_address": "127.0.0.1", "readiness": ":1/", "actuator": ":1"}
+    variables["answer_seconds"] = "1"
     for name, content in {
         "slots/blue/checked/record": b"slot_store=sticky\nslot_port=1\nslot_revision=r1.a\n",
         "slots/blue/checked/release": b"r1\n",

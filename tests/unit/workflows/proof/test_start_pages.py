@@ -122,6 +122,7 @@ class Site:
     def deploy(self, journey_error=None, watches=True, interrupted=()):
         """Roll a release out; `done` has the actions that were carried out."""
         model, self.done, self.progress = site_after("clustered"), [], Mock()
+        self.progress.record.candidate_cookies = set()
         goal = Goal("run", PORTS, revisions={"app1": ("new", Profile.CLUSTERED)}, watches=watches)
         observer = Mock(site=model.site, cluster=self.run.cluster)
         observer.previous_revisions.return_value = interrupted

@@ -316,3 +316,21 @@ def test_plan_counts_the_copies_that_a_crashed_receiver_has_never_loaded(state):
     state.reboot(server=4)
     state.disturb_a_watch(crashes=False, is_killed=True, log_out=False)
     state.swap_back_with_a_kill_or_a_crash(steps=14, unit=3)
+
+
+def test_swap_beside_a_jvm_that_is_down_needs_permission(state):
+    state.first_deploy(profile="clustered", batch=1, lbs=1, kinds=[{}], lingers=False)
+    state.crash(unit=0)
+    state.deploy(migrates="", profile="sticky", watches=True)
+
+
+def test_silent_slot_keeps_its_route_to_redis_beside_sticky_servers(state):
+    kinds = [{"drawback": "memory"}, {"obstacle": "files"}]
+    state.first_deploy(profile="clustered", batch=1, lbs=1, kinds=kinds, lingers=True)
+    state.run_while_a_jvm_is_silent(answered=0, missed=12, profile="sticky", seconds=60, unit=0)
+
+
+def test_patch_keeps_the_jvm_that_stands_in_for_a_crashed_one(state):
+    state.first_deploy(profile="sticky", batch=1, lbs=1, kinds=[{}], lingers=False)
+    state.disturb_a_watch(crashes=True, is_killed=True, log_out=True)
+    state.patch(server=0)
