@@ -1,6 +1,6 @@
 """Refuses a deploy whose JAR or settings the kit knows to break the site, or to make it worse."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
@@ -40,7 +40,7 @@ def is_first_deploy(run: Run) -> bool:
     return not any(each.healthy or each.answered == 200 for each in map(run.facts, run.cluster.app))
 
 
-def refuse_known_harm(run: Run, artifact: Artifact, others: Iterable[Harm]) -> None:
+def refuse_known_harm(run: Run, artifact: Artifact) -> None:
     """Raise RefusedError for a harm that this deploy would add, and that isn't accepted."""
     if not any(map(run.needs_update, run.cluster.app)):
         return
@@ -53,7 +53,6 @@ def refuse_known_harm(run: Run, artifact: Artifact, others: Iterable[Harm]) -> N
         *_wrong_database(run, configuration),
         *_denied_redis(run, artifact),
         *separate_folder_harms(run),
-        *others,
     ]
     if error := harms_error(harms, run.settings.accepted_differences):
         raise RefusedError(error)

@@ -11,7 +11,7 @@ from roles.lb.conflicts import displaced_defaults
 from roles.lb.own_routes import visitors_path
 from session_cluster.commands.deploy.app_harms import is_first_deploy, refuse_known_harm
 from session_cluster.commands.deploy.separate_folders import separate_folder_warnings
-from session_cluster.features.adoption.steps import nginx_warnings, proxy_harms
+from session_cluster.features.adoption.steps import nginx_warnings
 from session_cluster.features.certificates.steps import chain_warnings
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import bypass_errors
@@ -43,7 +43,7 @@ def announced_app_warnings(run: Run) -> list[str]:
     artifact, settings = run.decision.artifact, run.settings
     if artifact is None:
         return []
-    refuse_known_harm(run, artifact, proxy_harms(run))
+    refuse_known_harm(run, artifact)
     is_changing = any(map(run.needs_update, run.cluster.app))
     about_redis = [
         *forced_redis_sessions(artifact, settings),

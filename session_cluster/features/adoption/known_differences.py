@@ -29,11 +29,8 @@ def may_be_behind_proxy(own: OwnSite) -> bool:
     """
     servers = own.app_servers
     has_real_ip = any(each.inherited("set_real_ip_from") for each in servers)
-    return has_real_ip or reads_forwarded_headers(own) or not any(map(has_tls, servers))
-
-
-def reads_forwarded_headers(own: OwnSite) -> bool:
-    return any(READS_FORWARDED_HEADER.search(each.written) for each in own.app_servers)
+    reads_headers = any(READS_FORWARDED_HEADER.search(each.written) for each in servers)
+    return has_real_ip or reads_headers or not any(map(has_tls, servers))
 
 
 def replaced_directives(own: OwnSite) -> Iterator[str]:

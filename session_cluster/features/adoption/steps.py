@@ -13,21 +13,17 @@ from session_cluster.features.adoption.known_differences import (
     FORWARDED_HEADERS,
     actuator_difference,
     may_be_behind_proxy,
-    reads_forwarded_headers,
     replaced_directives,
 )
 from session_cluster.features.adoption.old_apps import OLD_APP_UNCOUNTED, old_apps
 from session_cluster.features.adoption.state import (
     ends_draining,
     is_done,
-    is_pending,
     keeps_visitors,
     name_of,
     running_apps,
 )
 from session_cluster.rollout.plan.advice import stop_draining_command
-from session_cluster.shared.cluster.accepting import difference_id
-from session_cluster.shared.cluster.harms import Harm
 from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
@@ -85,14 +81,6 @@ def announced_open_ports(run: Run) -> Iterator[str]:
 def lost_with_old_apps(run: Run) -> Iterator[str]:
     if ends_draining(run) and (names := _running_old_app_names(run)):
         yield f"The sessions in {names} end."
-
-
-def proxy_harms(run: Run) -> Iterator[Harm]:
-    """Yield a harm if the adoption would drop forwarded headers that the old site passes on."""
-    own, trusts_proxies = run.settings.own_site, bool(run.settings.trusted_proxies)
-    if own and reads_forwarded_headers(own) and is_pending(run) and not trusts_proxies:
-        text = f"{own.path} reads a forwarded header. {FORWARDED_HEADERS}"
-        yield Harm(text, difference_id("forwarded headers"))
 
 
 def nginx_warnings(run: Run) -> Iterator[str]:

@@ -118,7 +118,7 @@ def forget_on_a_draining_slot(hosts: AnsweringHosts) -> None:
 def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
     """Run each script of a patch, of the metrics and of a report."""
     monkeypatch.setattr(host_patch, "reconnect", lambda host: None)
-    run = hosts.run(virtual_ip="192.0.2.9", metrics_folder="/metrics")
+    run = hosts.run(virtual_ip="192.0.2.9", metrics_folder="/metrics", allow_downtime=True)
     member = run.cluster.redis[0]
     hosts.all_facts[member.name] = [*FRESH_HOST.splitlines(), "address eth0 192.0.2.9/24"]
     find_updates(run, member)
