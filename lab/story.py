@@ -21,7 +21,10 @@ class Visitor:
     """Somebody who uploads a picture, and keeps their cookies like a browser."""
 
     def __init__(self, lab: Lab, picture: Image.Image | None = None) -> None:
-        self._client = httpx.Client(base_url=lab.url, follow_redirects=True, timeout=60)
+        # Nobody closes the client, so it must keep no connection open.
+        self._client = httpx.Client(
+            base_url=lab.url, follow_redirects=True, timeout=60, headers={"Connection": "close"}
+        )
         stream = BytesIO()
         (picture or Image.linear_gradient("L")).save(stream, "PNG")
         self._picture = stream.getvalue()
