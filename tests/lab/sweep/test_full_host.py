@@ -47,7 +47,7 @@ def test_swap_restarts_in_place_if_two_jvms_leave_no_memory_for_the_sessions(rig
 
 
 def test_swap_that_would_not_fit_is_refused_before_any_change(rig, visitors):
-    arrive(rig, visitors, 40)
+    arrive(rig, visitors, 65)
     started, outcome = rig.started(), rig.deploy(STICKY)
     assert outcome.exit_code == 1 and "MB of memory" in outcome.output, outcome.output
     assert rig.started() == started and not missing_pictures(visitors)

@@ -135,7 +135,7 @@ def test_swap_restarts_in_place_if_two_jvms_leave_no_memory(site, profile, sessi
 def test_redis_has_all_sessions_and_each_server_only_its_share(site, profile, restarts):
     assert not site(profile, 80, servers=2).refusal(restarts=restarts)
     refusal = site(profile, 190, servers=2).refusal(restarts=restarts)
-    assert "app1 needs" in refusal and "app2 needs" not in refusal
+    assert set(re.findall(r"(app\d) needs", refusal)) == {"app1"}
 
 
 @pytest.mark.parametrize("restarts", ["in_place", "side_by_side"])
