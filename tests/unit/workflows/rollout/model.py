@@ -421,7 +421,7 @@ class Model(RunningSite):
             self._has_fault |= any(host.is_about_to_fail for host in self.hosts.values())
             self._has_fault |= any(unit.jvm and unit.jvm.silences for _, unit in self.units())
             before = self._read_hosts()
-            skipped = {s for s, (name, _) in self.in_memory().items() if name in self.skipped}
+            skipped = self._on_skipped_servers()
             in_redis = set(self.in_redis)
             visitors = self.visitors.keys() - self._ended
             visitors &= self._alive | self._served_from_redis() | self._exported()
@@ -443,7 +443,9 @@ class Model(RunningSite):
             harm = unplanned_harm(losses, is_rollback and self._is_loss_planned, False)
             self.exit_code = int(not has_succeeded or bool(harm and not self._is_loss_allowed))
             if not (self.exit_code or self._is_loss_allowed or self._is_loss_planned * is_rollback):
-                assert not lost - skipped, f"exit code 0, but {lost - skipped} have ended"
+                # A skipped server that still runs goes on with a move out of Redis.
+                unallowed = lost - skipped - self._on_skipped_servers()
+                assert not unallowed, f"exit code 0, but {unallowed} have ended"
             for host in self.hosts.values() if revision else ():
                 host.files.remove(f"{host.layout.state}/moved")
         self._loses_reply = ""
@@ -451,6 +453,9 @@ class Model(RunningSite):
             host.is_disk_full = False
         self.fuse, self.spare, self.given_up = None, 0, set(self.doomed)
         return has_succeeded
+
+    def _on_skipped_servers(self):
+        return {each for each, (name, _) in self.in_memory().items() if name in self.skipped}
 
     def _cut_off_from_absent_servers(self):
         """Return the sessions to which a dead run has removed the last route."""
