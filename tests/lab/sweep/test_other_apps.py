@@ -203,7 +203,7 @@ class TestShop:
 
     def test_swap_without_the_sessions_leaves_the_cache_in_redis(self, rig, app):
         with app.interrupting("a swap to sticky"):
-            app.deploy_well(STICKY, "handover=false")
+            app.deploy_well(STICKY, "handover=false", "allow_session_loss=true")
         app.verify_well(STICKY)
         with app.visitor_at("app1", PRODUCT) as visitor:
             visitor.arrive()
