@@ -9,6 +9,7 @@ import pytest
 
 from lab.light import JAVA, light_jar
 from lab.topology import Topology
+from session_cluster.rollout.plan.losses import ENDS_SESSIONS
 from tests.lab import releases
 from tests.lab.agreement import NO_LOSS
 from tests.lab.by_hand import HOME, start_app, start_nginx
@@ -22,6 +23,7 @@ COMMAND = (
     f" {JAVA} -jar {HOME}/shop.jar"
 )
 SERVERS = ("app1", "app2")
+ALLOW_LOSS = "allow_session_loss=true"
 LONG_WATCH = "watch_seconds=120"
 CLUSTERED = "session_profile=clustered"
 
@@ -93,7 +95,9 @@ def test_old_site_comes_back_if_the_host_reboots_during_the_watch(rig, shop, old
 
 def test_app_that_the_kit_may_not_stop_is_replaced_in_nginx_only(shop, old_site_comes_back):
     with shop.requesting("/note") as statuses:
-        assert NO_LOSS not in shop.run("deploy", "adopt_apps=[]", "firewall=off")
+        unlisted = ("deploy", "adopt_apps=[]", "firewall=off")
+        assert ENDS_SESSIONS in shop.run(*unlisted, exit_code=1)
+        assert NO_LOSS not in shop.run(*unlisted, ALLOW_LOSS)
         assert all(map(shop.runs_old_app, SERVERS)) and all(map(shop.runs_slots, SERVERS))
         shop.run("rollback", "release=original", "adopt_apps=[]")
     assert set(statuses) == {200}
@@ -125,7 +129,7 @@ def test_old_apps_keep_their_sessions_through_further_releases_and_a_swap(rig, s
 
 
 def test_drain_stops_the_old_apps_and_the_way_back_starts_them(rig, shop):
-    shop.run("drain", CLUSTERED, "allow_session_loss=true")
+    shop.run("drain", CLUSTERED, ALLOW_LOSS)
     assert not any(map(shop.runs_old_app, SERVERS))
 
     shop.run("rollback", "release=original")
@@ -139,7 +143,8 @@ def test_requests_wait_while_a_broken_release_takes_the_old_apps_place(
 ):
     broken = releases.light_that_answers_500(tmp_path / "broken.jar")
     with shop.requesting("/note") as statuses:
-        output = shop.run("deploy", broken, "restarts=in_place", "smoke_timeout=2", exit_code=1)
+        data = (broken, "restarts=in_place", "smoke_timeout=2", ALLOW_LOSS)
+        output = shop.run("deploy", *data, exit_code=1)
     assert set(statuses) == {200}
     assert any(not check["passed"] for check in shop.report(output)["health_checks"])
 

@@ -11,6 +11,7 @@ import pytest
 from lab.commands import BIN
 from lab.light import JAVA, JOURNEY, write_light_jar
 from lab.topology import PROJECT, Topology
+from session_cluster.rollout.plan.losses import ENDS_SESSIONS
 from tests.lab import releases
 from tests.lab.guides import Reader
 from tests.lab.host_faults import rebooted
@@ -129,7 +130,8 @@ class TestKilledRuns:
         fewer.write_text((PROJECT / "inventory/lab.py").read_text() + "app = app[:1]\n")
         rig.stop_draining(STICKY)
         with regulars(rig) as visitors:
-            rig.deploy_well(STICKY, inventory=fewer)
+            assert ENDS_SESSIONS in rig.deploy(STICKY, inventory=fewer).output
+            rig.deploy_well(STICKY, "allow_session_loss=true", inventory=fewer)
             visitors.join()
             rig.deploy_well(STICKY)
 
