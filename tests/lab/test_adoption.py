@@ -11,6 +11,7 @@ from runpy import run_path
 import pytest
 
 from lab.topology import PROJECT, Topology
+from session_cluster.rollout.plan.losses import ENDS_SESSIONS
 from tests.lab import neighbours
 from tests.lab.by_hand import HOME, NAME, put, start_app, start_nginx
 from tests.lab.guides import Reader
@@ -181,7 +182,8 @@ def test_forum_leaves_the_wikis_file_and_its_way_back_keeps_the_wikis_edits(rig)
 
     forum.init("--adopt", "--domain=forum.localhost", "--name=forum-site")
     forum.add_light_settings('restarts = "in_place"')
-    forum.run("deploy")
+    assert ENDS_SESSIONS in forum.run("deploy", exit_code=1) and neighbours.runs_old_forum(rig)
+    forum.run("deploy", "allow_session_loss=true")
 
     assert "wiki" not in (forum.kit.folder / "nginx/production.conf").read_text()
     assert not neighbours.runs_old_forum(rig)

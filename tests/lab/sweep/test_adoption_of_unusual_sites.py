@@ -127,7 +127,7 @@ class TestAppOfACiJob:
         agent_and_files = f"systemctl show -p MainPID -p UnitFileState shop; {OLD_FILES}"
         before = rig.run("app1", agent_and_files)
 
-        shop.run("deploy", "restarts=in_place")
+        shop.run("deploy", "restarts=in_place", "allow_session_loss=true")
 
         assert surroundings(rig) == OLD_SURROUNDINGS and not shop.runs_old_app()
         assert rig.run("app1", agent_and_files) == before

@@ -27,6 +27,8 @@ class RunningSite:
         self.expired = set()
         # The browsers whose sessions have ended.
         self._logged_out, self._of_redis = [], set()
+        # The sessions that an accident has ended, and of which a failed swap has left a copy.
+        self._only_copied = set()
         # The places of the losses in the plans since the last complete run.
         self.doomed = set()
         # Those among them that dead runs have announced; such sessions may still be in a file.
@@ -145,6 +147,7 @@ class RunningSite:
         offered = self.hosts[name].shared_sessions(("rehearse",))
         self._ended |= gone - offered - self.in_redis - self._exported()
         self._alive -= gone
+        self._only_copied |= gone & (self.in_redis - self._served_from_redis())
 
     def expire_sessions(self, jvm):
         self._alive -= jvm.sessions
@@ -214,6 +217,8 @@ class RunningSite:
         assert not in_jvms & self._served_from_redis(), "a session is in memory and in Redis"
         of_redis = self.in_redis | self._exported()
         vanished = (self._of_redis - of_redis - places.keys()) & self.visitors.keys()
+        self._only_copied -= self._served_from_redis()
+        vanished -= self._only_copied
         assert not vanished or "in Redis" in self.doomed or self.recovering, "lost on its way"
         self._of_redis = of_redis
         gone, self._alive = self._alive - places.keys() - of_redis, set(places)

@@ -334,3 +334,12 @@ def test_patch_keeps_the_jvm_that_stands_in_for_a_crashed_one(state):
     state.first_deploy(profile="sticky", batch=1, lbs=1, kinds=[{}], lingers=False)
     state.disturb_a_watch(crashes=True, is_killed=True, log_out=True)
     state.patch(server=0)
+
+
+def test_refused_move_follows_no_restart_of_a_silent_jvm(state):
+    kinds = [{"drawback": "memory"}]
+    state.first_deploy(profile="sticky", kinds=kinds, lbs=2, lingers=True, batch=1)
+    state.swap_to_a_release_that_cannot_take_the_sessions(flaw="takes_sessions")
+    state.kill_the_next_run(steps=5)
+    state.swap_back_while_redis_fails(deletions=0, watches=True)
+    state.run_while_a_jvm_is_silent(answered=0, missed=7, profile=None, seconds=60, unit=4)
