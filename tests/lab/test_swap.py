@@ -81,11 +81,13 @@ class TestOneVm:
         assert_one_jvm_per_server(rig, "sticky")
         site.assert_visitors_notice_nothing()
 
-    def test_release_that_would_log_everybody_out_is_undone_though_losses_are_allowed(self, rig, site):
-        # The plan keeps every session and the new JVM loads them, so only a visitor notices that it finds none.
+    def test_unplanned_logout_of_everybody_is_undone_though_losses_are_allowed(self, rig, site):
+        # The new JVM loads every session, so only a visitor notices that it finds none.
         other_cookie = environment(SERVER_SERVLET_SESSION_COOKIE_NAME="OTHER")
         revision = rig.slots()["active"]["revision"]
-        outcome = site.failed_deploy(site.jar_without_spring_session, other_cookie, "allow_session_loss=true")
+        outcome = site.failed_deploy(
+            site.jar_without_spring_session, other_cookie, "allow_session_loss=true"
+        )
         assert False in returning_visitors_in(outcome.output), outcome.output
         assert rig.slots()["active"]["revision"] == revision
         site.assert_visitors_notice_nothing()

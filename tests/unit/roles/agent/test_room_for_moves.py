@@ -5,14 +5,14 @@ from roles.agent.slots.jvm_limits import heap_options_in, stop_seconds_in
 from roles.agent.slots.slot import read_slot
 from roles.app.files import render_unit
 from roles.app.heap import heap_mb_with
-from tests.unit.doubles.examples import cluster
+from tests.unit.doubles.environments import app_settings
 from tests.unit.doubles.lone_server import LoneServer
 
 SHUTDOWN = "spring.lifecycle.timeout-per-shutdown-phase"
 
 
 def unit_with(**settings):
-    return render_unit(cluster(**settings).settings, "java", "0ld", "app.jar")
+    return render_unit(app_settings(**settings), "java", "0ld", "app.jar")
 
 
 def clustered_slot():
