@@ -27,9 +27,10 @@ from roles.agent.slots.slot import HostSlot, read_other, read_slots, save_slot_r
 
 CANNOT_IMPORT = "the active release doesn't use Tomcat's own sessions, or their saving is off"
 NOT_EXPORTED = (
-    "the old JVM has ended before it had written them to the disk. The time limit of its stop is "
-    '{} s. To raise that, set "spring.lifecycle.timeout-per-shutdown-phase" in spring_properties, '
-    "and deploy that change first, with the current session_profile"
+    "the old JVM has ended before it had written them to the disk. If it has hung or crashed, "
+    "repeat the command. If its stop has reached the time limit of {} s, raise "
+    '"spring.lifecycle.timeout-per-shutdown-phase" in spring_properties, and deploy that change '
+    "first, with the current session_profile"
 )
 LACKS_SPRING_SESSION = "the active release has no Spring Session for Redis"
 

@@ -445,6 +445,10 @@ class Model(RunningSite):
             if not (self.exit_code or self._is_loss_allowed or self._is_loss_planned * is_rollback):
                 # A skipped server that still runs goes on with a move out of Redis.
                 unallowed = lost - skipped - self._on_skipped_servers()
+                if is_rollback and self.is_stranding_announced:
+                    # The plan of a rollback may strand the visitors of a removed server.
+                    slots = {each.id for each in removed}
+                    unallowed = {each for each in unallowed if each.slot_id not in slots}
                 assert not unallowed, f"exit code 0, but {unallowed} have ended"
             for host in self.hosts.values() if revision else ():
                 host.files.remove(f"{host.layout.state}/moved")

@@ -343,3 +343,13 @@ def test_refused_move_follows_no_restart_of_a_silent_jvm(state):
     state.kill_the_next_run(steps=5)
     state.swap_back_while_redis_fails(deletions=0, watches=True)
     state.run_while_a_jvm_is_silent(answered=0, missed=7, profile=None, seconds=60, unit=4)
+
+
+def test_rollback_announces_that_it_strands_the_visitors_of_a_removed_server(state):
+    kinds = [{}, {}, {}]
+    state.first_deploy(
+        kinds=kinds, lbs=1, batch=1, profile="sticky", lingers=False, allows_loss=False
+    )
+    state.swap_while_redis_fails(is_lost=True, room=0, watches=True)
+    state.remove_server(is_skipped=False, profiles=[], server=3)
+    state.rollback()
