@@ -50,17 +50,15 @@ def stale_slot_ids(site: Site) -> set[str]:
 
 
 def ids_without_share(site: Site) -> set[str]:
-    """Return the IDs of the draining Redis slots on servers that get no share of the prefixes.
+    """Return the IDs of the draining Redis slots that have got no share of the prefixes.
 
-    That happens if other servers own all prefixes before a swap to `sticky`. Such a slot needs a
-    new ID to become active again. nginx would otherwise follow its old affinity cookies, also for
-    sessions that have moved into another server's memory.
+    That happens if other servers own all prefixes before a swap to `sticky`, or if the slot is down
+    during the swap. Such a slot needs a new ID to become active again. nginx would otherwise follow
+    its old affinity cookies, also for sessions that have moved into another server's memory.
     """
-    if not any(slot.prefixes and slot.profile.pins_visitors for slot in site.slots):
-        return set()
-    servers = (each for each in site.servers if not any(slot.prefixes for slot in each.slots))
-    draining = (slot for server in servers for slot in server.slots if slot.state == "draining")
-    return {slot.id for slot in draining if slot.profile.in_redis}
+    owners = {slot.server for slot in site.slots if slot.prefixes and slot.profile.pins_visitors}
+    draining = (slot for slot in site.slots if slot.state == "draining" and slot.profile.in_redis)
+    return {slot.id for slot in draining if not slot.prefixes and owners - {slot.server}}
 
 
 def valid_families(site: Site, host: str, slot: Slot) -> tuple[str, ...]:

@@ -145,6 +145,7 @@ class Model(RunningSite):
         is_stuck = (
             any("obstacle" in each for each in self.objections.values())
             or any(unit.jvm and unit.jvm.app.keeps_tokens for _, unit in self.units())
+            or any(unit.jvm and unit.jvm.silences for _, unit in self.units())
             or self.recovering
             or goal.staying
         )

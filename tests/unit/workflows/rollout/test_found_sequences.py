@@ -353,3 +353,25 @@ def test_rollback_announces_that_it_strands_the_visitors_of_a_removed_server(sta
     state.swap_while_redis_fails(is_lost=True, room=0, watches=True)
     state.remove_server(is_skipped=False, profiles=[], server=3)
     state.rollback()
+
+
+def test_swap_asks_for_permission_to_stop_a_silent_draining_jvm(state):
+    state.first_deploy(kinds=[{}, {}, {}], batch=1, profile="sticky", lbs=2, lingers=True)
+    state.run_while_a_jvm_is_silent(answered=3, missed=10, profile="sticky", seconds=60, unit=5)
+    state.run_while_a_jvm_is_silent(answered=2, missed=10, profile="clustered", seconds=60, unit=5)
+
+
+def test_redis_slot_that_was_down_in_a_swap_returns_with_a_new_id(state):
+    state.first_deploy(
+        profile="sticky", lbs=1, lingers=False, kinds=[{"drawback": "memory"}], batch=1
+    )
+    state.add_server()
+    state.swap_back_while_redis_fails(deletions=2, watches=False)
+    state.disturb_a_watch(crashes=False, is_killed=True, log_out=True)
+    state.kill_the_next_run(steps=8)
+    state.run_while_a_jvm_is_silent(answered=2, missed=2, profile="sticky", seconds=5, unit=1)
+    state.swap_to_a_release_that_cannot_take_the_sessions(flaw="takes_sessions")
+    state.wait(seconds=60)
+    state.break_the_previous_release(profile="sticky")
+    state.crash(unit=3)
+    state.deploy_in_turn(profiles=["sticky", "clustered", "sticky"])
