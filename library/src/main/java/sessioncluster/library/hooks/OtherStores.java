@@ -5,6 +5,7 @@ import static sessioncluster.library.support.Types.field;
 import static sessioncluster.library.support.Types.isA;
 
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -65,6 +66,8 @@ final class OtherStores {
             if (url.get() == null) {
                 try (Connection connection = ((DataSource) dataSource).getConnection()) {
                     url.set(String.valueOf(connection.getMetaData().getURL()));
+                } catch (SQLException unreachable) {
+                    // The database is down, or the app is stopping. Neither is a fault of the library, so the URL just stays unknown.
                 }
             }
         });
