@@ -12,6 +12,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.Ordered;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
@@ -23,12 +26,29 @@ import org.springframework.web.context.request.ServletRequestAttributes;
 @RestController
 @RequestMapping("/script")
 class Scripts {
+    private static final String AFTER_FILTERS = "afterFilters";
+
     private final Map<String, Semaphore> paused = new ConcurrentHashMap<>();
     private final Set<String> refused = ConcurrentHashMap.newKeySet();
     private final Ageing ageing;
 
     Scripts(Ageing ageing) {
         this.ageing = ageing;
+    }
+
+    /** Spring Session saves when its filter returns. A request that paused before that save would race with the test. */
+    @Bean
+    static FilterRegistrationBean<?> afterFilters() {
+        var registration = new FilterRegistrationBean<>();
+        registration.setFilter((request, response, chain) -> {
+            chain.doFilter(request, response);
+            if (request.getAttribute(AFTER_FILTERS) != null) {
+                ((Runnable) request.getAttribute(AFTER_FILTERS)).run();
+            }
+        });
+        registration.addUrlPatterns("/script/run");
+        registration.setOrder(Ordered.HIGHEST_PRECEDENCE);
+        return registration;
     }
 
     /** `name` identifies the request, and is also the item, note or user that it stores. */
@@ -54,7 +74,7 @@ class Scripts {
         if (style.equals("completed") || style.equals("dispatched")) {
             var context = request.startAsync(request, current().getResponse());
             context.setTimeout(0);
-            context.start(() -> {
+            Runnable start = () -> context.start(() -> {
                 rest.run();
                 if (style.equals("completed")) {
                     context.complete();
@@ -62,6 +82,7 @@ class Scripts {
                     context.dispatch("/script/done");
                 }
             });
+            request.setAttribute(AFTER_FILTERS, start);
         } else {
             rest.run();
         }
