@@ -89,7 +89,8 @@ def _cause(site: Site, goal: Goal, plan: Plan, place: Place) -> str:
         case Where.HOST | Where.LINGERING_HOST:
             return (
                 "that server has left the inventory, but still runs. Keep it in the inventory "
-                f"until {deploy_command(Profile.CLUSTERED)} has moved its sessions into Redis."
+                f"until {deploy_command(Profile.CLUSTERED)} has moved its sessions into Redis, or "
+                "they have drained."
             )
         case Where.OLD_APP:
             return (

@@ -46,6 +46,9 @@ def test_redis_is_closed_to_a_removed_server_until_it_returns(rig, tmp_path, scr
     if script == "rollback.py":
         data.append(f"release={rig.slots()['active']['revision']}")
         rig.deploy_well(FIREWALL, releases.light(tmp_path / "next.jar"))
+    if script == "drain.py":
+        # The removed server still has the `sticky` slot of the first deploy.
+        data.append("allow_session_loss=true")
     smaller = with_hosts(tmp_path, "lb1", "app1", "redis1")
     rig.deploy_well(*data, script=script, inventory=smaller)
     assert redis_clients(rig) == {"app1"}
