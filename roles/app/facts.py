@@ -94,6 +94,8 @@ class SlotFacts:
     stop_seconds: int = number(0)
     # Where in Redis the slot stores its sessions; None if it doesn't store them in Redis.
     session_store: SessionStore | None = fact(_session_store)
+    # The checksum of the slot's password for the kit's own Redis; "" if the slot has none.
+    redis_password_sum: str = text("")
     # The number of sessions in the JVM's memory, and how many of them a restart would lose. None
     # means unknown.
     sessions: int | None = number()

@@ -1,17 +1,20 @@
 """Converts the hosts' facts into the planner's input."""
 
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from time import time
 
 from gevent.pool import Group
 
 from roles.agent.queries import look_at_slot
+from roles.agent.slots.fingerprint import sum_of
 from roles.agent.slots.names import families_of
 from roles.agent.slots.readiness import PROBE_SECONDS
 from roles.app.facts import AppFacts, SlotFacts
 from roles.app.heap import heap_mb
 from roles.app.log import printable
 from roles.engine.agent import call_of
+from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
 from roles.profile import Profile
@@ -100,9 +103,7 @@ class Observer:
         if member not in self.cluster.app:
             return Server(member.name, member.url_address)
         facts = self.facts(member)
-        slots = tuple(
-            slot_of(member.name, facts, s, self._revision(member, s), time()) for s in facts.slots
-        )
+        slots = tuple(self._slot(member, found) for found in facts.slots)
         obstacle, drawback = objections(self.cluster.settings, facts, self.run.decision.profile)
         if member.name in self._obstacles:
             obstacle, drawback = self._obstacles[member.name], ""
@@ -118,6 +119,29 @@ class Observer:
             may_fall_back=may_fall_back,
             copies_last=seconds_of_copies(facts, self.cluster.settings.session_timeout_seconds),
         )
+
+    def _slot(self, member: Member, found: SlotFacts) -> Slot:
+        slot = slot_of(
+            member.name, self.facts(member), found, self._revision(member, found), time()
+        )
+        if self._has_missed_rotation(member, found):
+            # The JVM still passes its readiness check, which leaves Redis out.
+            return replace(slot, listens=False, answers=False)
+        return slot
+
+    def _has_missed_rotation(self, member: Member, found: SlotFacts) -> bool:
+        """Return whether a server that gets no visitors has an outdated password for Redis."""
+        backends = (each for lb in self.cluster.lb for each in self.facts(lb).backends)
+        serving = {each.host for each in backends if each.state == "active"}
+        uses_own_redis = found.redis_password_sum and not self.cluster.settings.redis_address
+        if member.url_address in serving or not uses_own_redis:
+            return False
+        try:
+            password = self.run.decision.redis_password()
+        except RefusedError:
+            # The Redis hosts disagree about their primary, which must not stop a recovery.
+            return False
+        return password is not None and sum_of(password) != found.redis_password_sum
 
     def _revision(self, member: Member, found: SlotFacts) -> str:
         """Return the revision that the planner should assume for a slot.

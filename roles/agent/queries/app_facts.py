@@ -159,6 +159,7 @@ def _running(
         "is_fresh": is_fresh,
         "fingerprint": app_fingerprint(environment, properties, unit, release),
         "session_store": store.text() if store else None,
+        "redis_password_sum": _redis_password_sum(environment, slot.layout),
         "sessions": counts.real,
         "stores_outside": counts.real == 0 and names_store_outside(files, slot),
         "unsaveable": counts.unsaveable,
@@ -186,6 +187,13 @@ def _running(
         yield "sessions_in_memory", None if counts.are_hidden else counts.real
         yield from _active(machine, slot, process)
         yield from _settings(environment)
+
+
+def _redis_password_sum(environment: str, layout: Layout) -> str | None:
+    # Only the kit's own passwords are random enough that a checksum reveals nothing.
+    if not uses_own_redis(environment, layout.app_name):
+        return None
+    return sum_of(value_in(environment, "SPRING_DATA_REDIS_PASSWORD"))
 
 
 def _has_sessions_to_load(files: Files, slot: HostSlot, process: int) -> bool:

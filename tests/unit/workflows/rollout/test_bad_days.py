@@ -5,6 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.slots.fingerprint import sum_of
 from roles.agent.steps.slot import Actions
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
@@ -149,6 +150,19 @@ def test_recovery_finds_the_sessions_in_a_redis_that_the_run_has_set_up(run, hos
     hosts.all_facts["redis1"] = ["redis_listens 6379", "sessions_in_redis 21"]
     Observer(run).read_again()
     assert Observer(run).site().sessions_in_redis == 21
+
+
+@pytest.mark.parametrize(
+    ("password", "routed", "is_usable"),
+    [("5e55ion", "out", True), ("0ld", "active", True), ("0ld", "out", False)],
+)
+def test_server_that_has_missed_a_rotation_stays_out(hosts, password, routed, is_usable):
+    known = f"blue_redis_password_sum {sum_of(password)}"
+    hosts.all_facts["app1"] = [*IN_REDIS, known, *FRESH_HOST.splitlines()]
+    backend = f"backend 0123456789 192.0.2.11:8080 clustered {routed} 0"
+    hosts.all_facts["192.0.2.1"] = [backend, *FRESH_HOST.splitlines()]
+    blue = Observer(hosts.run(), is_recovery=True).site().slots[0]
+    assert blue.answers == is_usable
 
 
 def test_crashed_jvm_is_told_from_a_stopped_one():
