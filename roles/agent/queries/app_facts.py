@@ -32,7 +32,7 @@ from roles.agent.slots.environment import (
     value_in,
 )
 from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
-from roles.agent.slots.handover import is_shared, read_order, staying
+from roles.agent.slots.handover import is_heir, is_shared, staying
 from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.into_redis import can_take
 from roles.agent.slots.jvm_limits import heap_options_in, stop_seconds_in
@@ -197,10 +197,8 @@ def _redis_password_sum(environment: str, layout: Layout) -> str | None:
 
 
 def _has_sessions_to_load(files: Files, slot: HostSlot, process: int) -> bool:
-    # The other JVM has stopped at the end of a handover, and has left the sessions in its folder.
-    is_heir = read_order(files, slot.layout).ids == (slot.record.id,)
     saved = (f"{slot.sessions_folder}/{name}" for name in FILES_TO_LOAD)
-    return is_heir or (bool(process) and any(map(files.exists, saved)))
+    return is_heir(files, slot) or (bool(process) and any(map(files.exists, saved)))
 
 
 def _readiness(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int) -> int:

@@ -84,6 +84,11 @@ def is_shared(files: Files, slot: HostSlot) -> bool:
     return order.phase in SHARED_PHASES and len(order.ids) > 1 and slot.record.id in order.ids
 
 
+def is_heir(files: Files, slot: HostSlot) -> bool:
+    """Return whether the other JVM has stopped, and has left sessions that `slot` hasn't taken."""
+    return read_order(files, slot.layout).ids == (slot.record.id,)
+
+
 def is_leaving(files: Files, slot: HostSlot) -> bool:
     order = read_order(files, slot.layout)
     return order.phase == "leave" and order.ids[1:] == (slot.record.id,)

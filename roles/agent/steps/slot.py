@@ -58,6 +58,7 @@ UNLOADABLE = "Exception: This release cannot load the saved sessions"
 # Matches the log line in which the kit's Java library explains why saved sessions weren't loaded.
 # The match ends at any control character, so that the text is safe to print.
 NOT_LOADED = r"session-cluster: (not all saved sessions are back, because [\w -~]{1,600})"
+NOT_TAKEN = "the old JVM has ended before it had taken the sessions of a handover"
 HAVE_OPEN_REQUESTS = "they have open requests there"
 UNTESTED = "not all sessions were tested with the app's serializer"
 MOST_LOG_LINES = 2000
@@ -359,6 +360,8 @@ class Actions:
         move would load the saved sessions into memory again, although they are already in Redis.
         """
         machine, slot = self._machine, self._slot
+        if self._order.must_keep_sessions and handover.is_heir(machine.files, slot):
+            _refuse_swap(Moved(reason=NOT_TAKEN))
         moved = into_redis.load(
             machine, read_slot(machine.files, slot.layout, slot.name, "candidate")
         )

@@ -375,3 +375,10 @@ def test_redis_slot_that_was_down_in_a_swap_returns_with_a_new_id(state):
     state.break_the_previous_release(profile="sticky")
     state.crash(unit=3)
     state.deploy_in_turn(profiles=["sticky", "clustered", "sticky"])
+
+
+def test_swap_in_place_goes_back_for_the_sessions_that_a_crashed_jvm_has_not_taken(state):
+    state.first_deploy(profile="sticky", batch=2, lbs=1, kinds=[{}], lingers=False)
+    state.break_the_previous_release(profile="sticky")
+    state.crash_during_the_next_run(steps=1, unit=3)
+    state.deploy(migrates="breaking", profile="clustered", watches=True)
