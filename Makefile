@@ -10,9 +10,9 @@ SAMPLE_JAR := sample-app/target/sample-app.jar
 SAMPLE_JARS := $(SAMPLE_JAR) sample-app/target-boot3/sample-app.jar
 APP_JARS := $(foreach app,$(APPS),tests/apps/$(app)/target/$(app).jar)
 OLD_BOOT_JARS := $(foreach boot,2.7.18 3.1.12,tests/apps/notes/target/$(boot)/notes.jar)
-COUNTER_JARS := $(foreach boot,2.7.18 4.1.2,tests/apps/counter/target/$(boot)/counter.jar)
+COUNTER_JARS := $(foreach boot,2.7.18 4.2.1,tests/apps/counter/target/$(boot)/counter.jar)
 CLIENTS_JAR := tests/apps/counter/target/clients/counter.jar
-HABITS_JARS := $(foreach boot,2.7.18 4.1.2,tests/apps/habits/target/$(boot)/habits.jar)
+HABITS_JARS := $(foreach boot,2.7.18 4.2.1,tests/apps/habits/target/$(boot)/habits.jar)
 # Let Python cache its bytecode: compiling takes half of a short run.
 unexport PYTHONDONTWRITEBYTECODE
 # A log to follow during the run, and the report that setup/timed.sh reads.
@@ -131,7 +131,7 @@ tests/apps/counter/target/%/counter.jar: tests/apps/counter/pom.xml $(shell find
 	@setup/maven.sh --file $< -Dboot=$* -DskipTests package
 
 $(CLIENTS_JAR): tests/apps/counter/pom.xml $(shell find tests/apps/counter/src -type f)
-	@setup/maven.sh --file $< -Dboot=4.1.2 --activate-profiles clients -DskipTests package
+	@setup/maven.sh --file $< -Dboot=4.2.1 --activate-profiles clients -DskipTests package
 
 tests/apps/habits/target/%/habits.jar: tests/apps/habits/pom.xml $(shell find tests/apps/habits/src -type f)
 	@setup/maven.sh --file $< -Dboot=$* -DskipTests package

@@ -14,7 +14,7 @@ from lab.topology import PROJECT
 from lab.visitor_threads import VisitorThreads
 
 # As in the Makefile. `make test` collects all tests, but builds only the JAR for Boot 4.
-BOOT_VERSIONS = {"2.7": "2.7.18", "4": "4.1.2"}
+BOOT_VERSIONS = {"2.7": "2.7.18", "4": "4.2.1"}
 # The build that has all Redis clients, and the options that choose each of them.
 CLIENTS_JAR = PROJECT / "tests/apps/counter/target/clients/counter.jar"
 _NO_REDISSON = (

@@ -24,7 +24,7 @@
       <id>boot4</id>
       <activation><activeByDefault>true</activeByDefault></activation>
       <properties>
-        <spring-boot.version>4.1.2</spring-boot.version>
+        <spring-boot.version>4.2.1</spring-boot.version>
       </properties>
       <dependencies>
         <dependency>
