@@ -76,7 +76,13 @@ def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
     found = numbers_in(report).get
     if report.startswith("hidden "):
         live = 0 if _has_none_in_memory(machine.files, slot, found("empty")) else None
-        return Counts(live=live, are_hidden=True, reason_to_stay=reason_in(report))
+        return Counts(
+            live=live,
+            are_hidden=True,
+            visitors=found("visitors"),
+            can_share=live == 0 and found("handover") == HANDOVER_VERSION,
+            reason_to_stay=reason_in(report),
+        )
     counts = Counts(
         found("loaded"),
         found("live"),

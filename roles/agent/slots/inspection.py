@@ -71,6 +71,16 @@ def inspect_sessions(machine: Machine, slot: HostSlot) -> Counts:
     return _with_answer(counts, _ask(machine, slot))
 
 
+def as_last_inspected(machine: Machine, slot: HostSlot, counts: Counts) -> Counts:
+    """Add the result of the JVM's last inspection, if any, without requesting a new one."""
+    answer = read_report(machine.files, slot.runtime("/inspection"))
+    return (
+        _with_answer(counts, answer)
+        if answer and counts.needs_inspection and counts.real
+        else counts
+    )
+
+
 def _with_answer(counts: Counts, answer: str) -> Counts:
     found, reason = numbers_in(answer), reason_in(answer)
     return counts._replace(

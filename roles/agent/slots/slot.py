@@ -13,6 +13,7 @@ NAME/jvm          the JVM that has last saved the slot's sessions, or begun to s
 NAME/candidate/   the new revision, until it has passed the health checks
 NAME/former/      a temporary name for the old checked/ folder while candidate/ replaces it
 NAME/refused      exists if the active revision could not take over this slot's sessions
+NAME/bypassed     exists if this slot's visitors use the active slot (outside_logins.py)
 NAME/lost         how many sessions were lost when the supervisor service stopped or restarted a JVM
 
 The supervisor service is the kit's background process that monitors the slots.
@@ -26,6 +27,8 @@ from roles.agent.machine.files import Files
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS, State, other_slot
 from roles.profile import Profile
+
+BYPASSED = "bypassed"
 
 
 class SlotRecord(NamedTuple):
@@ -145,11 +148,17 @@ def is_suspended(files: Files, slot: HostSlot) -> bool:
     return files.exists(slot.path("suspended"))
 
 
+def is_bypassed(files: Files, slot: HostSlot) -> bool:
+    return slot.state == "draining" and files.exists(slot.path(BYPASSED))
+
+
 def is_standby(files: Files, slot: HostSlot) -> bool:
-    """Return whether a slot is draining, and both slots keep their sessions in Redis.
+    """Return whether a slot is draining, and both slots keep their sessions outside the JVM.
 
     The active slot then serves all visitors, and nginx's upstream omits the draining slot.
     """
+    if is_bypassed(files, slot):
+        return True
     if slot.state != "draining" or not slot.record.profile.in_redis:
         return False
     other = read_other(files, slot)

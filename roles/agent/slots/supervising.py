@@ -10,10 +10,11 @@ from typing import NamedTuple
 from roles.agent.deploy_lock import has_live_run, is_alive
 from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, MIN_AVAILABLE_MB, NO_STOP_SECONDS
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import accounts, changes, handover, move_order, out_of_redis
+from roles.agent.slots import accounts, changes, handover, move_order
 from roles.agent.slots.counts import Counts, count_sessions
 from roles.agent.slots.inspection import inspect_sessions
 from roles.agent.slots.installing import install_slot
+from roles.agent.slots.linger import reason_to_keep_release
 from roles.agent.slots.migrating import await_migration
 from roles.agent.slots.readiness import Readiness, await_readiness
 from roles.agent.slots.saved_sessions import outcome, saved_count
@@ -112,7 +113,7 @@ class Supervisor(NamedTuple):
             abs(seconds_overdue) > NO_STOP_SECONDS
             and not is_run_active
             and (is_idle or not move_order.is_for(files, slot))
-            and has_no_session(counts, is_idle)
+            and (has_no_session(counts, is_idle) or self._can_end_missed_linger(slot, counts))
         ):
             self._stop(slot, "has no sessions left, and stops")
 
@@ -157,21 +158,28 @@ class Supervisor(NamedTuple):
         self._note_outcome(slot)
 
     def _reason_against_restart(self, slot: HostSlot) -> str:
-        if slot.record.profile.in_redis:
-            return out_of_redis.reason_to_keep_release(self.machine.files, slot)
-        if not slot.record.profile.saves_sessions:
-            return ""
-        if self.machine.files.exists(slot.path(handover.REFUSED)):
-            return "the active release has refused its sessions"
-        counts = inspect_sessions(self.machine, slot)
-        if counts.reason_to_stay and counts.real != 0:
-            return counts.reason_to_stay
-        if counts.unsaveable != 0:
-            return "its sessions can't be saved"
-        is_too_late = int(self.machine.clock.now()) - slot.record.until > LATEST_RESTART
+        machine = self.machine
+        reason = reason_to_keep_release(machine.files, slot, count_sessions(machine, slot))
+        if reason or not slot.record.profile.saves_sessions:
+            return reason
+        counts = inspect_sessions(machine, slot)
+        if reason := reason_to_keep_release(machine.files, slot, counts):
+            return reason
+        is_too_late = int(machine.clock.now()) - slot.record.until > LATEST_RESTART
         if counts.unchecked or is_too_late:
             return "its sessions could not be inspected in time"
         return ""
+
+    def _can_end_missed_linger(self, slot: HostSlot, counts: Counts) -> bool:
+        """Return whether a stop can make up for a restart that a run or a reboot has prevented.
+
+        After the drain deadline, the load balancers no longer hold requests for a restart.
+        """
+        is_missed = self.machine.clock.now() > slot.record.until and not slot.record.is_past
+        is_empty = slot.record.profile.saves_sessions and counts.real == 0
+        return (
+            is_missed and is_empty and not reason_to_keep_release(self.machine.files, slot, counts)
+        )
 
     def _revert(self, slot: HostSlot, reason: str) -> None:
         self.machine.say(f"{slot.name} returns to its checked revision: {reason}")
