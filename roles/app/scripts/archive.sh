@@ -30,14 +30,17 @@ awk '/^MemAvailable:/ { exit $2 < 512 * 1024 }' /proc/meminfo ||
 # The function `confined_output`, called below, reads this variable.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))
 
-# Create the archive. `confined_output` (parts/confinement.sh) runs two commands in the sandbox:
+# Create the archive. `confined_output` (parts/confinement.sh) runs three commands in the sandbox:
 # 1. java starts the app, and writes the archive on exit. The archive records JAR paths, so use the JAR's final path.
-# 2. dd prints the archive to standard output, which this script saves outside the sandbox.
+# 2. java starts with the archive. That fails if java_command is a script that adds CDS or AOT options of its own. For
+#    such options in the app's environment, see roles/agent/slots/class_archive.py.
+# 3. dd prints the archive to standard output, which this script saves outside the sandbox.
 # The app could replace the archive with a symlink or a named pipe. dd's flags nofollow and nonblock guard against that.
 made=$release_folder/.app.jsa
 began=$(cut -d. -f1 /proc/uptime)
 if confined_output "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \
     -Dspring.context.exit=onRefresh -jar $release_folder/$jar >/dev/null &&
+    $java $confined_java -XX:SharedArchiveFile=$scratch/app.jsa -cp $release_folder/$jar -version >/dev/null &&
     dd if=$scratch/app.jsa iflag=nofollow,nonblock bs=1M status=none" >"$made" &&
     confined_command_succeeded && [ -s "$made" ]; then
     chmod 0644 "$made"

@@ -37,6 +37,9 @@ case "$*" in
 *jarmode=tools*)
     {extracts}
     ;;
+*-version)
+    [ ! -e {folder}/refuses-archive ]
+    ;;
 *)
     {starts}
     ;;

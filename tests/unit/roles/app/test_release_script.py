@@ -50,6 +50,12 @@ def test_war_is_not_extracted_but_has_class_archive(server: UnpackingServer) -> 
     assert_unpacked(server, {"app.war": "fat"} | archive(server))
 
 
+def test_archive_is_dropped_if_the_java_command_does_not_start_with_it(server):
+    (server.folder / "refuses-archive").touch()
+    assert server.unpack().succeeded
+    assert_unpacked(server, LAYERS | NO_ARCHIVE)
+
+
 def test_code_of_jar_runs_in_sandbox_with_time_limit(
     server: UnpackingServer,
 ) -> None:
