@@ -46,6 +46,11 @@ def _lines(files: Files, slot: HostSlot) -> list[tuple[str, str]]:
     return re.findall(r"^([a-z]+) ([\w -~]+)\n", _text(files, slot), re.MULTILINE)
 
 
+def has_library(files: Files, slot: HostSlot) -> bool:
+    """The library describes the app before the app opens its port."""
+    return bool(_lines(files, slot))
+
+
 def broken_hooks_in(description: str) -> list[str]:
     """Return the codes of the library's hooks that don't work with the app."""
     return re.findall(r"^broken ([a-z_]{1,40})\n", description, re.MULTILINE)

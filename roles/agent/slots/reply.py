@@ -27,12 +27,13 @@ class ActionFailure(NamedTuple):
 
 
 class StartedApp(NamedTuple):
-    """A JVM that has become ready. Without the library, it has no `description`."""
+    """A JVM that has become ready."""
 
     start_seconds: float
     readiness_seconds: float
     description: Description | None = None
     broken_hooks: tuple[str, ...] = ()
+    has_library: bool = True
 
 
 class SlotReply(NamedTuple):

@@ -19,7 +19,12 @@ from roles.agent.slots.candidate import (
     write_new_revision,
 )
 from roles.agent.slots.counts import count_remaining_sessions
-from roles.agent.slots.description import broken_hooks, read_description, reported_cookie
+from roles.agent.slots.description import (
+    broken_hooks,
+    has_library,
+    read_description,
+    reported_cookie,
+)
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
 from roles.agent.slots.readiness import Readiness, await_readiness, probe, unguarded_actuator
@@ -437,6 +442,7 @@ class Actions:
             readiness_seconds=ready - started,
             description=read_description(machine.files, candidate),
             broken_hooks=tuple(broken_hooks(machine.files, candidate)),
+            has_library=has_library(machine.files, candidate),
         )
         cookie = reported_cookie(machine.files, candidate)
         self.reply = self.reply._replace(started=app, cookie=cookie)

@@ -40,6 +40,7 @@ class App(NamedTuple):
     """How a release behaves."""
 
     starts: bool = True
+    loads_library: bool = True
     loads_sessions: bool = True
     saves_sessions: bool = True
     hides_sessions: bool = False
@@ -100,7 +101,7 @@ class Jvm:
         self.port = int(environment["SERVER_PORT"])
         self.profile = "sticky" if "SPRING_AUTOCONFIGURE_EXCLUDE" in environment else "clustered"
         has_library = "-javaagent:" in environment.get("JDK_JAVA_OPTIONS", "")
-        self._variables = environment if has_library else {}
+        self._variables = environment if has_library and app.loads_library else {}
         self.id = self._variables.get("SLOT_ID", "")
         self._folder = self._variables.get("SERVER_SERVLET_SESSION_STOREDIR")
         self.sessions, self._loaded, self._expired = set(), 0, 0
