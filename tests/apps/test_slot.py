@@ -158,7 +158,7 @@ def test_idle_event_stream_does_not_delay_the_shutdown_in_any_profile(tmp_path):
         with local_app(tmp_path, MIRROR, environment=variables) as url:
             request = client.build_request("GET", f"{url}/events?count=2&seconds=600")
             stream = client.send(request, stream=True)
-        assert stream.read() == b"data:event 1\n\n"
+        assert stream.read() == b"data: event 1\n\n"
     log = (tmp_path / "app.log").read_text()
     assert "Graceful shutdown complete" in log and "session-cluster:" not in log
 
