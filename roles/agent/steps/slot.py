@@ -9,7 +9,15 @@ from typing import NamedTuple, NoReturn
 from roles.agent.limits import LET_GO_SECONDS
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import accounts, changes, handover, into_redis, move_order, out_of_redis
+from roles.agent.slots import (
+    accounts,
+    changes,
+    handover,
+    into_redis,
+    move_order,
+    out_of_redis,
+    outside_logins,
+)
 from roles.agent.slots.candidate import (
     CurrentRedisAccess,
     NewRevision,
@@ -254,6 +262,14 @@ class Actions:
 
     def share(self) -> None:
         if reason := handover.share(self._machine, self._slot):
+            _refuse(reason)
+
+    def require_no_sessions(self) -> None:
+        if reason := outside_logins.reason_to_drain(self._machine, self._slot):
+            _refuse(reason)
+
+    def stand_by(self) -> None:
+        if reason := outside_logins.stand_by(self._machine, self._slot):
             _refuse(reason)
 
     def try_move(self) -> None:
