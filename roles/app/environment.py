@@ -4,10 +4,11 @@ Some variables depend on the session profile, such as `sticky` (sessions in memo
 (sessions in Redis). These variables come from templates/app/PROFILE.env.j2.
 """
 
-import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from roles.agent.slots.environment import EXCLUDE
+from roles.agent.slots.environment_file import parse_environment
 from roles.app.actuator import LOOPBACK
 from roles.app.artifact import Artifact
 from roles.app.dependencies import boot_is_before, has_library, keeps_own_sessions
@@ -27,13 +28,12 @@ from roles.app.spring import (
     variable_name,
 )
 from roles.engine.member import Member
-from roles.engine.templates import environment_value, render
+from roles.engine.templates import render
 from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, MOST_REQUEST_HEADERS_KB, RedisConnection
 
 COOKIE = "server.servlet.session.cookie"
 INTERNAL_PROXIES = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"
 FORWARDING = "SERVER_FORWARDHEADERSSTRATEGY"
-EXCLUDE = "SPRING_AUTOCONFIGURE_EXCLUDE"
 # The kit sets these properties, but must not print their values, which may contain secrets.
 SECRET = {"spring.data.redis.password", "spring.data.redis.url", "java.opts"}
 # The kit sets these properties if there are several Redis hosts.
@@ -44,8 +44,6 @@ SSL_BUNDLE = {
     "spring.ssl.bundle.pem.sessioncluster.truststore.certificate",
     "spring.ssl.bundle.pem.sessioncluster.options.ciphers",
 }
-# Matches NAME="value", and also NAME=value, because a line added by hand may have no quotes.
-ASSIGNMENT = re.compile(r'^(\w+)=(?:"((?:[^"\\]|\\[\s\S])*)"|(.*))$', re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -99,7 +97,8 @@ def app_environment(
     """
     secrets = secrets or {}
     defaults = _defaults(settings, peers.uses_tls)
-    profile_variables = parse_lines(_render_profile(settings, peers.redis, artifact, secrets))
+    profile = _render_profile(settings, peers.redis, artifact, secrets)
+    profile_variables = dict(parse_environment(profile).variables)
     # The template has merged the kit's and the operator's excluded auto-configurations into one
     # list. The operator's variables must not overwrite the merged list, so keep the list separate
     # and apply it after them.
@@ -244,16 +243,3 @@ def _exclusions(settings: AppSettings, secrets: Mapping[str, str]) -> list[str]:
         for value in configured_values(EXCLUDE, *settings.given_properties, secrets)
         for name in (value if isinstance(value, list) else str(value).split(","))
     ]
-
-
-def render_lines(environment: Mapping[str, str]) -> str:
-    """Return a line for each variable, as in app.env.j2."""
-    return "\n".join(f"{name}={environment_value(value)}" for name, value in environment.items())
-
-
-def parse_lines(text: str) -> dict[str, str]:
-    """Return the variables of an environment file."""
-    return {
-        name: re.sub(r'\\([\\"`$])', r"\1", quoted) or plain
-        for name, quoted, plain in ASSIGNMENT.findall(text)
-    }

@@ -10,6 +10,15 @@ from typing import Any
 
 import yaml
 
+from roles.agent.slots.environment_file import (
+    ACTUATOR,
+    APP_FILES,
+    PROFILE,
+    READINESS,
+    STATIC_FILES,
+    Environment,
+    environment_text,
+)
 from roles.agent.slots.readiness import Readiness
 from roles.app.artifact import Artifact
 from roles.app.environment import Peers, app_environment
@@ -79,19 +88,18 @@ def render_environment(
     """Return the text of the environment file.
 
     A revision's name is derived from this text. A change to the files listed in `app_files`, or to
-    the static files, must create a new revision too. So the text has comments with the checksum of
+    the static files, must create a new revision too. So the notes have the checksum of
     `app_files` and the version of the static files (`static`).
     """
-    environment = app_environment(settings, member, peers, artifact, secrets)
-    return render(
-        "app/etc/app.env.j2",
-        session_profile=settings.session_profile,
-        readiness=settings.actuator.urls["readiness"],
-        actuator=actuator_url(artifact, settings, secrets),
-        files=files_sum(read_app_files(settings.app_files)),
-        static=static,
-        environment=environment,
-    )
+    notes = {
+        PROFILE: settings.session_profile,
+        READINESS: settings.actuator.urls["readiness"],
+        ACTUATOR: actuator_url(artifact, settings, secrets),
+        APP_FILES: files_sum(read_app_files(settings.app_files)),
+        STATIC_FILES: static,
+    }
+    variables = app_environment(settings, member, peers, artifact, secrets)
+    return environment_text(Environment(variables, notes))
 
 
 # The length of the settings' checksum in a revision's name: enough to avoid collisions on one site.
@@ -113,7 +121,8 @@ def render_properties(settings: AppSettings) -> str:
 
 def properties_text(properties: Mapping[Any, Any]) -> str:
     # Quote all strings, because Spring would mistake some of PyYAML's unquoted strings for numbers.
-    text = yaml.dump(properties, Dumper=QuotingDumper, sort_keys=True, width=float("inf"))
+    # Keep the order, because Spring binds a map in that order, and the first rule may win.
+    text = yaml.dump(properties, Dumper=QuotingDumper, sort_keys=False, width=float("inf"))
     return f"# Made by the deploy.\n{text}"
 
 

@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from math import ceil
 from typing import Any
 
+from roles.agent.slots.environment import EXCLUDE
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.documents import INDEX
-from roles.app.environment import EXCLUDE
 from roles.app.jar_properties import active_properties, effective, list_elements
 from roles.app.settings import AppSettings
 from roles.app.spring import SPRING_TIME, canonical, configured_names, reserved_property_reason

@@ -12,7 +12,7 @@ from roles.agent.health.broken_hooks import ADVICE, SAVING_HOOKS, loss_of
 from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS, RENEW_SECONDS
 from roles.agent.slots.candidate import CurrentRedisAccess, NewRevision, file_lines
 from roles.agent.slots.description import Description
-from roles.agent.slots.environment import redis_place_in
+from roles.agent.slots.environment_file import environment_text
 from roles.agent.slots.migrating import silence_limit
 from roles.agent.slots.reasons import Code
 from roles.agent.slots.reply import ActionFailure, SlotReply
@@ -228,7 +228,10 @@ class SlotController:
             return NewRevision(release)
         files = restored.files
         return NewRevision(
-            release, files.environment, files.properties, file_lines=file_lines(files.app_files)
+            release,
+            environment_text(files.environment),
+            files.properties,
+            file_lines=file_lines(files.app_files),
         )
 
     def _restores_old_redis(self, slot: Slot) -> bool:
@@ -249,7 +252,7 @@ class SlotController:
         cluster, password, place = self.cluster, self.decision.redis_password(), ""
         if cluster.redis and password is not None and not cluster.settings.redis_address:
             redis = redis_connection(cluster.redis_group, password, self.decision.redis_ca())
-            place = redis_place_in(render_redis_lines(cluster.settings, redis))
+            place = render_redis_lines(cluster.settings, redis)
         return CurrentRedisAccess(password or "", place)
 
     # Interpreting the agent's reply.

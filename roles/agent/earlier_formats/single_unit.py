@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.environment import profile_in, value_in
+from roles.agent.slots.environment_file import read_environment
 from roles.agent.slots.fingerprint import app_fingerprint, sum_of
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import State
@@ -38,8 +38,8 @@ def instances(machine: Machine, layout: Layout) -> list[OldJvm]:
     options = (each for each in machine.processes.arguments(main) if each.startswith(PORT_OPTION))
     port = (
         next(options, "").removeprefix(PORT_OPTION)
-        or value_in(files.text(f"{layout.configuration}/instance.env"), "SERVER_PORT")
-        or value_in(files.text(f"{layout.healthy}/environment"), "SERVER_PORT")
+        or read_environment(files, f"{layout.configuration}/instance.env").value("SERVER_PORT")
+        or read_environment(files, f"{layout.healthy}/environment").value("SERVER_PORT")
     )
     revision = healthy_revision(files, layout) or "healthy"
     active = _as_slot(files, layout, "active", layout.healthy, SlotRecord(revision, port=int(port)))
@@ -66,14 +66,14 @@ def _older_instance(machine: Machine, layout: Layout, main: int) -> list[OldJvm]
 def _as_slot(
     files: Files, layout: Layout, state: State, folder: str, record: SlotRecord
 ) -> HostSlot:
-    environment = files.text(f"{folder}/environment")
-    first_port = value_in(files.text(f"{layout.healthy}/environment"), "SERVER_PORT")
+    environment = read_environment(files, f"{folder}/environment")
+    first_port = read_environment(files, f"{layout.healthy}/environment").value("SERVER_PORT")
     is_second = str(record.port) != first_port
     # Compute the slot's ID as the previous kit version did. Visitors already have that ID in their
     # affinity cookies, which nginx uses to route them to this JVM.
-    address = value_in(environment, "SERVER_ADDRESS")
+    address = environment.value("SERVER_ADDRESS")
     identity = f"{address}:{record.port}" if is_second else address
-    record = record._replace(profile=profile_in(environment), id=sum_of(identity)[:8])
+    record = record._replace(profile=environment.profile, id=sum_of(identity)[:8])
     installed = (f"{folder}/{name}" for name in ("unit", "environment", "properties"))
     return HostSlot(
         layout, "green" if is_second else "blue", state, record, folder, layout.unit, *installed

@@ -24,12 +24,16 @@ from roles.agent.slots.counts import Counts, count_sessions, is_vacant, names_st
 from roles.agent.slots.description import broken_hooks, has_flag, reported_cookie_scope
 from roles.agent.slots.environment import (
     CONFIGURE_ACTIONS,
-    comment_in,
-    profile_in,
     redis_places,
     session_store_in,
     uses_own_redis,
-    value_in,
+)
+from roles.agent.slots.environment_file import (
+    ACTUATOR,
+    STATIC_FILES,
+    Environment,
+    parse_environment,
+    read_environment,
 )
 from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
 from roles.agent.slots.handover import is_heir, is_shared, staying
@@ -136,11 +140,12 @@ def _running(
     # deploy accepts a match of either the whole unit or that line.
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
-    environment, properties = files.text(slot.environment), files.text(slot.properties)
+    installed, properties = files.text(slot.environment), files.text(slot.properties)
+    environment = parse_environment(installed)
     remaining, is_restarting = staying(files, slot), is_suspended(files, slot)
     # Read the session store from the slot's last revision that passed the health checks. The
     # installed environment file may belong to a newer revision, which may still be rolled back.
-    checked_environment = files.text(f"{slot.files}/environment")
+    checked_environment = read_environment(files, f"{slot.files}/environment")
     store = session_store_in(checked_environment)
     listens = machine.network.listens(slot.record.port)
     slot_facts = {
@@ -157,7 +162,7 @@ def _running(
         "heap_options": heap_options_in(environment, files.text(slot.unit_file)) or None,
         "stop_seconds": stop_seconds_in(files.text(slot.unit_file)),
         "is_fresh": is_fresh,
-        "fingerprint": app_fingerprint(environment, properties, unit, release),
+        "fingerprint": app_fingerprint(installed, properties, unit, release),
         "session_store": store.text() if store else None,
         "redis_password_sum": _redis_password_sum(environment, slot.layout),
         "sessions": counts.real,
@@ -179,7 +184,7 @@ def _running(
         "has_sessions_to_load": not listens and _has_sessions_to_load(files, slot, process),
     }
     yield from ((f"{slot.name}_{name}", value) for name, value in slot_facts.items())
-    if value_in(checked_environment, "SPRING_DATA_REDIS_SSL_ENABLED") != "true":
+    if checked_environment.value("SPRING_DATA_REDIS_SSL_ENABLED") != "true":
         for place in redis_places(checked_environment):
             yield "redis_in_clear", place.rpartition(":")[0]
     if slot.state == "active":
@@ -189,11 +194,11 @@ def _running(
         yield from _settings(environment)
 
 
-def _redis_password_sum(environment: str, layout: Layout) -> str | None:
+def _redis_password_sum(environment: Environment, layout: Layout) -> str | None:
     # Only the kit's own passwords are random enough that a checksum reveals nothing.
     if not uses_own_redis(environment, layout.app_name):
         return None
-    return sum_of(value_in(environment, "SPRING_DATA_REDIS_PASSWORD"))
+    return sum_of(environment.value("SPRING_DATA_REDIS_PASSWORD"))
 
 
 def _has_sessions_to_load(files: Files, slot: HostSlot, process: int) -> bool:
@@ -260,11 +265,11 @@ def _active(machine: Machine, slot: HostSlot, process: int) -> Facts:
     yield "log_file", re.sub(r"[\x00-\x1f]", "?", logs[0]) if logs else None
 
 
-def _settings(environment: str) -> Facts:
+def _settings(environment: Environment) -> Facts:
     places = redis_places(environment)
-    yield "profile", profile_in(environment)
-    yield "actuator", comment_in(environment, "Actuator")
-    yield "sets_up_redis", bool(places) and value_in(environment, CONFIGURE_ACTIONS[0]) != "none"
+    yield "profile", environment.profile
+    yield "actuator", environment.note(ACTUATOR)
+    yield "sets_up_redis", bool(places) and environment.value(CONFIGURE_ACTIONS[0]) != "none"
 
 
 def _revision_facts(files: Files, layout: Layout) -> Facts:
@@ -287,14 +292,15 @@ def _revision_facts(files: Files, layout: Layout) -> Facts:
         folder = f"{layout.revisions}/{name}"
         if not (fingerprint := files.line(f"{folder}/fingerprint")):
             continue
-        release, environment = files.line(f"{folder}/release"), files.text(f"{folder}/environment")
-        profile, actuator = profile_in(environment), comment_in(environment, "Actuator")
+        release = files.line(f"{folder}/release")
+        environment = read_environment(files, f"{folder}/environment")
+        profile, actuator = environment.profile, environment.note(ACTUATOR)
         yield "kept", f"{name} {release} {fingerprint} {profile} {actuator}"
         if store := session_store_in(environment):
             yield "session_store_of", f"{name} {store.text()}"
         if uses_own_redis(environment, layout.app_name):
             yield "with_own_redis", name
-        if static := comment_in(environment, "Static files"):
+        if static := environment.note(STATIC_FILES):
             yield "static_of", f"{name} {static}"
         if cookie := files.line(f"{folder}/cookie"):
             yield "cookie_of", f"{name} {cookie}"

@@ -8,26 +8,26 @@ as a fallback.
 """
 
 from roles.agent.machine.files import Files
-from roles.agent.slots.environment import comment_in, value_in
+from roles.agent.slots.environment_file import Environment, read_environment
 from roles.agent.slots.names import second_port_of
 from roles.agent.slots.slot import HostSlot
 
 
 def url_of(files: Files, slot: HostSlot, name: str, default: str, address: str) -> str:
     """Return the slot's URL for `name`, which is "Readiness" or "Actuator"."""
-    environment = files.text(slot.environment)
-    place = comment_in(environment, name) or default
+    environment = read_environment(files, slot.environment)
+    place = environment.note(name) or default
     _, slash, path = place.partition("/")
     port = own_port(place, environment, slot.record.port) or slot.record.port
     return f"http://{place.partition(':')[0] or address}:{port}{slash}{path}"
 
 
-def own_port(place: str, environment: str, slot_port: int) -> int | None:
+def own_port(place: str, environment: Environment, slot_port: int) -> int | None:
     """Return Actuator's separate port in a slot; None if Actuator uses the app's port."""
     host, _, port = place.partition("/")[0].partition(":")
     if not host:
         # A URL without a host, such as ":8080/actuator", means that Actuator shares the app's port.
         # Ignore the 8080, because the two slots run the app on different ports.
         return None
-    is_first = value_in(environment, "SERVER_PORT") == str(slot_port)
+    is_first = environment.value("SERVER_PORT") == str(slot_port)
     return int(port) if is_first else second_port_of(int(port))

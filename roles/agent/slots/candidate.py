@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from roles.agent.machine.files import Files
 from roles.agent.slots.environment import with_redis_password, with_redis_place, without_redis_setup
+from roles.agent.slots.environment_file import environment_text, parse_environment, read_environment
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.outdated import with_current_network, with_installed_java
 
@@ -28,7 +29,7 @@ class NewRevision(NamedTuple):
 
 
 class CurrentRedisAccess(NamedTuple):
-    """The current Redis password, and the environment lines with Redis's hosts and TLS settings.
+    """The current Redis password, and an environment file with Redis's hosts and TLS settings.
 
     Both may be empty.
     """
@@ -83,10 +84,13 @@ def adapt_to_hosts(
     files: Files, layout: Layout, folder: str, redis: CurrentRedisAccess, address: str
 ) -> None:
     """Give the copy of a stored revision today's Redis, network and Java."""
-    environment = with_redis_password(files.text(f"{folder}/environment"), redis.redis_password)
-    environment = with_redis_place(environment, layout.app_name, redis.redis_place)
-    running = files.text(f"{layout.healthy}/environment")
+    environment = read_environment(files, f"{folder}/environment")
+    environment = with_redis_password(environment, redis.redis_password)
+    environment = with_redis_place(
+        environment, layout.app_name, parse_environment(redis.redis_place)
+    )
+    running = read_environment(files, f"{layout.healthy}/environment")
     environment = with_current_network(environment, running, address)
-    files.write(f"{folder}/environment", without_redis_setup(environment))
+    files.write(f"{folder}/environment", environment_text(without_redis_setup(environment)))
     units = files.text(f"{folder}/unit"), files.text(f"{layout.healthy}/unit")
     files.write(f"{folder}/unit", with_installed_java(files, *units))

@@ -21,6 +21,7 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots import accounts, handover, move_order, out_of_redis
 from roles.agent.slots.description import reported_cookie
 from roles.agent.slots.environment import with_profile_of
+from roles.agent.slots.environment_file import environment_text, read_environment
 from roles.agent.slots.installing import install_slot, install_variables
 from roles.agent.slots.migrating import await_migration
 from roles.agent.slots.readiness import Readiness, await_readiness
@@ -73,8 +74,9 @@ def copy_active_revision(files: Files, slot: HostSlot, folder: str) -> None:
     The copy keeps the draining slot's session profile (sessions in memory or in Redis).
     """
     files.copy_folder(f"{slot.layout.active_link}/checked", folder)
-    path, draining_environment = f"{folder}/environment", files.text(f"{slot.files}/environment")
-    files.write(path, with_profile_of(files.text(path), draining_environment))
+    active = read_environment(files, f"{folder}/environment")
+    draining = read_environment(files, f"{slot.files}/environment")
+    files.write(f"{folder}/environment", environment_text(with_profile_of(active, draining)))
 
 
 def begin_candidate(files: Files, slot: HostSlot, folder: str, record: SlotRecord) -> HostSlot:

@@ -5,7 +5,12 @@ from os.path import dirname
 
 from roles.agent.machine.files import Files
 from roles.agent.slots.actuator import own_port
-from roles.agent.slots.environment import comment_in, value_in
+from roles.agent.slots.environment_file import (
+    ACTUATOR,
+    Environment,
+    environment_text,
+    read_environment,
+)
 from roles.agent.slots.slot import HostSlot, user_in
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
@@ -28,6 +33,7 @@ def install_slot(files: Files, slot: HostSlot, must_load: int = 0) -> None:
         files.link(layout.current, f"{layout.releases}/{release}")
     else:
         _install_settings(files, slot, slot.environment, slot.properties)
+    _mark_if_inactive(files, slot)
     install_variables(files, slot, must_load)
     _install_unit(files, slot, release)
     _install_app_files(files, slot)
@@ -35,13 +41,14 @@ def install_slot(files: Files, slot: HostSlot, must_load: int = 0) -> None:
 
 def install_variables(files: Files, slot: HostSlot, must_load: int = 0) -> None:
     """Write the slot-specific variables, which override the revision's environment."""
-    layout, record, environment = slot.layout, slot.record, files.text(slot.environment)
+    layout, record = slot.layout, slot.record
+    environment = read_environment(files, slot.environment)
     app_files_location = f"file:{layout.app_files_folder}/," if _has_app_files(files, slot) else ""
-    operator_options = value_in(environment, JAVA_OPTIONS) or _options_of_drop_ins(files, slot)
+    operator_options = environment.value(JAVA_OPTIONS) or _options_of_drop_ins(files, slot)
     options = f"-javaagent:{layout.loader_jar} {operator_options}".strip()
-    variables: dict[str, object] = {
-        JAVA_OPTIONS: f'"{options}"',
-        "SERVER_PORT": record.port,
+    variables = {
+        JAVA_OPTIONS: options,
+        "SERVER_PORT": str(record.port),
         "SLOT_RUNTIME": slot.runtime(""),
         "SLOT_OWN_ID": record.id,
         "SLOT_MOVE": layout.move_order,
@@ -49,24 +56,32 @@ def install_variables(files: Files, slot: HostSlot, must_load: int = 0) -> None:
         "SLOT_SHARED": layout.shared_sessions,
         "SPRING_CONFIG_ADDITIONALLOCATION": f"{app_files_location}file:{slot.properties}",
     }
-    if port := own_port(comment_in(environment, "Actuator"), environment, record.port):
-        variables["MANAGEMENT_SERVER_PORT"] = port
+    if port := own_port(environment.note(ACTUATOR), environment, record.port):
+        variables["MANAGEMENT_SERVER_PORT"] = str(port)
     if record.profile.saves_sessions:
         variables |= {
             "SLOT_ID": record.id,
             "SLOT_REPORT": slot.runtime("/sessions"),
-            "SLOT_MUST_LOAD": must_load,
+            "SLOT_MUST_LOAD": str(must_load),
             "SLOT_HANDOVER": layout.handover_order,
             "SERVER_SERVLET_SESSION_STOREDIR": slot.sessions_folder,
         }
-    lines = "".join(f"{name}={value}\n" for name, value in variables.items())
-    files.write(f"{layout.configuration}/{slot.name}-slot.env", lines)
+    text = environment_text(Environment(variables))
+    files.write(f"{layout.configuration}/{slot.name}-slot.env", text)
 
 
 def has_its_app_files(files: Files, slot: HostSlot) -> bool:
     if not _has_app_files(files, slot):
         return True
     return files.tree(f"{slot.files}/files") == files.tree(slot.app_files)
+
+
+def _mark_if_inactive(files: Files, slot: HostSlot) -> None:
+    """Tell the library whether this slot gets the new visitors, and so runs the cron jobs."""
+    if slot.state == "active":
+        files.remove(slot.runtime(".inactive"))
+    else:
+        files.write(slot.runtime(".inactive"), "")
 
 
 def _has_app_files(files: Files, slot: HostSlot) -> bool:
@@ -84,7 +99,7 @@ def _options_of_drop_ins(files: Files, slot: HostSlot) -> str:
     text = "\n".join(files.text(path) for path in paths if path.endswith(".conf"))
     value = rf'"{JAVA_OPTIONS}=([^"]*)"|{JAVA_OPTIONS}="([^"]*)"|{JAVA_OPTIONS}=(\S*)'
     found = re.findall(rf"^Environment=(?:.*\s)?(?:{value})", text, re.MULTILINE)
-    return "".join(found[-1]) if found else ""
+    return "".join(found[-1]).replace("\\\\", "\\") if found else ""
 
 
 def _install_settings(files: Files, slot: HostSlot, environment: str, properties: str) -> None:

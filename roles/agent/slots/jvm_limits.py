@@ -2,7 +2,7 @@
 
 import re
 
-from roles.agent.slots.environment import value_in
+from roles.agent.slots.environment_file import Environment
 
 HEAP_OPTION = re.compile(r"(?:-Xmx|-XX:MaxHeapSize=|-XX:MaxRAMPercentage=)[0-9.]+[kKmMgGtT]?")
 
@@ -13,8 +13,8 @@ def stop_seconds_in(unit: str) -> int:
     return int(found[1]) if found else 0
 
 
-def heap_options_in(environment: str, unit: str) -> str:
+def heap_options_in(environment: Environment, unit: str) -> str:
     """Return the options for the size of the heap, in the order in which the JVM reads them."""
-    before = (value_in(environment, name) for name in ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"))
-    sources = (*before, unit, value_in(environment, "JAVA_OPTS"))
+    before = (environment.value(name) for name in ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"))
+    sources = (*before, unit, environment.value("JAVA_OPTS"))
     return " ".join(option for source in sources for option in HEAP_OPTION.findall(source))

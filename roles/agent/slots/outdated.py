@@ -3,28 +3,30 @@
 A rollback reuses the environment file and systemd unit that were stored with the old revision.
 These files may be outdated. For example, the unit may name a Java that has since been uninstalled.
 
-The functions take file contents, not paths. `environment` and `unit` come from the old revision.
-`running` is the environment file or unit of the revision that is running now.
+`environment` and `unit` come from the old revision. `running` is the environment or unit of the
+revision that is running now.
 """
 
 import re
 
 from roles.agent.machine.files import Files
-from roles.agent.slots.environment import value_in, with_value, without_variable
+from roles.agent.slots.environment_file import Environment
 
 PROXIES, SECURE = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES", "SERVER_SERVLET_SESSION_COOKIE_SECURE"
 
 
-def with_current_network(environment: str, running: str, address: str) -> str:
+def with_current_network(
+    environment: Environment, running: Environment, address: str
+) -> Environment:
     """Update an old environment's address, trusted proxies and secure-cookie flag.
 
     The host's address and load balancers may have changed, and HTTPS may have been turned off.
     """
-    environment = with_value(environment, "SERVER_ADDRESS", address)
-    if (proxies := value_in(running, PROXIES)) not in ("", value_in(environment, PROXIES)):
-        environment = f'{without_variable(environment, PROXIES)}{PROXIES}="{proxies}"\n'
-    if running and value_in(environment, SECURE) == "true" and not value_in(running, SECURE):
-        return without_variable(environment, SECURE)
+    environment = environment.with_replaced({"SERVER_ADDRESS": address})
+    if proxies := running.value(PROXIES):
+        environment = environment.with_variables({PROXIES: proxies})
+    if running.variables and environment.value(SECURE) == "true" and not running.value(SECURE):
+        return environment.without(lambda name: name == SECURE)
     return environment
 
 

@@ -9,7 +9,8 @@ import re
 from collections.abc import Iterator
 
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.environment import redis_places, value_in
+from roles.agent.slots.environment import redis_places
+from roles.agent.slots.environment_file import read_environment
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import read_slots
 
@@ -66,8 +67,8 @@ class RedisConnections:
         # systemd unit. Read the port from that unit file.
         other_ports = re.findall(r"REDIS_PORT=(\d+)", files.text(self._follower_unit_file))
         for slot in read_slots(files, self._layout):
-            environment = files.text(slot.environment)
-            local = (value_in(environment, "SERVER_ADDRESS"), "127.0.0.1", "::1", "localhost")
+            environment = read_environment(files, slot.environment)
+            local = (environment.value("SERVER_ADDRESS"), "127.0.0.1", "::1", "localhost")
             for place in redis_places(environment):
                 host, _, own_port = place.rpartition(":")
                 if host.strip("[]") in local:

@@ -5,7 +5,7 @@ from typing import NamedTuple
 from roles.agent.earlier_formats.first_version import convert_first_version
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.environment import with_value
+from roles.agent.slots.environment_file import environment_text, read_environment
 from roles.agent.slots.fingerprint import write_fingerprint
 from roles.agent.slots.layout import Layout
 
@@ -36,10 +36,9 @@ def main(machine: Machine, layout: Layout, upload: Upload) -> None:
     machine.commands.require("sync", "-f", unpacked)
 
     received = f"{unpacked}/{upload.revision}"
-    environment = with_value(
-        files.text(f"{received}/environment"), "SERVER_ADDRESS", upload.address
-    )
-    files.write(f"{received}/environment", environment)
+    environment = read_environment(files, f"{received}/environment")
+    environment = environment.with_replaced({"SERVER_ADDRESS": upload.address})
+    files.write(f"{received}/environment", environment_text(environment))
     write_fingerprint(files, received)
     release, stored = f"{layout.releases}/{upload.release}", f"{layout.revisions}/{upload.revision}"
     files.remove(release, stored)

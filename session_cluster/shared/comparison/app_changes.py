@@ -7,9 +7,9 @@ from dataclasses import dataclass
 
 import yaml
 
-from roles.agent.slots.environment import ANY_REDIS, comment_in, profile_in
+from roles.agent.slots.environment import ANY_REDIS, EXCLUDE
+from roles.agent.slots.environment_file import READINESS, STATIC_FILES, Environment
 from roles.agent.slots.outdated import PROXIES
-from roles.app.environment import EXCLUDE, parse_lines
 from roles.app.jar_properties import active_properties
 from roles.app.own_files import configuration_in
 from roles.app.passwords import SECRET_NAME, passwords_in_urls
@@ -30,7 +30,7 @@ IN_UNIT = {
 LONGEST_VALUE = 40
 # The variables that depend on the session profile (sessions in memory or in Redis). The plan
 # reports a change of profile separately, and then omits these variables.
-PROFILE_DEPENDENT_VARIABLES = re.compile(f"{ANY_REDIS}|{EXCLUDE}")
+PROFILE_DEPENDENT_VARIABLES = re.compile(f"{ANY_REDIS.pattern}|{EXCLUDE}")
 # The variables that depend on the cluster's hosts, such as Redis's address. A rollback doesn't
 # restore their old values, but uses the values for the current hosts. So the plan of a rollback
 # doesn't list these variables.
@@ -61,9 +61,9 @@ class AppSetup:
 
 
 def read_setup(
-    environment: str, properties: str, unit: str, files: Mapping[str, bytes]
+    environment: Environment, properties: str, unit: str, files: Mapping[str, bytes]
 ) -> AppSetup:
-    variables = parse_lines(environment)
+    variables = environment.variables
     profiles = variables.get("SPRING_PROFILES_ACTIVE", "")
     documents = configuration_in(files)
     # Include properties that have no value, such as `password:` in YAML. Spring treats such a
@@ -78,7 +78,7 @@ def read_setup(
     service = {
         name: " ".join(re.findall(pattern, unit, re.MULTILINE)) for name, pattern in IN_UNIT.items()
     }
-    service["the readiness check"] = comment_in(environment, "Readiness")
+    service["the readiness check"] = environment.note(READINESS)
     return AppSetup(
         variables=variables,
         properties={
@@ -86,8 +86,8 @@ def read_setup(
         },
         files=files,
         service=service,
-        profile=profile_in(environment),
-        static=comment_in(environment, "Static files"),
+        profile=environment.profile,
+        static=environment.note(STATIC_FILES),
     )
 
 

@@ -4,7 +4,6 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from roles.agent.slots.environment import comment_in
 from roles.lb.existing_sites import http_blocks, listens_of, names_of
 from roles.lb.facts import LbFacts
 from roles.lb.paths import LbPaths
@@ -86,6 +85,6 @@ def _shown_settings(text: str) -> dict[str, set[str]]:
             found.setdefault(SETTINGS[each.name], set()).add(" ".join(each.values))
     if ages := set(re.findall(r"max-age=[1-9]\d*", text)):
         found["hsts_seconds"] = ages
-    if checksum := comment_in(text, "Certificate"):
-        found.setdefault("the certificate", set()).add(checksum)
+    if checksum := re.search("^# Certificate: (.+)", text, re.MULTILINE):
+        found.setdefault("the certificate", set()).add(checksum[1])
     return found

@@ -2,6 +2,7 @@
 
 from functools import partial
 
+from roles.agent.slots.environment_file import parse_environment
 from roles.app.environment import plain_names
 from roles.app.own_files import read_app_files
 from roles.engine.member import Member
@@ -50,7 +51,8 @@ def _change_on(run: Run, server: Member) -> AppChange:
 def _desired(run: Run, server: Member) -> AppSetup:
     if run.command.installs_jar:
         environment, properties, unit = run.decision.revision_files(server).values()
-        return read_setup(environment, properties, unit, read_app_files(run.settings.app_files))
+        app_files = read_app_files(run.settings.app_files)
+        return read_setup(parse_environment(environment), properties, unit, app_files)
     return _setup(run.decision.restoration.restored(server).files)
 
 

@@ -14,7 +14,7 @@ from typing import Any
 import yaml
 
 from roles.agent.slots.environment import ANY_REDIS
-from roles.app.environment import ASSIGNMENT, parse_lines, render_lines
+from roles.agent.slots.environment_file import APP_FILES, Environment
 from roles.app.files import properties_text
 from roles.app.jar_properties import active_properties
 from roles.app.own_files import configuration_in, files_sum
@@ -46,8 +46,8 @@ class Configuration:
         """The variables, without the kit's own for Redis, which the agent keeps up to date."""
         return {
             name: value
-            for name, value in parse_lines(self.files.environment).items()
-            if not re.match(ANY_REDIS, name) or name in self.declared | self.private
+            for name, value in self.files.environment.variables.items()
+            if not ANY_REDIS.match(name) or name in self.declared | self.private
         }
 
     @cached_property
@@ -83,7 +83,9 @@ def with_todays_secrets(old: Configuration, today: Configuration) -> Restored:
     app_files = {**old.files.app_files, **_kept_files(old.files, today.files, keys)}
     environment = _environment(old, today, keys)
     if app_files != old.files.app_files:
-        environment = _with_files_sum(environment, app_files)
+        # The next deploy tells by this checksum whether app_files have changed.
+        checksum = files_sum(dict(sorted(app_files.items())))
+        environment = environment.with_notes({APP_FILES: checksum})
     files = replace(old.files, environment=environment, app_files=app_files)
     files = replace(files, properties=_properties(replace(old, files=files), today, keys))
     changed_files = [name for name in app_files if app_files[name] != old.files.app_files.get(name)]
@@ -127,32 +129,16 @@ def _differ_only_in_secrets(old: str, new: str) -> bool:
     return skeleton(old) == skeleton(new)
 
 
-def _environment(old: Configuration, today: Configuration, keys: Set[str]) -> str:
-    # Copy today's assignments as they are, because a manual edit may have used other quotes.
-    todays = {
-        canonical(found[1]): found[0]
-        for found in ASSIGNMENT.finditer(today.files.environment)
-        if canonical(found[1]) in keys
+def _environment(old: Configuration, today: Configuration, keys: Set[str]) -> Environment:
+    """Replace the secrets among the variables, and add those that only today's revision has."""
+    environment, known = old.files.environment, set(map(canonical, old.variables))
+    replaced = {
+        name: today.credentials.values[canonical(name)]
+        for name in environment.variables
+        if canonical(name) in keys
     }
-
-    def assignment(found: re.Match[str]) -> str:
-        key = canonical(found[1])
-        if key not in keys:
-            return found[0]
-        if found[1] == today.credentials.names[key]:
-            return todays[key]
-        return render_lines({found[1]: today.credentials.values[key]})
-
-    known = set(map(canonical, old.variables))
-    added = (f"{line}\n" for key, line in todays.items() if key not in known)
-    return "".join([ASSIGNMENT.sub(assignment, old.files.environment), *added])
-
-
-def _with_files_sum(environment: str, app_files: Mapping[str, bytes]) -> str:
-    """Update the checksum by which the next deploy tells whether app_files have changed."""
-    line = f"# Files: {files_sum(dict(sorted(app_files.items())))}\n"
-    updated, count = re.subn(r"(?m)^# Files: .*\n", line, environment, count=1)
-    return updated if count else environment + line
+    added = today.files.environment.select(lambda name: canonical(name) in keys - known)
+    return environment.with_variables(replaced | added)
 
 
 def _properties(old: Configuration, today: Configuration, keys: Set[str]) -> str:

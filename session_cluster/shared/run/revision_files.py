@@ -7,7 +7,7 @@ from functools import cache
 from roles.agent.queries import read_settings
 from roles.agent.queries.read_settings import SettingsQuery
 from roles.agent.slots.candidate import decoded_files
-from roles.app.environment import parse_lines
+from roles.agent.slots.environment_file import Environment, parse_environment
 from roles.app.facts import SlotFacts
 from roles.app.passwords import SECRET_NAME, passwords_in_urls, secrets_in_text
 from roles.engine.agent import call_of
@@ -22,9 +22,9 @@ READING_TIMEOUT = 60
 
 @dataclass(frozen=True, repr=False)
 class RevisionFiles:
-    """The texts of a revision's settings, with their secrets. `app_files` maps names to content."""
+    """A revision's settings, with their secrets. `app_files` maps names to content."""
 
-    environment: str
+    environment: Environment
     properties: str
     unit: str
     app_files: Mapping[str, bytes]
@@ -64,15 +64,16 @@ def _read(
             "See `session-cluster status`, and run the command again."
         )
     found = decoded_files(reply.lines)
-    environment, properties, unit = (
+    text, properties, unit = (
         found.pop(name, b"").decode(errors="replace")
         for name in ("environment", "properties", "unit")
     )
+    environment = parse_environment(text)
     remember(
         value
-        for name, value in parse_lines(environment).items()
+        for name, value in environment.variables.items()
         if name in hosts.settings.app_secrets or SECRET_NAME.search(name)
     )
-    remember(secrets_in_text(properties) + passwords_in_urls(environment))
+    remember(secrets_in_text(properties) + passwords_in_urls(text))
     app_files = {name.removeprefix("files/"): content for name, content in found.items()}
     return RevisionFiles(environment, properties, unit, app_files)

@@ -15,7 +15,6 @@ from roles.app.artifact import Artifact
 from roles.app.classes import CLASSES
 from roles.app.configuration import Configuration
 from roles.app.documents import read_documents
-from roles.app.environment import parse_lines
 from roles.app.facts import SlotFacts
 from roles.app.own_files import configuration_in
 from roles.app.revisions import has_same_jar
@@ -71,7 +70,7 @@ def _app_in(run: Run, server: Member, slot: SlotFacts) -> RunningApp:
     configuration = Configuration.of_revision(
         jar.artifact.documents + configuration_in(settings.app_files),
         _properties_in(settings.properties),
-        parse_lines(settings.environment),
+        settings.environment.variables,
     )
     return RunningApp(server, slot, jar, configuration)
 

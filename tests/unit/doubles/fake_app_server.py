@@ -25,7 +25,7 @@ case "$*" in
 "start "*@blue*)
     release=$(sed -n 's/^Description=//p' ./*@blue.service)
     [ ! -e "releases/$release/does-not-start" ] || exit 1
-    echo "$release $(sed -n 's/^SERVER_PORT=//p' etc/blue-slot.env)" >running
+    echo "$release $(. etc/blue-slot.env && echo $SERVER_PORT)" >running
     ;;
 is-active*@*) [ -e running ] && [ ! -e "releases/$(cut -d' ' -f1 running)/crashes" ] ;;
 show*) echo 0 ;;

@@ -6,7 +6,7 @@ from itertools import dropwhile
 from os.path import lexists, relpath
 from pathlib import Path
 
-from roles.app.environment import render_lines
+from roles.agent.slots.environment_file import Environment, environment_text
 from roles.app.passwords import secrets_in_text
 from roles.engine.errors import RefusedError
 from roles.lb.syntax import Directive, parse
@@ -106,4 +106,5 @@ def seems_secret(directive: Directive) -> bool:
 
 
 def render_env_file(variables: Mapping[str, str]) -> str:
-    return f"{render_lines(variables)}\n"
+    """Return an `app_env_file` with these values, which a deploy reads without expansions."""
+    return environment_text(Environment(variables)).replace("$", r"\$")

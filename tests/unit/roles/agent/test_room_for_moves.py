@@ -1,6 +1,7 @@
 """What a host does about the memory and the time that a move of sessions needs."""
 
 from roles.agent.slots import move_order, out_of_redis
+from roles.agent.slots.environment_file import Environment
 from roles.agent.slots.jvm_limits import heap_options_in, stop_seconds_in
 from roles.agent.slots.slot import read_slot
 from roles.app.files import render_unit
@@ -24,9 +25,10 @@ def clustered_slot():
 def test_limits_are_read_from_the_files_of_the_jvm():
     unit = unit_with(app_heap_percent=30, spring_properties={SHUTDOWN: "40s"})
     assert stop_seconds_in(unit) == 130
-    overridden = 'JAVA_TOOL_OPTIONS="-XX:MaxRAMPercentage=90"\n'
+    overridden = Environment({"JAVA_TOOL_OPTIONS": "-XX:MaxRAMPercentage=90"})
     assert heap_mb_with(heap_options_in(overridden, unit), 1000) == 300
-    assert heap_mb_with(heap_options_in('JAVA_OPTS="-Dkey=x -Xmx200m"\n', unit), 1000) == 200
+    overriding = Environment({"JAVA_OPTS": "-Dkey=x -Xmx200m"})
+    assert heap_mb_with(heap_options_in(overriding, unit), 1000) == 200
 
 
 def test_unfinished_export_names_the_time_limit_and_how_to_raise_it():

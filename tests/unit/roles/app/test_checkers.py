@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from roles.agent.slots.environment_file import quoted
 from roles.app.artifact import JAR
 from roles.app.files import render_unit
-from roles.engine.templates import environment_value
 from roles.profile import Profile
 from tests.unit.doubles.environments import app_settings
 
@@ -82,8 +82,8 @@ def test_systemd_reports_broken_unit(tmp_path: Path, valid: str, broken: str) ->
 )
 def test_systemd_reads_environment_values_unchanged(tmp_path: Path, value: str) -> None:
     (tmp_path / "environment.d").mkdir()
-    quoted = environment_value(value.replace("$", "$$"))
-    (tmp_path / "environment.d" / "app.conf").write_text(f"VALUE={quoted}\n")
+    in_quotes = quoted(value.replace("$", "$$"))
+    (tmp_path / "environment.d" / "app.conf").write_text(f"VALUE={in_quotes}\n")
     read = run(ENVIRONMENT_READER, XDG_CONFIG_HOME=str(tmp_path), HOME=str(tmp_path))
     assert read.returncode == 0 and read.stderr == ""
     (line,) = [line for line in read.stdout.splitlines() if line.startswith("VALUE=")]

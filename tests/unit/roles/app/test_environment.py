@@ -120,3 +120,11 @@ def test_operator_can_override_cookie_attributes() -> None:
         app_settings(app_environment={"SERVER_SERVLET_SESSION_COOKIE_SAMESITE": "None"}),
     ):
         assert cookie_attributes(settings, uses_tls=False) == {**defaults, "same-site": "none"}
+
+
+def test_maps_keep_their_order() -> None:
+    rules = {"[/public/**]": "anyone", "[/admin/**]": "admin", "[/**]": "user"}
+    settings = app_settings(spring_properties={"shop.z": "1", "shop.rules": rules})
+    written = yaml.safe_load(render_properties(settings))
+    assert list(written) == ["shop.z", "shop.rules"]
+    assert list(written["shop.rules"]) == list(rules)

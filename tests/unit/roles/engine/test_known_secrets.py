@@ -6,9 +6,9 @@ from urllib.parse import quote, quote_plus
 
 import pytest
 
+from roles.agent.slots.environment_file import quoted
 from roles.engine.known_secrets import masked_failure, remember, remember_public
 from roles.engine.short_messages import shown
-from roles.engine.templates import environment_value
 
 SECRET = "Grüezi 'a\" \\ `4711`"
 
@@ -16,7 +16,7 @@ SECRET = "Grüezi 'a\" \\ `4711`"
 @pytest.mark.parametrize(
     "spell",
     [
-        *(str, repr, ascii, json.dumps, shlex.quote, quote, quote_plus, environment_value),
+        *(str, repr, ascii, json.dumps, shlex.quote, quote, quote_plus, quoted),
         lambda text: repr(f"{text}\n".encode()),
         lambda text: repr(shlex.quote(text).encode()),
         lambda text: repr(RuntimeError(repr(text))),

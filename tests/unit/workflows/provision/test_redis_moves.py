@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 
 from roles.agent.slots.environment import with_profile_of
+from roles.agent.slots.environment_file import parse_environment
 from roles.agent.slots.session_store import SessionStore
 from roles.app.facts import Revision, SlotFacts
 from roles.app.files import render_environment
@@ -243,13 +244,13 @@ def test_it_is_a_loss_if_only_new_app_servers_miss_the_sessions(redis_keys, warn
     ],
 )
 def test_draining_slot_restarts_with_the_redis_that_has_its_sessions(change, password) -> None:
-    def environment(of: Cluster, password: str) -> str:
-        return render_environment(of.settings, of.app[0], app_peers(of, password), {})
+    def environment(of: Cluster, password: str):
+        text = render_environment(of.settings, of.app[0], app_peers(of, password), {})
+        return parse_environment(text)
 
     own, newer = environment(site(), "old"), environment(site(**change, **WITH_CACHES), "new")
-    # For systemd, the last value of a variable counts.
-    variables = dict(line.partition("=")[::2] for line in with_profile_of(newer, own).splitlines())
-    assert variables["SPRING_DATA_REDIS_PASSWORD"] == f'"{password}"'
-    assert variables["SPRING_DATA_REDIS_HOST"] == f'"{REDIS}"'
-    assert variables["SPRING_DATA_REDIS_PORT"] == '"6379"'
-    assert variables["SPRING_SESSION_REDIS_NAMESPACE"] == '"spring:session"'
+    variables = with_profile_of(newer, own).variables
+    assert variables["SPRING_DATA_REDIS_PASSWORD"] == password
+    assert variables["SPRING_DATA_REDIS_HOST"] == REDIS
+    assert variables["SPRING_DATA_REDIS_PORT"] == "6379"
+    assert variables["SPRING_SESSION_REDIS_NAMESPACE"] == "spring:session"

@@ -6,8 +6,14 @@ import yaml
 from roles.agent.queries.read_settings import SettingsFiles
 from roles.agent.slots.candidate import file_lines
 from roles.agent.slots.environment import with_profile_of
+from roles.agent.slots.environment_file import (
+    APP_FILES,
+    PROFILE,
+    Environment,
+    environment_text,
+    parse_environment,
+)
 from roles.agent.steps.slot import Actions
-from roles.app.environment import parse_lines, render_lines
 from roles.app.files import properties_text
 from roles.app.own_files import files_sum
 from roles.engine.steps import run as engine_run
@@ -25,19 +31,18 @@ from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 
-HEADER = "# Made by the deploy. Session profile: sticky\n"
 DB = "jdbc:postgresql://db/shop"
 PEM = '-----BEGIN PRIVATE KEY-----\n{}\nSERVER_PORT="1"\n\\ `\n-----END PRIVATE KEY-----\n'
 
 
 def revision(variables=None, properties=None, files=None):
-    environment = f"{HEADER}{render_lines(variables or {})}\n"
+    environment = Environment(variables or {}, {PROFILE: "sticky"})
     found = RevisionFiles(environment, properties_text(properties or {}), "", files or {})
     return Configuration(found, {"DECLARED", "DB_LOGIN"}, {"PAY_SK", "THEME"})
 
 
 def restored_variables(old, today):
-    return parse_lines(with_todays_secrets(revision(old), revision(today)).files.environment)
+    return with_todays_secrets(revision(old), revision(today)).files.environment.variables
 
 
 @pytest.mark.parametrize(
@@ -123,7 +128,7 @@ def test_added_secret_stays_and_a_removed_one_returns_with_a_warning():
     old = revision({"PAY_KEY": "removed"})
     today = revision({"JWT_SECRET": "added", "DB_URL": DB, "DB_PASSWORD": "of another database"})
     files = with_todays_secrets(old, today).files
-    assert parse_lines(files.environment) == {"PAY_KEY": "removed", "JWT_SECRET": "added"}
+    assert files.environment.variables == {"PAY_KEY": "removed", "JWT_SECRET": "added"}
     assert earlier_values(Configuration(files, set(), set()), today) == ["PAY_KEY"]
 
 
@@ -150,7 +155,7 @@ def test_key_files_stay_with_their_certificates():
     old, today = ({name: t.encode() for name, t in files(e).items()} for e in ("leaked", "newer"))
     restored = with_todays_secrets(revision(files=old), revision(files=today)).files
     assert restored.app_files == today | {"logo.svg": b"leaked"}
-    assert f"# Files: {files_sum(restored.app_files)}\n" in restored.environment
+    assert restored.environment.note(APP_FILES) == files_sum(restored.app_files)
 
 
 def test_secret_in_a_file_with_other_changes_is_overridden():
@@ -171,11 +176,9 @@ def test_secret_in_a_file_with_other_changes_is_overridden():
 
 def test_secret_of_several_lines_survives_the_merge_of_two_profiles():
     key = {"SPRING_SSL_BUNDLE_PEM_REDIS_KEY": PEM.format("one")}
-    clustered = revision(key).files.environment.replace("sticky", "clustered")
-    assert parse_lines(with_profile_of(revision({"A": "b"}).files.environment, clustered)) == {
-        **key,
-        "A": "b",
-    }
+    clustered = revision(key).files.environment.with_notes({PROFILE: "clustered"})
+    merged = with_profile_of(revision({"A": "b"}).files.environment, clustered)
+    assert parse_environment(environment_text(merged)) == ({**key, "A": "b"}, clustered.notes)
 
 
 @pytest.fixture
@@ -188,7 +191,7 @@ def rollback(monkeypatch):
             if script == "read_settings":
                 secret = "leaked" if variables["revision"] else "today"
                 secret = in_slot if variables["slot"] else secret
-                text = revision({"JWT_SECRET": secret}).files.environment
+                text = environment_text(revision({"JWT_SECRET": secret}).files.environment)
                 lines = file_lines({"environment": text.encode()})
                 hosts.answers[script] = printed(SettingsFiles(lines))
             return hosts.run_script(host, script, variables, timeout)
@@ -206,7 +209,7 @@ def rollback(monkeypatch):
 
 def sent_environment(run, hosts, is_recovery=False):
     SlotController(run, is_recovery).act(Actions.start, Slot("app1", "blue"))
-    return parse_lines(hosts.given["slot"]["environment"])
+    return parse_environment(hosts.given["slot"]["environment"]).variables
 
 
 def test_rollback_to_another_jar_sends_todays_secret_and_plans_no_change(rollback):

@@ -1,15 +1,18 @@
 """A rollback on a host that has changed, and what failed releases leave there."""
 
+from roles.agent.slots.environment_file import Environment
 from roles.agent.slots.outdated import PROXIES, SECURE, with_current_network
 from tests.unit.workflows.rollout.model import Model
 
 
 def test_revision_gets_todays_address_proxies_and_protocol():
-    old = f'SERVER_ADDRESS="192.0.2.1"\n{SECURE}="true"\n{PROXIES}="a"\nOWN="old"\n'
-    running = f'{PROXIES}="a|b\\\\.c"\nOWN="new"\n'
-    assert with_current_network(old, running, "192.0.2.2") == (
-        f'SERVER_ADDRESS="192.0.2.2"\nOWN="old"\n{PROXIES}="a|b\\\\.c"\n'
-    )
+    old = Environment({"SERVER_ADDRESS": "192.0.2.1", SECURE: "true", PROXIES: "a", "OWN": "old"})
+    running = Environment({PROXIES: r"a|b\.c", "OWN": "new"})
+    assert with_current_network(old, running, "192.0.2.2").variables == {
+        "SERVER_ADDRESS": "192.0.2.2",
+        "OWN": "old",
+        PROXIES: r"a|b\.c",
+    }
     assert with_current_network(old, old, "192.0.2.1") == old
 
 

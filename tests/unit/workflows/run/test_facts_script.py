@@ -76,7 +76,7 @@ def test_state_after_previous_deploys_is_reported(host: FolderHost) -> None:
     for name, fingerprint in {"r1.1": "f1", "r2.1": "f2", ".new": "f3"}.items():
         host.write(f"state/revisions/{name}/release", f"{name[:2]}\n")
         host.write(f"state/revisions/{name}/fingerprint", f"{fingerprint}\n")
-        environment = "# It. Session profile: sticky\n"
+        environment = "# Made by the deploy. Session profile: sticky\n"
         environment += "# Actuator: :8080/shop/actuator\nA=b\n" if name == "r2.1" else ""
         host.write(f"state/revisions/{name}/environment", environment)
     (host.folder / "state/healthy").symlink_to("revisions/r2.1")
