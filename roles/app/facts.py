@@ -102,6 +102,12 @@ class SlotFacts:
     unsaveable: int | None = number()
     # Whether a `sticky` JVM has its sessions in a store of its own, as with Spring Session JDBC.
     stores_outside: bool = flag()
+    # Whether the app may keep sessions elsewhere than in Tomcat. `sessions` is then 0 or None.
+    hides_sessions: bool = flag()
+    # Whether the slot is draining, but its visitors use the active slot without a move of sessions.
+    is_bypassed: bool = flag()
+    # Why a draining slot won't restart with the active revision at the time `until`, or "".
+    reason_to_keep_release: str = text("")
     # Whether `unsaveable` is unknown until the kit requests an inspection. In an inspection, the
     # JVM tries to serialize a sample of its sessions.
     needs_inspection: bool = flag()

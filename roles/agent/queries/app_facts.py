@@ -41,6 +41,7 @@ from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.into_redis import can_take
 from roles.agent.slots.jvm_limits import heap_options_in, stop_seconds_in
 from roles.agent.slots.layout import Layout
+from roles.agent.slots.linger import foreseen_reason
 from roles.agent.slots.outdated import missing_java
 from roles.agent.slots.readiness import readiness_of
 from roles.agent.slots.revisions import (
@@ -50,7 +51,7 @@ from roles.agent.slots.revisions import (
     read_list,
     visible_names,
 )
-from roles.agent.slots.slot import HostSlot, is_suspended, read_slots, user_in
+from roles.agent.slots.slot import HostSlot, is_bypassed, is_suspended, read_slots, user_in
 
 # The library renames the first to the second before it loads the sessions.
 FILES_TO_LOAD = ("SESSIONS.ser", "SESSIONS.next")
@@ -167,6 +168,9 @@ def _running(
         "redis_password_sum": _redis_password_sum(environment, slot.layout),
         "sessions": counts.real,
         "stores_outside": counts.real == 0 and names_store_outside(files, slot),
+        "hides_sessions": counts.are_hidden,
+        "is_bypassed": is_bypassed(files, slot),
+        "reason_to_keep_release": foreseen_reason(machine, slot, counts) or None,
         "unsaveable": counts.unsaveable,
         "needs_inspection": counts.needs_inspection,
         "is_vacant": is_vacant(machine, slot, counts),

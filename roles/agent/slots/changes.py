@@ -32,6 +32,7 @@ from roles.agent.slots.saved_sessions import (
     stop_and_save,
 )
 from roles.agent.slots.slot import (
+    BYPASSED,
     HostSlot,
     SlotRecord,
     is_suspended,
@@ -150,7 +151,7 @@ def activate(machine: Machine, slot: HostSlot) -> HostSlot:
         install_slot(files, other._replace(state="draining"))
         set_oom_score(machine, other, OOM_SCORE_KILL_FIRST)
     for each in (slot, other):
-        files.remove(each.path("lost"), each.path(handover.REFUSED))
+        files.remove(each.path("lost"), each.path(handover.REFUSED), each.path(BYPASSED))
     files.link(slot.layout.active_link, slot.name)
     slot = save_slot_record(files, slot._replace(state="active"), slot.record._replace(until=0))
     install_slot(files, slot)
@@ -209,6 +210,7 @@ def empty(machine: Machine, slot: HostSlot, lost: int | None) -> SessionCounts |
         # would otherwise mistake the stop for a restart, and make those requests wait.
         move_order.forget(machine.files, slot.layout)
     machine.files.remove(slot.path("checked"), slot.path("saved"), slot.path(handover.REFUSED))
+    machine.files.remove(slot.path(BYPASSED))
     machine.systemd.stop(slot.unit)
     machine.systemd.forget_failure(slot.unit)
     move_order.forget(machine.files, slot.layout)

@@ -32,8 +32,8 @@ def test_rollback_restores_settings_and_port(server: FakeAppServer) -> None:
     environment = server.folder / "site.env"
     assert "JAVA_OPTS" in environment.read_text()
     rollback = server.update("r2", how="rollback")
-    port, *others = environment.read_text().splitlines()
-    assert not rollback.failure and port == f'SERVER_PORT="{server.port}"' and len(others) == 1
+    _, *variables = environment.read_text().splitlines()
+    assert not rollback.failure and variables == [f'SERVER_PORT="{server.port}"']
 
 
 def test_rollback_uses_the_current_redis_password(server: FakeAppServer) -> None:
