@@ -37,6 +37,7 @@ from roles.system.steps import mark_format
 from session_cluster.features.migrations.stored import desired_migrations, running_locations
 from session_cluster.features.migrations.wording import unplanned_warnings
 from session_cluster.rollout.migration_log import LINES
+from session_cluster.rollout.missing_library import NOT_LOADED, missing_library_error
 from session_cluster.rollout.plan.model import Method, Problem, Slot
 from session_cluster.rollout.progress import Progress, SlotAction
 from session_cluster.shared.cluster.accepting import accepting_option, difference_id
@@ -98,7 +99,13 @@ class SlotController:
         if reply.failure:
             return self._problem(slot, reply.failure, reply.log)
         if started := reply.started:
-            if started.description and self.how == "deploy" and slot.state == "active":
+            # A rollback or a recovery must be able to start any revision that has run before.
+            is_new = self.how == "deploy" and slot.state == "active"
+            if not started.has_library:
+                if is_new and (error := missing_library_error(self.cluster.settings)):
+                    return Problem(slot.server, error)
+                self.progress.warn(slot.server, [NOT_LOADED])
+            if started.description and is_new:
                 self._record_app_report(slot, started.description)
                 if self._loses_session_store(slot, started.description):
                     return Problem(slot.server, self._session_store_error())

@@ -5,6 +5,7 @@ from os.path import dirname
 
 from roles.agent.machine.files import Files
 from roles.agent.slots.actuator import own_port
+from roles.agent.slots.class_archive import archive_mounts
 from roles.agent.slots.environment_file import (
     ACTUATOR,
     Environment,
@@ -128,6 +129,7 @@ def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
     # Other members of that user's group, such as nginx, could otherwise read saved sessions.
     is_shared_group = user_in(unit) not in ("", layout.app_name)
     modes = ["StateDirectoryMode=0700", "CacheDirectoryMode=0700"] if is_shared_group else []
+    mounts += archive_mounts(files, slot)
     _write_drop_in(files, f"{slot.unit_file}.d/10-mounts.conf", mounts + modes)
 
 
