@@ -15,6 +15,7 @@ import org.apache.catalina.util.SessionConfig;
 import sessioncluster.library.memory.Visitors;
 import sessioncluster.library.requests.Forwarding;
 import sessioncluster.library.support.TextFiles;
+import sessioncluster.library.support.Turns;
 
 /**
  * Forwards requests to the app's other JVM on this host. During a handover, a request is forwarded if the other JVM is

@@ -22,6 +22,7 @@ import sessioncluster.library.copying.SharedObjectFinder;
 import sessioncluster.library.memory.Inspection;
 import sessioncluster.library.memory.TomcatSessions;
 import sessioncluster.library.support.Tasks;
+import sessioncluster.library.support.Turns;
 
 /**
  * Implements the phases of one handover.

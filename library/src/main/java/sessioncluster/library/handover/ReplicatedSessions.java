@@ -24,6 +24,7 @@ import sessioncluster.library.memory.Visitors;
 import sessioncluster.library.requests.ExtraThread;
 import sessioncluster.library.requests.OpenRequests;
 import sessioncluster.library.support.Tasks;
+import sessioncluster.library.support.Turns;
 
 /**
  * Lets the old and the new JVM serve the same sessions during a handover. The JVMs exchange the sessions through a

@@ -7,6 +7,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.catalina.Manager;
 import sessioncluster.library.copying.CopyContext;
 import sessioncluster.library.copying.Heap;
+import sessioncluster.library.jobs.Jobs;
 import sessioncluster.library.memory.Logins;
 import sessioncluster.library.memory.TomcatSessions;
 import sessioncluster.library.memory.Visitors;
@@ -23,6 +24,7 @@ public final class JvmState {
     public final Slot slot;
     public final CopyContext copying;
     final IdPrefixes prefixes;
+    final Jobs jobs;
     final Visitors visitors = new Visitors();
     final OpenRequests requests = new OpenRequests();
     final Logins logins = new Logins();
@@ -39,6 +41,7 @@ public final class JvmState {
 
     public JvmState(Map<String, String> variables, Heap heap) {
         slot = new Slot(variables);
+        jobs = new Jobs(slot);
         copying = new CopyContext(heap);
         prefixes = new IdPrefixes(slot.moveOrderFile().map(order -> Path.of(order + ".prefixes")));
         slot.runtimeFolder().ifPresent(folder -> threadReport.start(Path.of(folder + ".suspect"), folder.resolve("threads")));

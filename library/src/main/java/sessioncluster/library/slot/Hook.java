@@ -13,6 +13,7 @@ public enum Hook {
     BUFFERING("ask nginx to buffer large responses"),
     HANDOVER("hand over sessions with this version of Tomcat"),
     SECURITY("hook into this version of Spring Security"),
+    JOBS("coordinate scheduled jobs with the other slot"),
     REPOSITORY("wrap the repository of Spring Session"),
     CHANGES("save changes in place"),
     MOVE("move sessions with this version of Spring Session");

@@ -30,7 +30,12 @@ public final class Slot {
 
     /** Returns whether this JVM has yet to pass the kit's health checks. */
     public boolean isUnchecked() {
-        return runtimeFolder().filter(folder -> Files.exists(Path.of(folder + ".unchecked"))).isPresent();
+        return isMarked(".unchecked");
+    }
+
+    /** Returns whether this JVM has passed the health checks, and its slot is the server's active slot. */
+    public boolean isActive() {
+        return !isUnchecked() && !isMarked(".inactive");
     }
 
     public Optional<Path> sessionFolder() {
@@ -57,6 +62,10 @@ public final class Slot {
 
     public Path answerFile() {
         return Path.of(variable("SLOT_REPORT").orElseThrow() + ".handover");
+    }
+
+    public boolean hasSharedFolder() {
+        return variable("SLOT_SHARED").isPresent();
     }
 
     public Path sharedFolder() {
@@ -107,6 +116,10 @@ public final class Slot {
     public void reportBroken(Hook hook, String reason) {
         Tasks.logOnce("cannot " + hook.task + ": " + reason);
         description.addBroken(hook);
+    }
+
+    private boolean isMarked(String suffix) {
+        return runtimeFolder().filter(folder -> Files.exists(Path.of(folder + suffix))).isPresent();
     }
 
     private Optional<String> variable(String name) {

@@ -1,4 +1,4 @@
-package sessioncluster.library.handover;
+package sessioncluster.library.support;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -11,26 +11,25 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import sessioncluster.library.support.Tasks;
 
 /**
- * Locks sessions, so that only one of the server's two JVMs uses a given session at a time. A session's lock is called
- * its turn. The turn belongs to the whole JVM, so requests within that JVM don't block each other.
+ * Named locks, so that only one of the server's two JVMs uses a given session or runs a given job at a time. Such a lock
+ * is called a turn. The turn belongs to the whole JVM, so threads within that JVM don't block each other.
  *
  * <p>Each turn is a file lock on one byte of a shared file. If a JVM crashes, the kernel therefore releases its turns.
  */
-final class Turns implements Closeable {
+public final class Turns implements Closeable {
 
     private final FileChannel file;
     private final Map<String, FileLock> locks = new HashMap<>();
     private final Map<String, Integer> users = new HashMap<>();
 
-    Turns(Path path) throws IOException {
+    public Turns(Path path) throws IOException {
         file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     }
 
-    /** Takes the session's turn, or returns false if the other JVM has it. Call `end` once after each success. */
-    synchronized boolean tryToBegin(String id) {
+    /** Takes the turn, or returns false if the other JVM has it. Call `end` once after each success. */
+    public synchronized boolean tryToBegin(String id) {
         if (locks.computeIfAbsent(id, this::tryToLock) == null) {
             return false;
         }
@@ -38,17 +37,17 @@ final class Turns implements Closeable {
         return true;
     }
 
-    synchronized void end(String id) {
+    public synchronized void end(String id) {
         if (users.merge(id, -1, Integer::sum) == 0) {
             users.remove(id);
             FileLock lock = locks.remove(id);
             if (lock.isValid()) {
-                Tasks.attempt("unlock a session", lock::release);
+                Tasks.attempt("release a file lock", lock::release);
             }
         }
     }
 
-    synchronized boolean isHeldByOtherJvm(String id) {
+    public synchronized boolean isHeldByOtherJvm(String id) {
         if (!tryToBegin(id)) {
             return true;
         }
@@ -56,7 +55,7 @@ final class Turns implements Closeable {
         return false;
     }
 
-    synchronized Set<String> own() {
+    public synchronized Set<String> own() {
         return new HashSet<>(locks.keySet());
     }
 

@@ -1,4 +1,4 @@
-package sessioncluster.library.handover;
+package sessioncluster.library.support;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
