@@ -1,4 +1,4 @@
-"""Finds @Scheduled methods without a ShedLock lock. Every JVM of the app executes these methods."""
+"""Finds @Scheduled methods without a ShedLock lock. Every app server executes these methods."""
 
 import re
 from collections.abc import Iterator, Sequence

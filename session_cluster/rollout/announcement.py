@@ -1,8 +1,7 @@
 """Writes the plan that the user sees before a rollout, including skipped and removed hosts."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 
-from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.jobs import unlocked_jobs
 from roles.app.versions import with_version
@@ -12,7 +11,6 @@ from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Goal, Method, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.possible_waits import possible_waits
-from session_cluster.rollout.routing import longest_linger
 from session_cluster.rollout.visitor_plan import by_reason, redis_test, sessions, waits
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf
@@ -42,39 +40,6 @@ def _watch(settings: Settings, goal: Goal, plan: Plan) -> Iterator[str]:
         yield "The last deploy of this release was interrupted."
 
 
-def _end_of_overlap(settings: Settings, plan: Plan) -> str:
-    """Describe when the old and the new release stop running side by side.
-
-    Returns a phrase that `announced_jobs` puts after the word "until".
-    Returns "" if the two releases never run at the same time.
-    """
-    previous = {slot.key for slot in plan.replaced if slot.runs}
-    restarted = keys_of(plan.slots(Action.START))
-    if (previous - restarted) & keys_of(plan.lingering):
-        linger = longest_linger(settings, plan)
-        return (
-            f"at most {linger} after the cutover. Then they run twice in the new release, until "
-            "the last session of the draining slot ends"
-        )
-    if previous - restarted and plan.slots(Action.WATCH_MOVED):
-        return "the old JVM stops, after the move of the sessions and both watches"
-    if previous - restarted and plan.slots(Action.WATCH):
-        return "the old JVM stops, after the watch"
-    return "the last old JVM stops" if previous - restarted or len(previous) > 1 else ""
-
-
-def announced_jobs(
-    settings: Settings, artifact: Artifact, secrets: Mapping[str, str], plan: Plan
-) -> list[str]:
-    if not (end := _end_of_overlap(settings, plan)):
-        return []
-    jobs = unlocked_jobs(artifact, Configuration(artifact, settings, secrets))
-    if not jobs:
-        return []
-    which = f"Jobs without a lock ({names(jobs, MOST_NAMES)})"
-    return [f"{which} run in both releases, from the first start until {end}."]
-
-
 class Announcer:
     """Describes a plan as changes to the cluster's current state."""
 
@@ -93,7 +58,7 @@ class Announcer:
             (Topic.SESSIONS, self._sessions(site, plan, other_losses)),
             (Topic.SESSIONS, redis_test(plan)),
             (Topic.WATCH, _watch(settings, goal, plan)),
-            (Topic.JOBS, self._jobs(plan)),
+            (Topic.JOBS, self._jobs(site, plan)),
             (Topic.HOSTS, announced_departures(self.cluster, self.facts)),
             (Topic.HOSTS, announced_skipped_hosts(self.cluster)),
         ]
@@ -189,9 +154,17 @@ class Announcer:
                 f"{Limit.DRAIN_AFTER_SWAP}"
             )
 
-    def _jobs(self, plan: Plan) -> Iterator[str]:
-        if (artifact := self.decision.artifact) and plan.slots(Action.START):
-            yield from announced_jobs(self.cluster.settings, artifact, self.decision.secrets, plan)
+    def _jobs(self, site: Site, plan: Plan) -> Iterator[str]:
+        """Name the jobs that a further server will run too."""
+        in_use = {slot.server for slot in site.slots if slot.state != "empty"}
+        has_new_server = any(slot.server not in in_use for slot in plan.slots(Action.START))
+        servers, artifact = len(self.cluster.app), self.decision.artifact
+        if not artifact or not has_new_server or servers == 1:
+            return
+        configuration = Configuration(artifact, self.cluster.settings, self.decision.secrets)
+        if jobs := unlocked_jobs(artifact, configuration):
+            listed_jobs = names(jobs, MOST_NAMES)
+            yield f"Jobs without a lock ({listed_jobs}) run on each of the {servers} servers."
 
 
 def announced_skipped_hosts(cluster: Cluster) -> list[str]:

@@ -1,4 +1,4 @@
-"""Variants of the counter app with classes from RedisBeans.java."""
+"""Variants of the counter app with further classes, by default from RedisBeans.java."""
 
 import shutil
 import subprocess
@@ -12,12 +12,12 @@ UNUSED = ("Template", "FactoryInField", "OptionalSessionList", "BehindProfile", 
 
 
 class Variants:
-    def __init__(self, folder, boot):
+    def __init__(self, folder, boot, source=SOURCE):
         self.folder, self.boot = folder, boot
         with ZipFile(counter_jar(boot)) as jar:
             jar.extractall(folder, [name for name in jar.namelist() if name.endswith(".jar")])
         options = ["--release", "17", "-proc:none", "-cp", f"{folder}/BOOT-INF/lib/*"]
-        subprocess.run(["javac", *options, "-d", folder / "BOOT-INF/classes", SOURCE], check=True)
+        subprocess.run(["javac", *options, "-d", folder / "BOOT-INF/classes", source], check=True)
 
     def having(self, *classes):
         """Write the app with these classes, and return its path."""

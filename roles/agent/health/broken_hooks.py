@@ -31,6 +31,10 @@ LOSSES = {
         "Spring Security",
         "maximumSessions may miss moved logins, and a move may lose OAuth2 tokens",
     ),
+    "jobs": (
+        "Spring's scheduler",
+        "two releases that overlap on a server both run the @Scheduled jobs",
+    ),
     "repository": (
         "Spring Session's repository",
         "changes to session attributes are lost unless the app calls setAttribute, a timeout of "

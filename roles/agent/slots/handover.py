@@ -48,6 +48,8 @@ SHARED_PHASES = ("share", "leave")
 # After a failed handover, the old slot continues to serve its sessions with the old release. The
 # kit's supervisor service would later restart that slot with the new release, to retire the old
 # code. The marker prevents this restart, which could lose the sessions.
+# The library's folder for scheduled jobs, next to the handovers' folders.
+JOB_LOCKS = "jobs"
 REFUSED = "refused"
 
 
@@ -243,7 +245,8 @@ def _clear(files: Files, layout: Layout) -> None:
     files.remove(layout.handover_order)
     for name in files.names(layout.shared_sessions):
         path = f"{layout.shared_sessions}/{name}"
-        if path == layout.copies_in_redis or path.startswith(layout.exported_sessions):
+        is_of_swap = path == layout.copies_in_redis or path.startswith(layout.exported_sessions)
+        if is_of_swap or name == JOB_LOCKS:
             continue
         # A JVM treats a session file that disappears from the folder as a logout. Deleting the
         # files one by one could therefore end sessions, so rename the whole folder first.

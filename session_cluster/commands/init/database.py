@@ -141,13 +141,12 @@ def missing_database(artifact: Artifact, settings: Settings) -> Iterator[str]:
 def unlocked_job_warnings(
     artifact: Artifact, configuration: Configuration, servers: int
 ) -> Iterator[str]:
-    """Yield a warning for each scheduled job that has no lock, and so runs in every JVM.
+    """Yield a warning for each scheduled job that has no lock, and so runs on several servers.
 
     `servers` is the number of app servers, or 0 if unknown.
     """
-    where = {0: "each server", 1: "the server"}.get(servers, f"each of the {servers} servers")
+    if servers == 1:
+        return
+    where = f"each of the {servers} servers" if servers else "each server"
     for job in unlocked_jobs(artifact, configuration):
-        yield (
-            f"The job {job.name} ({job.schedule}) has no lock: it runs on {where}, and twice as "
-            "often while two releases run."
-        )
+        yield f"The job {job.name} ({job.schedule}) has no lock: it runs on {where}."

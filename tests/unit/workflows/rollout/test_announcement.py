@@ -34,7 +34,7 @@ def plan(hosts, tmp_path, monkeypatch):
         announcement, "unlocked_jobs", lambda *_: [Job("Loans.remind", "every 1 h")]
     )
 
-    def text(before, after, facts=(), **data):
+    def text(before, after, facts=(), running_on=("app1", "app2"), **data):
         running = [*facts, *(line.replace("sticky", before) for line in RUNNING)]
         running += [
             "revision 0ld.1",
@@ -42,7 +42,7 @@ def plan(hosts, tmp_path, monkeypatch):
             "installed 0ld",
             f"kept 0ld.1 0ld sum1 {before}",
         ]
-        for server in ("app1", "app2"):
+        for server in running_on:
             hosts.all_facts[server] = ["available_mb 9000", *FRESH_HOST.splitlines(), *running]
         jar = write_app(tmp_path / "app.jar")
         run = hosts.run(app_jar=str(jar), session_profile=after, **data)
@@ -52,8 +52,7 @@ def plan(hosts, tmp_path, monkeypatch):
     return text
 
 
-def test_ordinary_release_names_each_topic_once(plan, monkeypatch):
-    monkeypatch.setattr(announcement, "unlocked_jobs", lambda *_: [])
+def test_ordinary_release_names_each_topic_once(plan):
     facts = ["blue_sessions 3", "blue_unsaveable 0", "blue_can_share yes", "versions 0ld 1.4.0"]
     release, *others = plan("sticky", "sticky", [*facts, "runs_side_by_side yes"]).splitlines()
     assert re.fullmatch(
@@ -69,7 +68,12 @@ def test_watched_release_in_clustered_moves_everybody_at_the_cutover(plan):
     said = plan("clustered", "clustered")
     assert "keep their release" not in said and "30m" not in said
     assert MOVE in said and f"{WATCH}, {STANDBY}." in said and "rolls it back" in said
-    assert "from the first start until the old JVM stops, after the watch." in said
+
+
+def test_jobs_are_named_only_if_a_further_server_will_run_them(plan):
+    assert "Loans.remind" not in plan("clustered", "clustered")
+    said = plan("clustered", "clustered", running_on=["app1"])
+    assert "(Loans.remind (every 1 h)) run on each of the 2 servers." in said
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,6 @@ from zipfile import ZipFile
 
 import pytest
 
-from roles.app.jobs import Job
 from roles.engine.errors import RefusedError
 from roles.engine.scripts import script_text
 from roles.lb.steps import installed_files
@@ -14,7 +13,6 @@ from session_cluster.commands.deploy.rollout import runner_of
 from session_cluster.features.migrations.comparison import changes_of
 from session_cluster.features.migrations.stored import desired_migrations, render_list
 from session_cluster.features.migrations.wording import planned, unplanned_warnings
-from session_cluster.rollout import announcement
 from session_cluster.rollout.goals import goal_of
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
@@ -157,22 +155,3 @@ def test_requests_wait_longer_only_while_a_breaking_migration_holds_them(run_wit
     )
     limit = r"Host hold;[^}]*proxy_read_timeout (\d+)s"
     assert [re.search(limit, text)[1] for text in (first, last)] == ["300", "120"]
-
-
-@pytest.mark.parametrize(
-    ("data", "said"),
-    [
-        ({"session_profile": "sticky"}, "until at most 30m after the cutover"),
-        ({"session_profile": "sticky", "restarts": "in_place"}, None),
-        ({"session_profile": "sticky", "migrations": "breaking"}, None),
-    ],
-)
-def test_plan_says_for_how_long_two_releases_run_the_jobs(run_with, hosts, monkeypatch, data, said):
-    monkeypatch.setattr(
-        announcement, "unlocked_jobs", lambda *_: [Job("Loans.remind", "every 1 h")]
-    )
-    run = run_with(CREATE, CREATE, **data)
-    hosts.all_facts["app1"] = ["available_mb 9000", *hosts.all_facts["app1"], *RUNNING]
-    plan = runner_of(run, goal_of(run)).plan
-    lines = announcement.announced_jobs(run.settings, run.decision.artifact, {}, plan)
-    assert [said in line for line in lines] == [True] * bool(said)
