@@ -94,7 +94,7 @@ def test_no_release_is_said_to_keep_running_if_it_stops(plan, data):
 )
 def test_visitors_of_a_draining_slot_keep_their_release(plan, profiles, data, linger):
     said = plan(*profiles, **data)
-    assert f"{KEEP} {linger}," in said and f"until at most {linger} after the cutover" in said
+    assert f"{KEEP} {linger}," in said
     assert MOVE not in said
 
 

@@ -42,6 +42,11 @@ public final class Slot {
         return variable("SERVER_SERVLET_SESSION_STOREDIR").map(Path::of);
     }
 
+    /** Returns the file that, if it exists, allows this JVM to load the sessions from before a reboot. */
+    public Optional<Path> resumePermit() {
+        return variable("SLOT_RESUME").map(Path::of);
+    }
+
     public Optional<Path> orderFile() {
         return variable("SLOT_HANDOVER").map(Path::of);
     }
