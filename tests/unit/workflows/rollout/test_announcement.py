@@ -72,7 +72,7 @@ def test_watched_release_in_clustered_moves_everybody_at_the_cutover(plan):
 
 def test_jobs_are_named_only_if_a_further_server_will_run_them(plan):
     said = plan("clustered", "clustered", running_on=["app1"])
-    assert "(Loans.remind (every 1 h)) run on each of the 2 servers." in said
+    assert "(Loans.remind) run on each of the 2 servers." in said
     assert "Loans.remind" not in plan("clustered", "clustered")
 
 
