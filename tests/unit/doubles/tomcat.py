@@ -44,6 +44,8 @@ class App(NamedTuple):
     loads_sessions: bool = True
     saves_sessions: bool = True
     hides_sessions: bool = False
+    # Its logins are in a cookie of its own, although it can use Tomcat's sessions too.
+    signs_cookies: bool = False
     # It runs without the library, and reports in one line.
     is_of_earlier_kit: bool = False
     # Its state outside the sessions would not move.
@@ -363,6 +365,9 @@ class Jvm:
         report = f"loaded {self._loaded}\nlive {live}\nexpired {self._expired}\n"
         if app.hides_sessions:
             report = "hidden the app has its own session repository\nempty 0\n"
+        elif app.signs_cookies and not (live or self._expired):
+            report = "hidden the app sets a session cookie that is not Tomcat's\nempty 1\n"
+            report += "visitors 0\nhandover 2\n"
         elif app.is_of_earlier_kit:
             saves = str(app.saves_sessions).lower()
             report = f"{self._loaded} {live} {self._expired} {unsaveable} {saves}\n"
