@@ -13,15 +13,25 @@ import pytest
 from lab.commands import BIN
 from lab.topology import PROJECT
 from session_cluster.commands.check.processes import wait_until
+from session_cluster.shared.cluster.validation import SMOKE_DEFAULTS, smoke_journey
 from tests.apps.local_check import COMMAND, NOTES, check, failed_stages
 from tests.apps.old_boot import notes
 from tests.lab.guides import Reader
 from tests.lab.installed import InstalledKit
 from tests.lab.redis_logins import REFUSED_LOGIN
+from tests.lab.releases import MAIN_CLASS, as_war, release
 from tests.lab.rig import JAR_BOOT4
 
 pytestmark = pytest.mark.thorough
 FAULTS = "tests/apps/faults/target/faults.jar"
+WITHOUT_SPRING = """package kit.sample;
+public class ImageStudio {
+    public static void main(String[] arguments) throws Exception {
+        int port = Integer.parseInt(System.getenv("SERVER_PORT"));
+        var server = new java.net.ServerSocket(port, 50, java.net.InetAddress.getLoopbackAddress());
+        while (true) server.accept().close();
+    }
+}"""
 
 
 def assert_causes(report, *patterns):
@@ -31,8 +41,10 @@ def assert_causes(report, *patterns):
     assert [each for each in patterns if not fnmatch.filter(causes, each)] == [], causes
 
 
-def test_sample_app_has_no_problem():
-    report = check(JAR_BOOT4)
+def test_sample_app_has_no_problem_as_a_war(tmp_path):
+    """A host starts a WAR with Boot's launcher. The other apps here are extracted JARs."""
+    as_war(tmp_path / "app.war")
+    report = check(tmp_path / "app.war", f"journey={json.dumps(smoke_journey(SMOKE_DEFAULTS))}")
     assert report["passed"] and not report["findings"] and not failed_stages(report)
     session = report["session"]
     assert 0 < session["attributes"]["uploadedImage"] < session["redis_bytes_per_request"]
@@ -99,6 +111,15 @@ def test_app_without_spring_session_learns_what_would_break(tmp_path):
 def test_app_that_does_not_start_gets_the_reason():
     report = check("tests/apps/shop/target/shop.jar", 'redis_key_prefixes=["prices::"]')
     assert not report["passed"] and "placeholder 'SHOP_PASSWORD'" in report["lines"][0]
+
+
+def test_app_that_runs_without_the_library_fails_at_once(tmp_path):
+    source = tmp_path / "ImageStudio.java"
+    source.write_text(WITHOUT_SPRING)
+    subprocess.run(["javac", "--release", "17", source], check=True, timeout=60)
+    release(tmp_path / "app.jar", MAIN_CLASS, lambda _: source.with_suffix(".class").read_bytes())
+    report = check(tmp_path / "app.jar", "readiness_timeout=600")
+    assert not report["passed"] and "runs without the kit's library" in report["lines"][0]
 
 
 def test_interrupted_check_leaves_nothing_behind(tmp_path):

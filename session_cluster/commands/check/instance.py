@@ -19,6 +19,7 @@ from roles.app.own_files import read_app_files
 from session_cluster.commands.check.databases import configuration_of
 from session_cluster.commands.check.processes import (
     LOOPBACK,
+    listens,
     program,
     running,
     unused_port,
@@ -46,6 +47,7 @@ UNREACHABLE = re.compile(r"java\.net\.(Connect|NoRouteToHost|SocketTimeout|Unkno
 DRIVER_ERROR = re.compile(r"SQL\w*Exception|SQLServerException|CommunicationsException")
 REJECTED_HISTORY = re.compile(r"FlywayValidateException|liquibase.*ValidationFailedException")
 DATABASE_AT = "the database at"
+WITHOUT_LIBRARY = "runs without the kit's library"
 
 
 class AppError(Exception):
@@ -53,6 +55,8 @@ class AppError(Exception):
 
     @property
     def fix(self) -> str:
+        if WITHOUT_LIBRARY in str(self):
+            return "The check and a deploy need the library, which supports Spring Boot 2.7 to 4.2."
         if DATABASE_AT in str(self):
             return "Start that database, or correct its URL: docs/check.md."
         if REJECTED_HISTORY.search(str(self)):
@@ -77,6 +81,7 @@ class LocalApp:
             (self.disk / name).mkdir(parents=True)
         self._runtime = folder / "runtime"
         self._runtime.mkdir()
+        self._description = self._runtime / "app"
         self._listener = stack.enter_context(socket.socket(socket.AF_UNIX))
         # Bind a relative path, because a Unix socket's path is limited to about 100 characters.
         with chdir(folder):
@@ -149,7 +154,16 @@ class LocalApp:
         def connects() -> bool:
             return bool(select([self._listener], [], [], 0)[0])
 
-        wait_until(lambda: connects() or self._process.poll() is not None, seconds)
+        def lacks_library() -> bool:
+            # The library describes the app before the app opens its port.
+            return listens(self.port) and not self._description.exists()
+
+        wait_until(
+            lambda: connects() or self._process.poll() is not None or lacks_library(), seconds
+        )
+        if lacks_library():
+            causes = "; ".join(self.library_failures()) or "its log has no cause"
+            raise AppError(f"the app {WITHOUT_LIBRARY}: {causes}")
         if not connects():
             is_slow = self._process.poll() is None
             what = (
@@ -173,8 +187,7 @@ class LocalApp:
         raise AppError(f"the app has stopped responding: {self.last_error()}")
 
     def broken_hooks(self) -> list[str]:
-        description = self._runtime / "app"
-        return broken_hooks_in(description.read_text("utf-8")) if description.exists() else []
+        return broken_hooks_in(self._description.read_text("utf-8"))
 
     def library_failures(self) -> list[str]:
         """Return the failures that the library has logged."""

@@ -68,7 +68,7 @@ class Stages:
         self.settings, self.report, self.redis, self.folder = settings, report, redis, folder
         artifact = read_artifact(settings.jar)
         self.has_spring_session = not missing_session_starters(artifact)
-        self.arguments = unpack_with_probe(artifact, folder)
+        self.app = unpack_with_probe(artifact, folder)
         self.direct_sockets: dict[str, int] = {}
         self.sticky_ms: float | None = None
 
@@ -84,7 +84,7 @@ class Stages:
         url = f"{local.scheme}://{local.site_host}"
         try:
             with ExitStack() as stack:
-                servers = two_instances(cluster, self.arguments, self.redis.password, folder)
+                servers = two_instances(cluster, self.app.arguments, self.redis.password, folder)
                 instances = stack.enter_context(servers)
                 stack.enter_context(load_balancer(cluster, folder))
                 browsers = [Browser(local, url, local.visitor_port) for _ in range(VISITORS)]

@@ -40,7 +40,7 @@ record Beans(ConfigurableApplicationContext context) {
     List<String> fields() {
         Set<Object> beans = singletons();
         List<String> rows = new ArrayList<>();
-        for (Class<?> type : Probe.jvm.getAllLoadedClasses()) {
+        for (Class<?> type : Agent.jvm.getAllLoadedClasses()) {
             try {
                 for (Field field : OwnCode.has(type.getName()) ? type.getDeclaredFields() : new Field[0]) {
                     rows.add(Probe.row(type.getName() + "." + field.getName(), checksum(field, beans)));

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
 import java.io.PrintWriter;
-import java.lang.instrument.Instrumentation;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
@@ -22,12 +21,6 @@ import org.springframework.web.context.WebApplicationContext;
  * empty line.
  */
 public class Probe implements ApplicationContextInitializer<GenericApplicationContext> {
-
-    static Instrumentation jvm;
-
-    public static void premain(String options, Instrumentation instrumentation) {
-        jvm = instrumentation;
-    }
 
     @Override
     public void initialize(GenericApplicationContext context) {

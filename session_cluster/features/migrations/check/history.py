@@ -22,16 +22,16 @@ READ_SECONDS = 120
 
 
 def applied(
-    migrations: Sequence[Migration], settings: Settings, arguments: Sequence[str]
+    migrations: Sequence[Migration], settings: Settings, class_path: str
 ) -> list[Migration]:
     """Return those of `migrations` that have been applied to the scratch database.
 
-    `arguments` are the JVM arguments that start the app. Raises RefusedError if the database can't
-    be read.
+    `class_path` has the probe and the app's database driver. Raises RefusedError if the database
+    can't be read.
     """
     if not migrations:
         return []
-    rows = _read_history(settings, arguments)
+    rows = _read_history(settings, class_path)
     return [each for each in migrations if any(_matches_history_row(each, row) for row in rows)]
 
 
@@ -41,7 +41,7 @@ def _matches_history_row(migration: Migration, row: str) -> bool:
     return f"/{row}".endswith((f"/{migration.name}", f".{migration.name}"))
 
 
-def _read_history(settings: Settings, arguments: Sequence[str]) -> set[str]:
+def _read_history(settings: Settings, class_path: str) -> set[str]:
     """Return an identifier for each applied migration.
 
     A Flyway migration is identified by its script path or class name, and a Liquibase change set by
@@ -52,9 +52,7 @@ def _read_history(settings: Settings, arguments: Sequence[str]) -> set[str]:
     password = scratch_password(settings)
     try:
         result = subprocess.run(
-            # Run the class HISTORY with the app's class path. The last element of `arguments` is
-            # the app's main class, so omit that element.
-            [program("java"), "-XX:TieredStopAtLevel=1", *arguments[:-1], HISTORY, *tables],
+            [program("java"), "-XX:TieredStopAtLevel=1", "-cp", class_path, HISTORY, *tables],
             env={"url": url, "user": settings.scratch_database_user, "password": password},
             capture_output=True,
             errors="replace",

@@ -57,7 +57,7 @@ def try_previous(previous: Settings, stages: Stages) -> bool:
         )
     changes = _changes_between(previous, settings)
     new = [each.migration for each in changes.new if not each.migration.repeats]
-    if done := applied(new, settings, stages.arguments):
+    if done := applied(new, settings, stages.app.class_path):
         raise RefusedError(
             f"The scratch database already has {names(done)}, so the check can't show what that "
             f"does to {jar}. The kit undoes no migration: {RECREATE}."
@@ -72,7 +72,7 @@ def try_previous(previous: Settings, stages: Stages) -> bool:
         # Test the previous release even if the new release didn't start, because the new release
         # may have run migrations before it failed.
         failure = trial.visit_again()
-    is_migrated = has_started and (not new or bool(applied(new, settings, stages.arguments)))
+    is_migrated = has_started and (not new or bool(applied(new, settings, stages.app.class_path)))
     if failure:
         report.add([_failure_finding(jar, failure, changes)])
     elif has_started and not is_migrated:
@@ -92,7 +92,7 @@ class Trial:
         """Start the previous release and run the journey; return the failure, or ""."""
         click.echo("Starting the previous release …", err=True)
         self.folder.mkdir()
-        arguments = unpack_with_probe(read_artifact(settings.jar), self.folder)
+        arguments = unpack_with_probe(read_artifact(settings.jar), self.folder).arguments
         cluster = self._cluster(settings)
         try:
             self._old = self._start(cluster, arguments)
@@ -112,7 +112,7 @@ class Trial:
     def start_new(self) -> bool:
         click.echo("Starting the new release, which migrates …", err=True)
         try:
-            self._start(self._cluster(self.stages.settings), self.stages.arguments)
+            self._start(self._cluster(self.stages.settings), self.stages.app.arguments)
         except AppError as error:
             self.stages.report.add([Finding("start", f"In the new release, {error}", error.fix)])
             return False
