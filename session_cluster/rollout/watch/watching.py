@@ -269,7 +269,11 @@ class Watch:
                 error, left = journey.get(), end - monotonic()
                 if error and (found := self.judge.verdict_on_failed_journey(error)):
                     return self._prefer_crash_verdict(found)
-                if left <= 0 and not error and self._may_hang(seconds, -left):
+                if (
+                    left <= 0
+                    and not error
+                    and (self._may_exit(-left) or self._may_hang(seconds, -left))
+                ):
                     left = JOURNEY_SECONDS
                 # End the watch when the time is up, unless the last journey has failed. A failed
                 # journey is repeated to confirm the failure. No confirmation is needed if an outage
@@ -281,6 +285,12 @@ class Watch:
         finally:
             journey.kill()
         return WatchVerdict(lost_lock_message(self.run.lease.lost_on))
+
+    def _may_exit(self, extra_seconds: float) -> bool:
+        """Return whether to extend the watch until a JVM has recovered from a lack of memory."""
+        looks = (each for each in self.looks.values() if not isinstance(each, NoReply))
+        is_short = any(each.is_short_of_memory for each in looks)
+        return is_short and extra_seconds <= MOST_EXTRA_SECONDS
 
     def _may_hang(self, seconds: int, extra_seconds: float) -> bool:
         """Return whether to extend the watch because a page may be hanging.

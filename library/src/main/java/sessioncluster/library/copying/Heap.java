@@ -3,7 +3,7 @@ package sessioncluster.library.copying;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/** Checks the free heap before the library copies sessions, because running out of heap would end the JVM. */
+/** Checks the free heap before the library copies sessions, because running out of heap would fail requests. */
 public final class Heap {
 
     // How long to wait before forcing another garbage collection, if the last collection freed too little.

@@ -3,8 +3,6 @@ package sessioncluster.library.support;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 
 /** Runs the library's tasks so that a failure is logged and never propagates to the app. */
 public final class Tasks {
@@ -25,17 +23,25 @@ public final class Tasks {
     /**
      * Runs the task, and returns whether it succeeded. `what` completes the log message "cannot ...", and only the
      * first failure for each `what` is logged. LinkageError is caught because an unsupported version of Spring or
-     * Tomcat may lack a class or method.
+     * Tomcat may lack a class or method. OutOfMemoryError is caught because any request may fill the heap for a moment.
      */
     public static boolean attempt(String what, Task task) {
         try {
             task.run();
             return true;
-        } catch (Exception | LinkageError | StackOverflowError failure) {
+        } catch (Exception | LinkageError | StackOverflowError | OutOfMemoryError failure) {
+            logFirst(what, failure);
+            return false;
+        }
+    }
+
+    private static void logFirst(String what, Throwable failure) {
+        try {
             if (ALREADY_LOGGED.add(what)) {
                 say("cannot " + what + ": " + withoutIds(failure.toString()));
             }
-            return false;
+        } catch (OutOfMemoryError noRoomForMessage) {
+            // The caller must go on, for example to release a session's turn.
         }
     }
 
@@ -47,7 +53,7 @@ public final class Tasks {
         try {
             task.run();
             return true;
-        } catch (Exception | LinkageError | StackOverflowError failure) {
+        } catch (Exception | LinkageError | StackOverflowError | OutOfMemoryError failure) {
             return false;
         }
     }
@@ -58,13 +64,21 @@ public final class Tasks {
 
     /** Runs the task periodically. Each task has its own thread, because the app's code may block a task. */
     public static void every(Duration pause, String what, Task task) {
-        Executors.newSingleThreadScheduledExecutor(work -> {
-            Thread thread = new Thread(work, "session-cluster: " + what);
-            thread.setDaemon(true);
-            // If the thread inherited the web app's class loader, Tomcat would report the thread as a leak.
-            thread.setContextClassLoader(Tasks.class.getClassLoader());
-            return thread;
-        }).scheduleWithFixedDelay(() -> attempt(what, task), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
+        long millis = pause.toMillis();
+        Task round = () -> {
+            Thread.sleep(millis);
+            task.run();
+        };
+        // An executor needs memory between two rounds, and would drop the task after an OutOfMemoryError there.
+        Thread thread = new Thread(() -> {
+            while (true) {
+                attempt(what, round);
+            }
+        }, "session-cluster: " + what);
+        thread.setDaemon(true);
+        // If the thread inherited the web app's class loader, Tomcat would report the thread as a leak.
+        thread.setContextClassLoader(Tasks.class.getClassLoader());
+        thread.start();
     }
 
     public static void logOnce(String message) {
