@@ -8,6 +8,7 @@ from pathlib import Path
 import httpx
 from tenacity import retry, stop_after_delay, wait_fixed
 
+from roles.agent.limits import SAVED_SESSIONS_SECONDS
 from roles.app.artifact import read_artifact
 from roles.app.files import render_environment, render_properties
 from roles.engine.member import Member
@@ -26,6 +27,8 @@ class LocalSlot:
     def __init__(self, folder: Path) -> None:
         self.folder, self.sessions = folder, folder / "sessions@blue"
         self.report = folder / "report"
+        self.only_server_marker = folder / "only-server"
+        self.only_server_marker.write_text(f"{SAVED_SESSIONS_SECONDS}\n")
         self.cookies = httpx.Cookies()
         self.sessions.mkdir()
         paths = app_settings().paths.variables | {"saved_sessions": str(folder / "sessions")}
@@ -44,6 +47,7 @@ class LocalSlot:
             "SLOT_ID": SLOT_ID,
             "SLOT_REPORT": str(self.report),
             "SLOT_RUNTIME": str(self.folder),
+            "SLOT_RESUME": str(self.only_server_marker),
             "SLOT_MUST_LOAD": str(must_load),
             "SERVER_SERVLET_SESSION_STOREDIR": str(self.sessions),
             "SPRING_CONFIG_ADDITIONALLOCATION": f"file:{self.folder}/blue.yml",

@@ -40,6 +40,14 @@ class Layout(NamedTuple):
         return f"{self.slots}/side-by-side"
 
     @property
+    def only_server_marker(self) -> str:
+        """Exists while nginx has no other app server to send this server's visitors to.
+
+        The library reads from it for how many seconds after a stop it may resume the sessions.
+        """
+        return f"{self.configuration}/only-server"
+
+    @property
     def revisions(self) -> str:
         return f"{self.state}/revisions"
 

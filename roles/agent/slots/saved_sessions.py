@@ -6,6 +6,8 @@ SESSIONS.ser   written by the JVM at shutdown, and deleted by the next JVM after
 saved.ser      SESSIONS.ser renamed, and kept for a rollback until the restart has ended
 next.ser       a hard link to saved.ser, which systemd renames to SESSIONS.ser for the next JVM
 
+After a stop that the kit didn't make, the sessions take another way (resuming.py).
+
 This code runs as root, in a folder that the app can write to. For safety, the code never opens
 these three files, and never follows a symbolic link.
 """
@@ -17,6 +19,7 @@ from typing import NamedTuple
 from roles.agent.limits import SAVED_SESSIONS_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
+from roles.agent.slots import resuming
 from roles.agent.slots.counts import count_sessions, numbers_in, read_report
 from roles.agent.slots.slot import HostSlot
 
@@ -51,7 +54,14 @@ def stop_and_save(machine: Machine, slot: HostSlot) -> None:
     files, folder, began = machine.files, slot.sessions_folder, machine.clock.now()
     before = count_sessions(machine, slot)
     _delete(files, slot, "SESSIONS.ser", "SESSIONS.count", "saved.ser", "next.ser")
+    was_serving = machine.network.listens(slot.record.port)
     machine.systemd.stop(slot.unit)
+    if not was_serving and resuming.has_sessions_to_resume(machine, slot):
+        # The slot was stopped, or has been failing to start since a reboot.
+        with suppress(OSError):
+            files.move(f"{folder}/{resuming.SESSIONS}", f"{folder}/SESSIONS.ser")
+            files.move(f"{folder}/{resuming.COUNT}", f"{folder}/SESSIONS.count")
+    resuming.discard_resumable(files, slot)
     with suppress(OSError):
         files.move(f"{folder}/SESSIONS.ser", f"{folder}/saved.ser")
     if count := numbers_in(read_report(files, f"{folder}/SESSIONS.count")):
@@ -75,6 +85,7 @@ def offer_saved(machine: Machine, slot: HostSlot, are_own: bool) -> None:
     no sessions.
     """
     _delete(machine.files, slot, "next.ser")
+    resuming.discard_resumable(machine.files, slot)
     saved = f"{slot.sessions_folder}/saved.ser"
     status = machine.files.status(saved, follow_link=False)
     if are_own and status and machine.clock.now() - status.modified < SAVED_SESSIONS_SECONDS:

@@ -39,7 +39,8 @@ remove_app() {
     systemctl disable --quiet --now "$follower_unit" 2>/dev/null || true
     rm -f "$follower_unit_file" "$follower_script_file" "$unit_file" "$unit_file.new" \
         "$environment_file" "$environment_file.new" "$properties_file" "$properties_file.new" \
-        "$configuration/instance.env" "/run/$archive_unit.sh" "${unit_file%.service}@.service.d"
+        "$configuration/instance.env" "$configuration/only-server" "/run/$archive_unit.sh" \
+        "${unit_file%.service}@.service.d"
     # shellcheck disable=SC2086
     rm -f $shared_paths $earlier_shared_paths
     rm -rf "$slots" "${slot_options%/*}" "${unit_options%/*}" "$saved_sessions@both" "$slot_runtime@both"

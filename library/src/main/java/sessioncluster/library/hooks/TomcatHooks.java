@@ -149,7 +149,7 @@ final class TomcatHooks implements LifecycleListener {
             jvm.swap = new Swap(tomcat, slot);
             jvm.swap.start();
         }
-        slot.sessionFolder().map(folder -> new SavedSessions(tomcat, slot.report, folder)).ifPresent(saved -> {
+        slot.sessionFolder().map(folder -> new SavedSessions(tomcat, slot, folder)).ifPresent(saved -> {
             loaded = saved.load();
             if (saves) {
                 saved.saveAtShutdown();

@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -27,6 +28,7 @@ import sessioncluster.library.copying.SessionOutput;
 import sessioncluster.library.copying.SharedObjectFinder;
 import sessioncluster.library.memory.Visitors.Travel;
 import sessioncluster.library.slot.SessionReport;
+import sessioncluster.library.slot.Slot;
 import sessioncluster.library.support.Tasks;
 import sessioncluster.library.support.TextFiles;
 
@@ -58,12 +60,14 @@ public final class SavedSessions {
     private final TomcatSessions tomcat;
     private final SessionReport report;
     private final Path folder;
+    private final ResumeFiles resume;
     private int loaded;
 
-    public SavedSessions(TomcatSessions tomcat, SessionReport report, Path folder) {
+    public SavedSessions(TomcatSessions tomcat, Slot slot, Path folder) {
         this.tomcat = tomcat;
-        this.report = report;
+        report = slot.report;
         this.folder = folder;
+        resume = new ResumeFiles(slot, folder);
         ((StandardManager) tomcat.manager).setPathname(null);
     }
 
@@ -87,10 +91,11 @@ public final class SavedSessions {
      */
     public int load() {
         Path file = folder.resolve(SET_ASIDE);
+        Tasks.attempt("resume the sessions", () -> resume.takeOrDelete(file));
         if (Files.exists(file)) {
             Tasks.attempt("load all saved sessions", () -> {
                 try (InputStream content = new BufferedInputStream(Files.newInputStream(file))) {
-                    Files.delete(file);
+                    deleteDurably(file);
                     readTests(readAll(content, tomcat, this::activate), tomcat, this::activateTest);
                 } catch (Obstacle obstacle) {
                     Tasks.say(NOT_LOADED + obstacle.getMessage());
@@ -98,6 +103,14 @@ public final class SavedSessions {
             });
         }
         return loaded;
+    }
+
+    /** Without the sync, a power cut could bring the file back. */
+    private void deleteDurably(Path file) throws IOException {
+        Files.delete(file);
+        try (FileChannel entries = FileChannel.open(folder)) {
+            entries.force(true);
+        }
     }
 
     public void saveAtShutdown() {
@@ -197,6 +210,9 @@ public final class SavedSessions {
         }
         if (report.hidden().isEmpty()) {
             TextFiles.replace(folder.resolve("SESSIONS.count"), "saved " + sessions.size() + "\nended " + ended.size() + "\n");
+            if (!sessions.isEmpty()) {
+                Tasks.attempt("leave the sessions for the next start", () -> resume.leave(folder.resolve(FILE), sessions.size()));
+            }
         }
         // Tomcat expires these sessions and notifies the app's listeners, as it does without the library.
         for (StandardSession session : ended) {
