@@ -21,10 +21,12 @@ from session_cluster.rollout.watch.old_releases import OldReleases
 from session_cluster.rollout.watch.watching import Move, Watch
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.journey import may_prove_login
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.startup.invocation import command_for
 from session_cluster.shared.visits.accepted_loss import is_loss_accepted, way_to_accept_loss
 from session_cluster.shared.visits.followed_session import (
+    LOGIN,
     MOVED,
     SESSIONS,
     SHARED,
@@ -49,6 +51,9 @@ NOT_MIXABLE = (
     "rehearsal: the running release can't read the new one's sessions, and both would serve "
     "visitors while the servers restart in turn. Keep the sessions readable for one more release, "
     "or give each server room for a second JVM."
+)
+NO_LOGIN = (
+    "the journey has shown no login there. Its last step must check content that needs the login"
 )
 CORRECT_ON_NEW_SITE = (
     "To correct the journey without a start for each attempt, deploy once with "
@@ -200,6 +205,20 @@ class Checks:
                 return problem
             error = self.visitors.failed_return(session, receiver, MOVED)
         return error and f"a test visitor's session fails on the new release at {error}"
+
+    def try_login(self, old: Slot, new: Slot) -> Problem | None:
+        """Check that a login from the slot `old` works on `new` without a move; else refuse."""
+        refusal = partial(Problem, old.server, is_refusal=True)
+        with self.visitors.session_on(old) as session:
+            if session is None or not may_prove_login(session.visitor.journey):
+                return refusal(NO_LOGIN)
+            # The web server's own sessions are counted, so a failure of one casts no doubt on the
+            # count. Any other login that fails is in a place that the library can't see.
+            is_counted = session.has_session_cookie and not old.sessions.are_outside
+            if error := self.visitors.failed_return(session, new, LOGIN):
+                reason = f"a test login from there fails on the active release at {error}"
+                return refusal(reason, ends_logins=not is_counted)
+            return None if self.visitors.needs_login(session, new) else refusal(NO_LOGIN)
 
     def _with_cause(self, slot: Slot, reason: str, began: float) -> Problem:
         """Return a Problem that quotes the error's cause from the slot's log.
@@ -416,6 +435,11 @@ class Visitors:
         verdict = session.check(self._visits(slot), check)
         self.progress.say(slot.server, verdict.said)
         return verdict.reason
+
+    def needs_login(self, session: FollowedSession, slot: Slot) -> bool:
+        """Return whether the journey's last step fails on `slot` without the session."""
+        seconds = self.cluster.settings.session_gate_timeout
+        return session.cookies_after_loss(self._visits(slot), seconds) is None
 
     def unreadable(self, slot: Slot, visitor: Visitor) -> str | None:
         with self._visits(slot) as visits:

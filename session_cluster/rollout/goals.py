@@ -11,7 +11,7 @@ from roles.profile import Profile
 from session_cluster.features.migrations.comparison import changes_of
 from session_cluster.rollout.plan.model import Goal, Site
 from session_cluster.shared.catalog import DRAIN, PATCH
-from session_cluster.shared.cluster.journey import proves_sessions
+from session_cluster.shared.cluster.journey import may_prove_login, proves_sessions
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
 
@@ -48,6 +48,7 @@ def goal_of(run: Run) -> Goal:
     goal = Goal(run.lease.id, ports, batch=batch, keep=keep, lingers=settings.linger is not None)
     may_end = may_end_sessions(settings, command)
     goal = replace(goal, hands_over=settings.handover, may_end_sessions=may_end)
+    goal = replace(goal, tries_logins=may_prove_login(settings.journey))
     if command is PATCH:
         return goal
     if command is DRAIN:

@@ -224,6 +224,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         prefixes=found.prefixes,
         is_vacant=found.is_vacant,
         is_shared=found.is_shared,
+        is_bypassed=found.is_bypassed,
         abilities=Abilities(
             found.can_share, found.can_give, found.can_take, found.can_export, found.can_import
         ),
@@ -235,6 +236,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
             staying=found.staying,
             unmovable=found.unmovable,
             are_outside=found.stores_outside,
+            are_hidden=found.hides_sessions,
             are_on_disk=found.has_sessions_to_load,
         ),
         redis_fitness=RedisFitness(

@@ -64,6 +64,8 @@ UNANNOUNCED_WAIT = (
     "requests for {slots} would have to wait for a restart, and the plan has not said so. Run the "
     'command again to get a new plan, or set restarts = "in_place"'
 )
+# The part of the manual that explains a refused step, unless the step belongs to a swap.
+LIMITS = {Action.HAND_OVER: Limit.STAY, Action.TRY_LOGIN: Limit.UNKNOWN}
 
 
 @dataclass(eq=False, kw_only=True)
@@ -217,7 +219,7 @@ class Planning:
             raise would_end_sessions(step, problems[0], self.site)
         reasons = {each.host: each.reason for each in problems}
         draining = keys_of(plan.lingering + plan.unmoved)
-        limit = Limit.STAY if step.action is Action.HAND_OVER else Limit.DRAIN_AFTER_SWAP
+        limit = LIMITS.get(step.action, Limit.DRAIN_AFTER_SWAP)
         for slot in (each for each in step.slots if each.server in reasons):
             because = f"{reasons[slot.server]}. {limit}"
             if step.action is Action.ASSIGN:
@@ -240,6 +242,8 @@ class Planning:
         cannot_load = all(each.retry_with is Method.BLUE_GREEN for each in problems)
         if step.action is Action.RECHECK:
             self._treat_migration_as_breaking(first)
+        elif step.action is Action.STAND_BY and all(each.is_refusal for each in problems):
+            self._restore_routes(step, problems)
         elif cannot_load and step.is_optional:
             self._leave_draining(step, problems)
         elif cannot_load and self.unannounced_restarts & keys_of(step.slots):
@@ -262,6 +266,11 @@ class Planning:
         )
         self.goal, self._is_urgent = replace(self.goal, migrates="breaking"), True
 
+    def _restore_routes(self, step: Step, problems: list[Problem]) -> None:
+        self._record_refusal(step, problems)
+        for each in problems:
+            logger.warning(f"    The old JVM of {each.host} drains after all: {each.reason}.")
+
     def _leave_draining(self, step: Step, problems: list[Problem]) -> None:
         self._record_refusal(step, problems)
         for each in problems:
@@ -274,6 +283,9 @@ class Planning:
         hosts = {each.host for each in problems}
         staying = keys_of(slot for slot in step.slots if slot.server in hosts)
         self.goal = self.goal.after_refusal(step.action, staying)
+        with_logins = {each.host for each in problems if each.ends_logins}
+        needed = keys_of(slot for slot in step.slots if slot.server in with_logins)
+        self.goal = replace(self.goal, staying=self.goal.staying | needed)
 
     def _change_method(self, problems: list[Problem]) -> bool:
         """Switch each failed server from blue-green to a restart in place, or the reverse.

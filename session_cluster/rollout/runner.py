@@ -201,6 +201,10 @@ class Runner:
                 return self._recheck(step)
             case Action.HAND_OVER:
                 return self._hand_over(step)
+            case Action.TRY_LOGIN:
+                return self._try_login(step)
+            case Action.STAND_BY:
+                return self._act(Actions.stand_by, step.slots)
             case Action.TRY_REDIS:
                 return refusals_as_failures(step, self._act(Actions.try_redis, step.slots))
             case Action.TRY_MOVE:
@@ -405,6 +409,26 @@ class Runner:
         errors = ((slot, self.checks.visitors.harm_by_migration(slot)) for slot in step.slots)
         return [Problem(slot.server, error) for slot, error in errors if error]
 
+    def _active_before(self, step: Step) -> dict[str, Slot]:
+        earlier = Plan(self.plan.steps[: self.plan.steps.index(step)])
+        return {slot.server: slot for slot in self.planning.final_slots(earlier)}
+
+    def _try_login(self, step: Step) -> list[Problem]:
+        """Test on each server that the old JVM's visitors can do without it; return the refusals.
+
+        The servers take turns, because test visitors with the same login could log each other out.
+        """
+        active = self._active_before(step)
+
+        def try_login(old: Slot) -> Problem | None:
+            problem = self.checks.try_login(old, active[old.server])
+            if problem and problem.ends_logins:
+                # The restart at the end of `linger` would end the real logins too.
+                return self.slots.act(Actions.withdraw, old) or problem
+            return problem or self.slots.act(Actions.require_no_sessions, old)
+
+        return list(filter(None, map(try_login, step.slots)))
+
     def _hand_over(self, step: Step) -> list[Problem]:
         """Hand in-memory sessions over to the active slots; return the failures and refusals.
 
@@ -416,8 +440,7 @@ class Runner:
         out. So the servers are tested one at a time. Servers that have the same old and new
         revision share one test.
         """
-        earlier = Plan(self.plan.steps[: self.plan.steps.index(step)])
-        receivers = {slot.server: slot for slot in self.planning.final_slots(earlier)}
+        receivers = self._active_before(step)
         # For each pair of revisions: why the moved test session failed, or None if it worked.
         verdicts: dict[tuple[str, str], str | None] = {}
 

@@ -10,15 +10,21 @@ from session_cluster.rollout.goals import may_end_sessions, sessions_to_rehearse
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.advice import stop_draining_command
 from session_cluster.rollout.plan.limits import Limit
+from session_cluster.rollout.plan.logins import may_have_logins_outside
 from session_cluster.rollout.plan.losses import stranded_visitors
 from session_cluster.rollout.plan.model import IN_REDIS, Method, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.planning import rehearsed_slots
 from session_cluster.rollout.possible_waits import PossibleWait
 from session_cluster.rollout.routing import longest_linger
 from session_cluster.shared.catalog import DRAIN
+from session_cluster.shared.cluster.journey import may_prove_login
 from session_cluster.shared.cluster.settings import Settings
 
 NONE_ENDS, NO_OTHERS_END = "None will end.", "No others will end."
+USE_LOGIN_JOURNEY = (
+    "To give them each release at the cutover, set a journey that logs in, and whose last step "
+    "`shows` content that needs the login: `session-cluster docs journey`."
+)
 USE_CHECK = "`session-cluster check` tests what the journey stores."
 
 
@@ -67,6 +73,7 @@ def sessions(
     lines = [
         *_in_redis(settings, command, site, plan),
         *_handovers(command, site, plan),
+        *_logins_outside(plan),
         *_moves_into_redis(site, plan, is_forced),
         *_moves_out_of_redis(site, plan, is_forced),
         *_reasons_to_stay_in_redis(settings, site, plan),
@@ -163,6 +170,15 @@ def _handovers(command: Command, site: Site, plan: Plan) -> Iterator[str]:
         yield (
             f"{_of_slots(site, sharing)} will move to the {release} release, unless one would not "
             "work there."
+        )
+
+
+def _logins_outside(plan: Plan) -> Iterator[str]:
+    if bypassed := plan.slots(Action.TRY_LOGIN):
+        yield (
+            f"There are none in the memory of {listed(bypassed)}. If a test login from there works "
+            f"on the {'new' if plan.methods else 'active'} release, all visitors get that release "
+            "at the cutover. Otherwise they drain."
         )
 
 
@@ -265,14 +281,17 @@ def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
     restarted = keys_of(plan.slots(Action.START))
     slots = {slot.key: slot for slot in (*plan.lingering, *plan.unmoved)}
     draining = [slot for name, slot in slots.items() if name not in restarted]
+    without_sessions = list(filter(may_have_logins_outside, draining))
     groups = by_reason(draining, lambda s: s.sessions.reason_to_stay or s.redis_fitness.obstacle)
     for reason, group in groups.items():
         yield f"{listed(group)} {'drain' if group[1:] else 'drains'}, because {reason}."
     unsaved = [
         slot
         for slot in draining
-        if slot.sessions.unsaveable != 0
-        or slot.sessions.reason_to_stay
+        if (
+            (slot.sessions.unsaveable != 0 or slot.sessions.reason_to_stay)
+            and slot not in without_sessions
+        )
         or slot.key in keys_of(plan.unmoved)
     ]
     if saved := [slot for slot in draining if slot not in unsaved]:
@@ -281,6 +300,9 @@ def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
             f"Visitors with a session on {listed(saved)} keep their release for up to {linger}, "
             "then wait for one restart with the active one."
         )
+    could_bypass = settings.handover and settings.linger is None and not plan.swapping
+    if without_sessions and could_bypass and not may_prove_login(settings.journey):
+        yield USE_LOGIN_JOURNEY
     if unsaved:
         yield (
             f"Sessions on {listed(unsaved)} can't move, and keep their release until they end. "

@@ -8,6 +8,7 @@ from typing import Never
 import httpx
 
 from roles.engine.member import Member
+from session_cluster.shared.cluster.journey import may_prove_login
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.clients import AS_TEST, lb_client
 from session_cluster.shared.visits.https_only import https_advice, may_be_behind_tls
@@ -15,7 +16,7 @@ from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.retrying import error_of
 from session_cluster.shared.visits.sessions import expects_session, session_ids
 from session_cluster.shared.visits.site import site_url
-from session_cluster.shared.visits.visitor import Visitor
+from session_cluster.shared.visits.visitor import Visitor, cookie_jar
 from session_cluster.shared.visits.walk import HttpsRequiredError
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check, fail_check
@@ -49,6 +50,18 @@ class SmokeVisitor:
         self._run_or_fail_check(self.visitor.rule_out_error_page)
         if doubt := self.visitor.walk.doubt:
             self.evidence.saw(self.lb.name, doubt)
+
+    def needs_cookies(self) -> bool:
+        """Return whether the journey's last step shows its content only with the cookies."""
+        browser, own = self.visitor, self.visitor.client.cookies.jar
+        if not (browser.cookies and may_prove_login(browser.journey)):
+            return False
+        browser.client.cookies = cookie_jar()
+        error = error_of(browser.look)
+        browser.client.cookies = own
+        # Also rule out that the page fails for everybody now.
+        self.look()
+        return error is not None
 
     def log_out(self) -> None:
         """End the session, because the app may allow only one session per user."""

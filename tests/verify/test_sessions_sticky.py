@@ -66,11 +66,12 @@ def _only_server(visitor: SmokeVisitor, source: str) -> str:
 
 
 def _has_session(visitor: SmokeVisitor, deployed: Deployed) -> bool:
-    """Return whether the visitor has a session cookie or token, or finds its own content again."""
+    """Return whether the visitor has a session cookie or token, or content that others lack."""
     browser = visitor.visitor
     names = session_cookie_names(visitor.target.cluster.settings) | deployed.cookie_names
     has_cookie = not names.isdisjoint(browser.cookies)
-    return has_cookie or browser.walk.has_token or browser.walk.shows_own_content
+    is_recognized = has_cookie or browser.walk.has_token or browser.walk.shows_own_content
+    return is_recognized or visitor.needs_cookies()
 
 
 def _check_not_in_redis(visitor: SmokeVisitor, redis: RedisSessions, evidence: Evidence) -> None:

@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
 from datetime import UTC, datetime
 
+from roles.agent.limits import LATEST_RESTART
 from roles.app.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
 from roles.engine.errors import RefusedError, UnreachableError
@@ -20,6 +21,8 @@ from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts, role_health
 
 Found = Mapping[str, HostFacts | RefusedError]
+RESTART_FAILED = "its restart at the end of linger was unsafe or has failed: run `drain`"
+RESTART_MISSED = "a run or an outage has prevented its restart at the end of linger: run `drain`"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -64,8 +67,8 @@ class StatusRow:
     """The status of a host in one role. A field is None if it does not apply or is unknown.
 
     `kit_version` is the version of the kit that last changed the host. If the previous release is
-    still serving its visitors, `previous_until` is the time at which that release stops, and
-    `previous_sessions` is the number of its sessions.
+    still serving its visitors, `previous_sessions` is the number of its sessions. `previous_until`
+    is the time at which that release stops, or else `previous_stays` says why no time is known.
     """
 
     host: str
@@ -83,6 +86,7 @@ class StatusRow:
     has_virtual_ip: bool | None = None
     kit_version: str | None = None
     previous_until: str | None = None
+    previous_stays: str | None = None
     previous_sessions: int | None = None
     slots: Sequence[SlotRow] = ()
     # True if the machine that runs `status` can't connect to the site's port on the host.
@@ -113,7 +117,7 @@ def status_rows(cluster: Cluster, found: Found) -> list[StatusRow]:
         if role == "lb":
             row = _lb_row(member, facts, cluster, ip_drift, now)
         elif role == "app":
-            row = _app_row(member, facts, lbs)
+            row = _app_row(member, facts, lbs, now)
         else:
             row = _redis_row(member, facts, now)
         drift = role_health(cluster, member, role, facts).drift
@@ -161,7 +165,22 @@ def _lb_row(
     )
 
 
-def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> StatusRow:
+def _end_of_linger(facts: HostFacts, now: datetime) -> tuple[str | None, str | None]:
+    """Return when the previous release stops, or else why it stays. Both are None if it is gone."""
+    slot = facts.slot("draining")
+    has_visitors = not (slot.is_shared or slot.is_bypassed)
+    if not (slot.until and has_visitors) or slot.revision == facts.slot("active").revision:
+        return None, None
+    if slot.reason_to_keep_release:
+        return None, slot.reason_to_keep_release
+    if slot.is_suspended or (now.timestamp() <= slot.until + LATEST_RESTART and not slot.is_past):
+        return datetime.fromtimestamp(slot.until, UTC).isoformat(), None
+    return None, RESTART_FAILED if slot.is_past else RESTART_MISSED
+
+
+def _app_row(
+    member: Member, facts: HostFacts, lbs: Sequence[HostFacts], now: datetime
+) -> StatusRow:
     health = "ready" if facts.ready else "not ready"
     if facts.answered and not facts.ready:
         health = f"not ready ({facts.answered})"
@@ -170,7 +189,7 @@ def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> Stat
     upstream_entry = FoundServer(f"{member.url_address}:{facts.port}", down=False)
     is_in_rotation = all(upstream_entry in lb.upstream for lb in lbs if lb.upstream)
     draining = facts.slot("draining")
-    until = draining.until
+    until, reason_to_stay = _end_of_linger(facts, now)
     return StatusRow(
         member.name,
         "app",
@@ -180,7 +199,8 @@ def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> Stat
         health=health,
         in_rotation=is_in_rotation if lbs and facts.release else None,
         sessions=None if facts.profile.in_redis else facts.sessions_in_memory,
-        previous_until=datetime.fromtimestamp(until, UTC).isoformat() if until else None,
+        previous_until=until,
+        previous_stays=reason_to_stay,
         previous_sessions=draining.sessions,
         versions=facts.versions,
         slots=[

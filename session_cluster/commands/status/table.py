@@ -58,7 +58,9 @@ def _health(row: StatusRow) -> str:
         if slot.release:
             lines.append(f"{slot.name}: {slot.state}, {with_version(slot.release, row.versions)}")
         if slot.state == "draining" and row.previous_until:
-            lines.append(f"  linger until {row.previous_until[11:16]} UTC")
+            lines.append(f"  linger until {row.previous_until[:19].replace('T', ' ')} UTC")
+        if slot.state == "draining" and row.previous_stays:
+            lines.append(f"  keeps its release, because {row.previous_stays}")
         if slot.sessions_lost:
             lines.append(f"{slot.name}: sessions lost: {slot.sessions_lost}")
     return "\n".join(lines)

@@ -71,6 +71,8 @@ class Action(StrEnum):
     )
     REVERT = "revert", "Return to the last checked state", Trait.PHASE
     HAND_OVER = "hand_over", "Hand the sessions over", Trait.PHASE | Trait.REFUSABLE
+    TRY_LOGIN = "try_login", "Test a login from the old JVM", Trait.PHASE | Trait.REFUSABLE
+    STAND_BY = "stand_by", "Confirm that no session has begun"
     TRY_REDIS = "try_redis", "Test the sessions with the app's serializer", Trait.CANDIDATE
     TRY_MOVE = "try_move", "Test whether Redis can keep the sessions", Trait.NEEDS_SESSION
     MOVE = "move", "Move the sessions into Redis", Trait.MOVE

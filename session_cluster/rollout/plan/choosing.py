@@ -68,7 +68,7 @@ def updated(future: Projection, slot: Slot) -> Slot:
     free = [port for port in future.goal.ports if port != other.port] or [slot.port]
     port = slot.port if slot.port in free else free[0]
     new = replace(slot, state="active", revision=revision, profile=profile, port=port, until=0)
-    if future.runs_as(new := new.running()):
+    if future.runs_as(new := replace(new.running(), is_bypassed=False)):
         return new
     # If app1 returns to Redis while app2 is still `sticky`, app1 must keep its prefixes. Otherwise
     # app1 could create the session "9...". nginx would send that visitor to app2, which doesn't

@@ -29,6 +29,8 @@ class Draft:
         self._loaded = set(future.site.loaded)
         # Whether a reload may end sessions that no host will report.
         self._has_uncountable_loss = False
+        # The slots that the next reload bypasses.
+        self._bypassed: list[Slot] = []
         for each in future.site.backends:
             if each.prefixes != future.owned_prefixes(each.host, each.prefixes):
                 self.note_uncountable_loss(Place(Where.HOST, each.host))
@@ -52,6 +54,12 @@ class Draft:
             future.slots |= {slot.key: slot for slot in slots}
         if action in (Action.ACCEPT, Action.STOP):
             future.paused -= keys_of(slots)
+
+    def bypass(self, slots: Sequence[Slot]) -> None:
+        """Let the next reload send the slots' visitors to the active slots, without sessions."""
+        for slot in slots:
+            self.future.note_bypass(slot)
+        self._bypassed += slots
 
     def route(
         self, held: Sequence[Slot] = (), drains: bool = False, is_final: bool = False
@@ -82,6 +90,9 @@ class Draft:
             )
             self._append(step)
             self._loaded = {after}
+        if self._bypassed:
+            self._append(Step(Action.STAND_BY, tuple(self._bypassed)))
+            self._bypassed = []
 
     def stop(
         self, slots: Sequence[Slot], is_final: bool = False, watched: Sequence[Slot] = ()

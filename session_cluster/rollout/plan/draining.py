@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import replace
 
-from session_cluster.rollout.plan import swap_into_redis, swap_out_of_redis
+from session_cluster.rollout.plan import logins, swap_into_redis, swap_out_of_redis
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.choosing import updated
 from session_cluster.rollout.plan.draft import Draft
@@ -33,6 +33,7 @@ def free_slots(draft: Draft) -> None:
         abilities = replace(slot.abilities, can_share=False)
         future.note(replace(slot.with_session_count(0), abilities=abilities))
     hand_over(draft, (slot for slot in blocking() if _must_hand_over(goal, slot)))
+    logins.bypass(draft, (slot for slot in blocking() if _must_hand_over(goal, slot)))
     swap_into_redis.move(draft, (slot for slot in blocking() if _has_other_profile(goal, slot)))
     if any(slot.profile.in_redis and _has_other_profile(goal, slot) for slot in blocking()):
         swap_out_of_redis.move(draft)
@@ -75,7 +76,7 @@ def _must_hand_over(goal: Goal, slot: Slot) -> bool:
 
 
 def _can_be_freed(future: Projection, slot: Slot) -> bool:
-    if slot.is_shared or _is_vacant(future, slot):
+    if slot.is_shared or slot.is_bypassed or _is_vacant(future, slot):
         return True
     goal, active = future.goal, future.other(slot)
     has_swapped = _has_other_profile(goal, slot) and not _has_other_profile(goal, active)

@@ -79,6 +79,7 @@ class Sessions:
     unmovable: int = 0
     are_on_disk: bool = False
     are_outside: bool = False
+    are_hidden: bool = False
 
 
 @dataclass(frozen=True)
@@ -120,6 +121,7 @@ class Slot:
     prefixes: str = ""
     is_vacant: bool = False
     is_shared: bool = False
+    is_bypassed: bool = False
     abilities: Abilities = Abilities()
     sessions: Sessions = Sessions()
     redis_fitness: RedisFitness = RedisFitness()
@@ -261,6 +263,11 @@ class Goal:
     # The keys of the slots on which an attempt to move the sessions has failed during this command.
     # A new plan doesn't repeat the attempt.
     staying: frozenset[str] = frozenset()
+    # Whether the journey may show that a login from the old JVM works on the new one.
+    tries_logins: bool = False
+    # The keys of the slots for which this command has failed to show that. If the login itself has
+    # failed on the new JVM, the slot is also in `staying`.
+    unproven: frozenset[str] = frozenset()
     # The keys of the slots on which the step "assign" has failed during this command. That step
     # divides the sessions in Redis among the servers, before the sessions move into memory.
     unassigned: frozenset[str] = frozenset()
@@ -298,6 +305,8 @@ class Goal:
         """Return a new goal after `slots` have refused `action`, so that no plan retries it."""
         if action is Action.ASSIGN:
             return replace(self, unassigned=self.unassigned | slots)
+        if action in (Action.TRY_LOGIN, Action.STAND_BY):
+            return replace(self, unproven=self.unproven | slots)
         if action is Action.MOVE_OUT:
             return replace(self, staying_in_redis=self.staying_in_redis | slots)
         return replace(self, staying=self.staying | slots)
@@ -423,7 +432,7 @@ class Plan:
         return [
             slot
             for slot in self.slots(Action.DRAIN)
-            if slot.key not in leaving and not slot.is_shared
+            if slot.key not in leaving and not (slot.is_shared or slot.is_bypassed)
         ]
 
     def begins_linger(self, route: Step) -> bool:
@@ -477,6 +486,8 @@ class Problem:
     is_refusal: bool = False
     # Whether the refusal is about an attribute that the app's serializer can't store in Redis.
     breaks_new_visitors: bool = False
+    # Whether the refusal is about a login that only the old JVM accepts.
+    ends_logins: bool = False
     # For a declined stop: the number of sessions that are still on the slot.
     staying: int = 0
     code: Code = Code.OTHER

@@ -12,7 +12,13 @@ A run may be killed after any step, so each step keeps these invariants:
 from collections.abc import Sequence
 from dataclasses import replace
 
-from session_cluster.rollout.plan import draining, restarts, swap_into_redis, swap_out_of_redis
+from session_cluster.rollout.plan import (
+    draining,
+    logins,
+    restarts,
+    swap_into_redis,
+    swap_out_of_redis,
+)
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.choosing import batches, method_of, target_of
 from session_cluster.rollout.plan.draft import Draft
@@ -44,6 +50,8 @@ def plan_rollout(site: Site, goal: Goal) -> Plan:
         restarts.pause_for_migration(draft)
     _update_servers(draft)
     _hand_over(draft)
+    if goal.draining != "keep" or not goal.lingers:
+        logins.bypass(draft, future.draining())
     watched = _watched(draft) if goal.watches else []
     stopping = _restart_draining_slots(draft)
     _cut_over_and_watch(draft, stopping, watched)

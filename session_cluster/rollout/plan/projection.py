@@ -56,6 +56,14 @@ class Projection:
             joined = replace(each, is_shared=True, families=families, prefixes=prefixes)
             self.note(replace(joined.with_session_count(count), redis_fitness=fitness))
 
+    def note_bypass(self, slot: Slot) -> None:
+        """Record that the active slot gets a draining slot's visitors, who stay on their server."""
+        pair = (replace(slot, is_bypassed=True), self.other(slot))
+        families = families_of(name for each in pair for name in (each.id, *each.families))
+        prefixes = merged_prefixes(*(each.prefixes for each in pair))
+        for each in pair:
+            self.note(replace(each, families=families, prefixes=prefixes))
+
     def note_stop(self, slot: Slot) -> Slot:
         """Record that a slot stops, and return the empty slot."""
         if slot.is_shared:
@@ -81,7 +89,7 @@ class Projection:
     def _needs_backend(self, slot: Slot, active: Slot) -> bool:
         if slot.state != "draining":
             return slot is active
-        if slot.is_shared or slot.id in self.stale_ids:
+        if slot.is_shared or slot.is_bypassed or slot.id in self.stale_ids:
             return False
         if slot.profile.in_redis:
             return not active.profile.in_redis

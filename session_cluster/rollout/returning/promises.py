@@ -29,7 +29,8 @@ def keeps_sessions_of(slot: Slot, site: Site, plan: Plan) -> bool:
         # An active slot must keep its sessions. A draining slot must keep them only while real
         # visitors may have sessions in Redis. After that, the rollout is free to stop the slot.
         return slot.state == "active" or site.sessions_in_redis != 0
-    if slot.is_shared or acts_on(plan.steps, (Action.HAND_OVER, Action.MOVE), [slot]):
+    moves = (Action.HAND_OVER, Action.TRY_LOGIN, Action.MOVE)
+    if slot.is_shared or acts_on(plan.steps, moves, [slot]):
         return True
     restarts = [each for each in plan.slots(Action.START) if each.key == slot.key]
     is_saved = all(each.profile.saves_sessions or each.takes_saved for each in restarts)
@@ -64,7 +65,7 @@ def reason_to_tolerate_loss(
     has_restarted = acts_on(done, (Action.SUSPEND, Action.START, Action.REVERT), running)
     if not (is_shared or has_restarted or acts_on(done, (Action.MOVE, Action.STOP), slots)):
         return ""
-    if slot.sessions.are_outside:
+    if slot.sessions.are_outside or acts_on(done, (Action.TRY_LOGIN,), [slot]):
         return ""
     if not is_carried:
         return NOT_CARRIED

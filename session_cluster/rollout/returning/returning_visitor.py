@@ -81,7 +81,7 @@ class ReturningVisitor:
             raise UncheckableError(f"the test session failed before the change, at {error}")
         # Some apps change the session's ID with every request.
         is_stable = cookies == direct.session_cookies(visitor.cookies)
-        after_loss = self._cookies_after_loss()
+        after_loss = self._session.cookies_after_loss(direct, self._routes.timeout)
         if after_loss is None:
             # In a real session loss, unlike in the simulation, the visitor still has cookies. A
             # remember-me cookie could then log the visitor in to a new session and hide the loss.
@@ -94,23 +94,6 @@ class ReturningVisitor:
             raise UncheckableError(NO_SESSION)
         if not self.slot.profile.in_redis:
             self.is_carried = bool(self._send_order(keep_session, self.slot))
-
-    def _cookies_after_loss(self) -> dict[str, str] | None:
-        """Simulate a lost session, and return the session cookies that the app sets in response.
-
-        The simulation sends the journey's last step without cookies. Returns None if the step
-        fails, or if a loss can't be simulated.
-        """
-        if self._visitor.walk.has_token:
-            # The app may find the session by the token in a request header, even without cookies.
-            return None
-        visits, seconds = self._routes.direct(self.slot), self._routes.timeout
-        stranger = visits.receive_copy(self._visitor, seconds)
-        stranger.client.cookies.clear()
-        stranger.walk.login_url = None
-        with visits, visits.receiving(stranger, seconds):
-            error = error_of(within, seconds, stranger.look)
-            return None if error else visits.session_cookies(stranger.cookies)
 
     def _send_order(self, order: Callable[[Visitor], bool | None], slot: Slot) -> bool | None:
         """Send an order to a slot directly, as nginx may be delaying requests for a restart."""
@@ -199,9 +182,8 @@ class ReturningVisitor:
     @property
     def _is_only_on_original_jvm(self) -> bool:
         """Whether the session is still served only by the JVM that created it."""
-        has_left = acts_on(
-            self.steps, (Action.HAND_OVER, Action.MOVE, Action.MOVE_OUT, Action.STOP), [self.slot]
-        )
+        moves = (Action.HAND_OVER, Action.TRY_LOGIN, Action.MOVE, Action.MOVE_OUT, Action.STOP)
+        has_left = acts_on(self.steps, moves, [self.slot])
         is_balanced = self.slot.profile.in_redis and self._routes.servers_in_round_robin > 0
         return not (self.has_restarted or has_left or is_balanced)
 

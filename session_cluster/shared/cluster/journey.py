@@ -190,6 +190,11 @@ def proves_sessions(steps: Iterable[JourneyStep]) -> bool:
     return last.shows is not None or last.gives is not None
 
 
+def may_prove_login(steps: Sequence[JourneyStep]) -> bool:
+    """Return whether the last step checks content, and an earlier step may have logged in."""
+    return len(steps) > 1 and proves_sessions(steps)
+
+
 def may_have_session(steps: Sequence[JourneyStep]) -> bool:
     """Return whether the journey may create a session that the kit can check later.
 

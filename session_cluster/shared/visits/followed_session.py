@@ -1,7 +1,7 @@
 """Follows a test session: begins it at one destination, returns with it to others, and ends it.
 
-The checks "sessions", "shared session", "moved session" and "returning visitor" all use this
-module. They differ in where the session begins, what happens meanwhile, and where it returns.
+The checks "sessions", "shared session", "moved session", "login" and "returning visitor" all use
+this module. They differ in where the session begins, what happens meanwhile, and where it returns.
 """
 
 from contextlib import closing
@@ -18,7 +18,7 @@ from session_cluster.shared.visits.visits import Visits
 from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
 # The names of the checks in a run's report.
-SESSIONS, MOVED = "sessions", "moved session"
+SESSIONS, MOVED, LOGIN = "sessions", "moved session", "login"
 SHARED, RETURNING = "shared session", "returning visitor"
 OLD_SESSION = "a session of the previous release can't be read: "
 # When a new JVM takes over the in-memory sessions, test sessions are normally left behind. This
@@ -73,6 +73,26 @@ class FollowedSession:
         else:
             has_session = proves_sessions(visitor.journey)
         return cls(visitor, visits) if has_session else None
+
+    @property
+    def has_session_cookie(self) -> bool:
+        return bool(self._select_session_cookies(self.cookies))
+
+    def cookies_after_loss(self, visits: Visits, seconds: int) -> dict[str, str] | None:
+        """Simulate a lost session, and return the session cookies that the app sets in response.
+
+        The simulation sends the journey's last step without cookies. Returns None if the step
+        fails, or if a loss can't be simulated.
+        """
+        if self.visitor.walk.has_token:
+            # The app may find the session by the token in a request header, even without cookies.
+            return None
+        stranger = visits.receive_copy(self.visitor, seconds)
+        stranger.client.cookies.clear()
+        stranger.walk.login_url = None
+        with visits, visits.receiving(stranger, seconds):
+            error = error_of(within, seconds, stranger.look)
+            return None if error else visits.session_cookies(stranger.cookies)
 
     def return_to(self, visits: Visits, seconds: int, repeats: int = 1) -> None:
         """Use the session on a new connection, without retries; raises StepFailedError."""

@@ -25,6 +25,10 @@ class RunningSite:
         # Each visitor's browser, by session.
         self.visitors, self.redis, self._alive, self._ended = {}, Redis(), set(), set()
         self.expired = set()
+        # The browsers with a signed cookie and no session, by their load balancer and first slot.
+        self.signed_in = {}
+        # Whether an app that signs cookies also gives its next visitors a session.
+        self.needs_sessions = False
         # The browsers whose sessions have ended.
         self._logged_out, self._of_redis = [], set()
         # The sessions that an accident has ended, and of which a failed swap has left a copy.
@@ -199,6 +203,10 @@ class RunningSite:
         # A known limit: a run has died between a change of the store and nginx's reload.
         if jvm.is_leaving or (not is_known and backend.prefixes != jvm.prefixes):
             return
+        if jvm.app.signs_cookies and jvm.profile == "sticky" and not self.needs_sessions:
+            browser.receive(lb.set_cookie_headers(browser, address, "TOKEN_SESSION", "signed"))
+            self.signed_in[lb, backend.id] = browser
+            return
         # Another known limit: an attribute that can't be serialized appears in a handover.
         number = next(self.numbers)
         prefix = jvm.prefixes[number * 7 // 3 % len(jvm.prefixes)]
@@ -243,6 +251,8 @@ class RunningSite:
         addresses_of, of_uploads, reach = cache(Balancer.addresses), {}, cache(self._reach)
         for lb in filter(lambda lb: lb.backends, self.lbs):
             self._reach(addresses_of(lb, lb.slots_for("")), None)
+        for browser in self.signed_in.values():
+            self._reach(addresses_of(browser.lb, browser.lb.slots_for(browser.header)), None)
         for session, browser in list(self.visitors.items()):
             slots = browser.lb.slots_for(browser.header)
             addresses = addresses_of(browser.lb, slots)
@@ -254,6 +264,15 @@ class RunningSite:
                 addresses = addresses | of_uploads[route]
             if (jvms := reach(frozenset(addresses), session.slot_id)) is not None:
                 self._check_session(session, jvms, places.get(session))
+
+    def jvms_for(self, browser):
+        """Send a browser's next request, and return the JVMs that may get it."""
+        self._look()
+        addresses = self._open_to(browser)
+        for address in addresses:
+            name, _, port = address.partition(":")
+            self.hosts[name].kernel.note_request(int(port))
+        return set(map(self._jvm_at, addresses))
 
     def _reach(self, addresses, slot_id):
         """Return the JVMs that may get a request; None if it can only wait.

@@ -36,6 +36,7 @@ class ImitatedSite:
     redis_responds: bool = True
     requires_https: bool = False
     cookie: str = "SESSION"
+    reports_cookie: bool = True
     start_page_headers: dict[str, str] = field(default_factory=dict)
     # A session's TTL in Redis, and its field maxInactiveInterval in hexadecimal.
     ttl: int = 1800
@@ -74,7 +75,10 @@ class ImitatedSite:
 
     def facts(self, member, *_):
         profile = dict(zip(SERVERS, cycle(self.profiles)))[member.name]
-        return [f"profile {profile}", f"blue_cookie {self.cookie}"]
+        return [
+            f"profile {profile}",
+            f"blue_cookie {self.cookie if self.reports_cookie else 'JSESSIONID'}",
+        ]
 
     # The methods of testinfra's Host, for the Redis host.
 

@@ -63,6 +63,17 @@ def test_slot_is_not_restarted_unless_all_its_sessions_can_be_saved(old, is_save
     server.wait(2 * LINGER)
     assert server.jvm("blue") is before and server.slot("blue").is_past
     assert server.journal == [f"blue keeps its release, because {reason}"]
+    assert server.slot("blue").reason_to_keep_release == reason
+
+
+def test_facts_foresee_whether_the_slot_gets_the_active_release():
+    server = draining()
+    server.inspected_facts()
+    assert not server.slot("blue").reason_to_keep_release
+    server.visit("blue", is_saveable=False)
+    server.inspected_facts()
+    assert "cannot be serialized" in server.slot("blue").reason_to_keep_release
+    assert draining(HIDING).slot("blue").reason_to_keep_release
 
 
 @pytest.mark.parametrize("new", [App(loads_sessions=False), HIDING])

@@ -78,9 +78,12 @@ def _has_gained_abilities(slots, unable):
 class Model(RunningSite):
     """`servers` has each one's obstacle or drawback for a second JVM, by its name."""
 
-    def __init__(self, servers, lbs=1, batch=1, lingers=False):
+    def __init__(self, servers, lbs=1, batch=1, lingers=False, signs_cookies=False):
         super().__init__(lbs)
-        self.lingers = lingers
+        self.lingers, self.signs_cookies = lingers, signs_cookies
+        # What the journey shows about a login from an old JVM: "works", "fails" or "nothing".
+        # None means that the journey can't show anything.
+        self.test_login = "works"
         self.objections, self.batch, self.history = servers, batch, []
         # An event, and after how many changes it happens.
         self.fuse = None
@@ -224,6 +227,8 @@ class Model(RunningSite):
     def _give_away(self, step):
         """Return the slots that keep their sessions."""
         staying = set()
+        if step.action == "try_login":
+            return self._try_login(step)
         if step.action == "move" and self._observe_redis().losses:
             # As in a real run, no session moves into a Redis that has lost keys.
             self.has_refused = True
@@ -240,6 +245,17 @@ class Model(RunningSite):
                     break
         self.has_refused |= bool(staying) and step.action != "hand_over"
         self._staying |= staying
+        return staying
+
+    def _try_login(self, step):
+        staying = set()
+        for slot in step.slots:
+            if self.test_login == "fails":
+                self._act("withdraw", slot)
+            if not (self.test_login == "works" and self._act("require_no_sessions", slot)):
+                staying.add(slot.key)
+            self._changed()
+        self.has_refused |= bool(staying)
         return staying
 
     def _carry_out(self, goal, fails_on=(), is_recovery=False):
@@ -308,6 +324,8 @@ class Model(RunningSite):
                     staying = self._give_away(step)
                 if staying:
                     goal = goal.after_refusal(step.action, staying)
+                    if step.action == "try_login" and self.test_login == "fails":
+                        goal = replace(goal, staying=goal.staying | staying)
                     before, plan = plan, plan_rollout(site, goal)
                     goal = self._with_permission(site, goal, plan)
                     if loss_refusal(site, goal, plan):
@@ -353,7 +371,8 @@ class Model(RunningSite):
                 if step.action == "stop" and step.is_optional:
                     continue
                 failure = self.hosts[slot.server].reply.failure
-                if not works and step.is_optional and failure.cannot_load:
+                is_needed_again = not works and step.action == "stand_by" and failure.is_refusal
+                if is_needed_again or (not works and step.is_optional and failure.cannot_load):
                     self.has_refused = True
                     goal = goal.after_refusal(step.action, {slot.key})
                     return self._carry_out(goal, fails_on, is_recovery)
@@ -411,7 +430,8 @@ class Model(RunningSite):
         goal = Goal(
             f"run{next(self.numbers)}", PORTS, revisions=revisions, batch=self.batch, **options
         )
-        goal, has_succeeded = replace(goal, lingers=self.lingers), False
+        goal = replace(goal, lingers=self.lingers, tries_logins=self.test_login is not None)
+        has_succeeded = False
         is_rollback = bool(revision) and goal.draining == "move"
         self._is_loss_allowed, self._is_loss_planned = goal.draining == "stop", False
         goal = replace(goal, may_end_sessions=self._is_loss_allowed or is_rollback)
@@ -522,6 +542,7 @@ class Model(RunningSite):
 
     def deploy(self, store, fails_on=(), watches=False, migrates="", **behaviour):
         revision = (f"r{next(self.numbers)}", store)
+        behaviour |= {"signs_cookies": True} if self.signs_cookies else {}
         for host in self.hosts.values() if behaviour else ():
             host.systemd.apps[revision[0]] = App(**behaviour)
         has_own = not App(**behaviour).uses_java_serialization

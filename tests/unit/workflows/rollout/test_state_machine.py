@@ -30,6 +30,8 @@ def one_of(items, number):
 
 
 class Rollouts(RuleBasedStateMachine):
+    signs_cookies = False
+
     @initialize(
         kinds=st.lists(HOSTS, min_size=1, max_size=3),
         lbs=st.integers(1, 2),
@@ -40,7 +42,7 @@ class Rollouts(RuleBasedStateMachine):
     )
     def first_deploy(self, kinds, lbs, batch, profile, lingers, allows_loss=True):
         hosts = {f"app{number}": kind for number, kind in enumerate(kinds, start=1)}
-        self.site = Model(hosts, lbs, batch, lingers)
+        self.site = Model(hosts, lbs, batch, lingers, self.signs_cookies)
         self.site.allows_loss_when_asked = allows_loss
         self.site.deploy(profile)
 
@@ -225,6 +227,31 @@ class Rollouts(RuleBasedStateMachine):
         self.site.arrive()
 
 
+class RolloutsWithSignedCookies(Rollouts):
+    """The app's logins live outside the JVM, and only some visitors get a session."""
+
+    signs_cookies = True
+
+    @rule(result=st.sampled_from(["works", "works", "fails", "nothing", None]))
+    def change_the_journey(self, result):
+        self.site.test_login = result
+
+    @rule()
+    def begin_sessions(self):
+        self.site.needs_sessions = True
+        self.site.arrive()
+        self.site.needs_sessions = False
+
+    @rule(watches=st.booleans(), migrates=MIGRATES)
+    def deploy_in_sticky(self, watches, migrates):
+        self.site.deploy("sticky", watches=watches, migrates=migrates)
+
+
+@pytest.mark.thorough
+def test_random_sequences_with_signed_cookies_keep_the_invariants():
+    run_sequences(41, examples=12, machine=RolloutsWithSignedCookies)
+
+
 @pytest.mark.parametrize(
     ("chosen_seed", "examples"), [(41, 25), pytest.param(40, 160, marks=pytest.mark.thorough)]
 )
@@ -237,12 +264,13 @@ def test_random_sequences_keep_the_invariants(chosen_seed, examples):
 def test_sequences_of_a_new_seed_keep_the_invariants(draw):
     chosen_seed = int(os.environ.get("MODEL_SEED") or randrange(10**9))
     print(f"To repeat these sequences, set MODEL_SEED={chosen_seed}")
-    run_sequences(chosen_seed, examples=10)
+    machine = RolloutsWithSignedCookies if draw == 0 else Rollouts
+    run_sequences(chosen_seed, examples=10, machine=machine)
 
 
-def run_sequences(chosen_seed, examples):
+def run_sequences(chosen_seed, examples, machine=Rollouts):
     run_state_machine_as_test(
-        seed(chosen_seed)(lambda: Rollouts()),
+        seed(chosen_seed)(lambda: machine()),
         settings=settings(
             max_examples=examples,
             stateful_step_count=20,

@@ -12,7 +12,12 @@ from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member
 from roles.lb.facts import FoundServer
 from roles.redis.facts import FoundReplication
-from session_cluster.commands.status.rows import StatusRow, status_rows
+from session_cluster.commands.status.rows import (
+    RESTART_FAILED,
+    RESTART_MISSED,
+    StatusRow,
+    status_rows,
+)
 from session_cluster.commands.status.table import status_table
 from session_cluster.shared.cluster.facts import HostFacts
 from tests.unit.doubles.certificates import make_certificate
@@ -118,13 +123,31 @@ def test_health_of_redis_shows_primary_and_replicas(found: dict[str, Any], healt
     assert rows(redis1=facts(**primary | found))["redis1"].health == health
 
 
+def row_while_draining(**changes):
+    old = SlotFacts(**{"state": "draining", "revision": "old", "until": 4_000_000_000} | changes)
+    slots = [old, SlotFacts(state="active", revision="new")]
+    return rows(app1=facts(**SERVING, slots=slots))["app1"]
+
+
 def test_row_of_app_server_has_its_previous_release() -> None:
-    lingering = facts(
-        **SERVING, slots=[SlotFacts(state="draining", until=1_800_000_000, sessions=3)]
-    )
-    row = rows(app1=lingering)["app1"]
-    assert (row.previous_until, row.previous_sessions) == ("2027-01-15T08:00:00+00:00", 3)
+    row = row_while_draining(sessions=3)
+    assert (row.previous_until, row.previous_sessions) == ("2096-10-02T07:06:40+00:00", 3)
     assert rows()["app1"].previous_until is None
+
+
+@pytest.mark.parametrize(
+    ("draining", "reason"),
+    [
+        ({"reason_to_keep_release": "Shiro keeps the sessions"}, "Shiro keeps the sessions"),
+        ({"until": 1}, RESTART_MISSED),
+        ({"until": 1, "is_past": True}, RESTART_FAILED),
+        ({"until": 1, "is_past": True, "revision": "new"}, None),
+        ({"is_bypassed": True}, None),
+    ],
+)
+def test_row_names_no_end_of_linger_that_would_not_hold(draining, reason) -> None:
+    row = row_while_draining(**draining)
+    assert (row.previous_until, row.previous_stays) == (None, reason)
 
 
 def test_row_of_load_balancer_has_days_left_of_certificate() -> None:

@@ -97,6 +97,17 @@ def test_sticky_check_knows_the_reported_cookie_and_admits_that_redis_is_down(ve
 
 
 @pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("last_step", "result"),
+    [(LOGIN[1], "1 passed"), ({"get": "/", "shows": "Welcome"}, SESSIONS_NOT_CHECKED)],
+)
+def test_login_in_a_cookie_of_the_app_counts_if_the_last_step_needs_it(verify, last_step, result):
+    settings = f"journey = {[LOGIN[0], last_step]}\nsession_profile = 'sticky'"
+    output = verify(settings, **STICKY, cookie="TOKEN", reports_cookie=False)
+    assert last_line(output).startswith(result)
+
+
+@pytest.mark.thorough
 def test_profile_local_has_no_session_to_check(verify):
     output = verify("session_profile = 'local'\nallow_session_loss = True", profiles=["local"])
     assert last_line(output).startswith(f"{SESSIONS_NOT_CHECKED}: the profile local")

@@ -1,5 +1,7 @@
 package sessioncluster.library.slot;
 
+import static java.util.stream.Collectors.joining;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,7 +15,7 @@ import sessioncluster.library.support.TextFiles;
 /**
  * Writes the file from which the kit reads the session counts. The file has lines of "key value". If the library can't
  * count the sessions, it has only "hidden REASON", and "empty 1" or "empty 0" for whether this JVM is known to have no
- * visitor's session in its memory.
+ * visitor's session in its memory. The lines for a handover follow if the app can still use Tomcat's sessions.
  */
 public final class SessionReport {
 
@@ -33,6 +35,7 @@ public final class SessionReport {
     private final Optional<Path> file;
     private final List<HiddenStore> stores = new CopyOnWriteArrayList<>();
     private Supplier<Optional<String>> counts = Optional::empty;
+    private volatile boolean isTomcatUnused;
     private boolean isRepeated;
     private boolean hasSaidHidden;
 
@@ -54,6 +57,7 @@ public final class SessionReport {
     }
 
     public void hide(String reason, BooleanSupplier hasNoneInMemory) {
+        isTomcatUnused = true;
         hideWhile(() -> Optional.of(reason), hasNoneInMemory);
     }
 
@@ -74,6 +78,12 @@ public final class SessionReport {
         return hasNone[0];
     }
 
+    /** An app with a cookie of its own may use Tomcat's sessions too, so its new JVM must be able to take them over. */
+    private String handoverLines() {
+        String lines = isTomcatUnused ? "" : counts.get().orElse("");
+        return lines.lines().filter(line -> line.matches("(visitors|handover) .*")).map(line -> line + "\n").collect(joining());
+    }
+
     private void keepWriting() {
         if (file.isEmpty()) {
             return;
@@ -91,7 +101,8 @@ public final class SessionReport {
             hasSaidHidden = true;
             Tasks.say("the number of sessions is unknown, because " + reason.get());
         }
-        Optional<String> text = reason.map(why -> "hidden " + why + "\nempty " + (hasNoneInMemory() ? 1 : 0) + "\n").or(counts);
+        Optional<String> text = reason.map(why -> "hidden " + why + "\nempty " + (hasNoneInMemory() ? 1 : 0) + "\n" + handoverLines())
+                .or(counts);
         if (text.isPresent()) {
             TextFiles.replace(file.get(), text.get());
         }

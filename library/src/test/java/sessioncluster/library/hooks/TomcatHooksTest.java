@@ -53,9 +53,13 @@ class TomcatHooksTest {
         };
         try (App app = new App(folder).serving(login)) {
             app.bean("tokens", tokens);
+            app.variables.put("SLOT_ID", "blue");
+            app.variables.put("SLOT_HANDOVER", folder.resolve("order").toString());
+            app.variables.put("SLOT_SHARED", folder.toString());
             URI.create(app.startWithLibrary().url()).toURL().openStream().close();
-            App.await(() -> app.read("report").startsWith("hidden"));
-            assertEquals("hidden the app sets a session cookie that is not Tomcat's\nempty " + empty + "\n", app.read("report"));
+            App.await(() -> app.read("report").matches("(?s)hidden.*visitors 0.*"));
+            String hidden = "hidden the app sets a session cookie that is not Tomcat's\nempty " + empty;
+            assertEquals(hidden + "\nvisitors 0\nhandover 2\n", app.read("report"));
         }
         assertFalse(Files.exists(folder.resolve("SESSIONS.count")));
     }
