@@ -27,6 +27,10 @@ DEVICE_LIBRARIES = ("libcups2", "libasound2")
 WITHOUT_T64 = {("debian", "12"), ("ubuntu", "22.04")}
 # The fallback path, if the Java package is not installed yet or has its files in an unusual place.
 FALLBACK_JAVA = "/usr/bin/java"
+OTHER_JAVA = (
+    "install that Java from a vendor such as Eclipse Temurin on each app server, and set "
+    "java_command to its path"
+)
 NUMBERED = re.compile(r"[a-z]+-([0-9]+)-(?:jre|jdk)\b")
 
 
@@ -86,13 +90,26 @@ def java_error(settings: AppSettings, facts: AppFacts, artifact: Artifact) -> st
     if artifact.java is None or found is None or found >= artifact.java:
         return None
     setting = "java_command" if settings.java_command else "java_package"
-    instead = "install a newer Java on the app servers and set java_command to its path"
+    instead = f"{OTHER_JAVA}, because the kit knows no such package in {_system(facts)}"
     if any(version >= artifact.java for version in _versions(facts)):
         instead = f"remove {setting}, so that the kit installs the distribution's newer Java"
     return (
         f"app_jar is built for Java {artifact.java}, but {setting}={getattr(settings, setting)} "
         f"provides Java {found}: build it for {found}, or {instead}."
     )
+
+
+def unavailable_java_error(package: str, facts: AppFacts) -> str:
+    """Return the message for a Java package that apt doesn't find."""
+    offered = " or ".join(OPENJDK.format(version) for version in _versions(facts))
+    return (
+        f"The package sources of {_system(facts)} have no {package}. Set java_package to "
+        f"{offered or DEFAULT_PACKAGE} and build the app for that version, or {OTHER_JAVA}."
+    )
+
+
+def _system(facts: AppFacts) -> str:
+    return f"{str(facts.system).capitalize()} {facts.system_version}"
 
 
 def packaged_java(package: str, facts: AppFacts) -> int | None:

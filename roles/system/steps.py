@@ -3,9 +3,9 @@
 They install packages, configure needrestart, and record the format version of the kit's state.
 """
 
-from collections.abc import Collection, Sequence
-from functools import partial
+from collections.abc import Collection, Mapping, Sequence
 from io import StringIO
+from shlex import quote
 
 from pyinfra import logger
 from pyinfra.api import FunctionCommand, Host, State
@@ -93,8 +93,22 @@ def without_starting(command: str, units: Sequence[str]) -> str:
     return f"trap 'systemctl unmask {masked}' EXIT && systemctl mask {masked} && {{ {command}\n}}"
 
 
-def install(run: SystemRun, packages: list[str], services: Collection[str]) -> Commands:
+def explaining(command: str, if_unavailable: Mapping[str, str]) -> str:
+    """Wrap an installation command, so that it prints the message of a package that apt lacks."""
+    for package, message in if_unavailable.items():
+        is_offered = f"LC_ALL=C apt-cache policy {quote(package)} | grep -q 'Candidate: [0-9]'"
+        command = f"{{ {command}\n}} || {{ {is_offered} || echo {quote(message)} >&2; false; }}"
+    return command
+
+
+def install(
+    run: SystemRun,
+    packages: list[str],
+    services: Collection[str],
+    if_unavailable: Mapping[str, str] | None = None,
+) -> Commands:
     """Install packages in one transaction, without starting the still unconfigured `services`."""
+    units = [f"{name}.service" for name in packages if name in services]
     yield FunctionCommand(refresh, (run,), {})
     yield from steps(
         run,
@@ -105,9 +119,7 @@ def install(run: SystemRun, packages: list[str], services: Collection[str]) -> C
             # Wait for dpkg's lock, which another process may have taken since `refresh` ended.
             extra_install_args=f"-o DPkg::Lock::Timeout={run.settings.apt_lock_timeout}",
         ),
-        around=partial(
-            without_starting, units=[f"{name}.service" for name in packages if name in services]
-        ),
+        around=lambda command: without_starting(explaining(command, if_unavailable or {}), units),
     )
 
 

@@ -94,6 +94,9 @@ class Authentication:
         self._route, self._data = route, data
         # The encrypted key files whose passphrase was missing or wrong.
         self.locked_files: list[str] = []
+        # The number of keys in the SSH agent, if they have used up the server's login attempts.
+        self.too_many_keys = 0
+        self._offered: set[str] = set()
         self._encrypted_files: list[str] = []
         self._default_files: list[str] = []
         if key := inventory_key(data):
@@ -124,6 +127,9 @@ class Authentication:
                     except SSHException:
                         continue
         if not transport.is_authenticated():
+            offered = sum(key.fingerprint in self._offered for key in agent_keys)
+            if offered > 1 and not transport.is_active():
+                self.too_many_keys = len(agent_keys)
             raise AuthenticationException(f"no login as {self._route.user}")
 
     def _attempts(
@@ -137,6 +143,7 @@ class Authentication:
 
         def offers(keys: Iterator[PKey]) -> Iterator[Callable[[], Sequence[str]]]:
             for key in keys:
+                self._offered.add(key.fingerprint)
                 for each in (*self._certified(key), key):
                     yield partial(transport.auth_publickey, user, each)
 

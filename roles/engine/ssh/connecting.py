@@ -137,6 +137,12 @@ def _advice(name: str, route: SshRoute, error: Exception, authentication: Authen
             "Then confirm the key, or, without a terminal, repeat that command with --add."
         )
     if isinstance(error, AuthenticationException):
+        if keys := authentication.too_many_keys:
+            return (
+                f"{name} hangs up after too many rejected keys (MaxAuthTries), and the SSH agent "
+                f"has {keys}. Name the right key with ssh_key in the inventory, or with "
+                f"IdentityFile in your SSH configuration. Also check ssh_user ({route.user})."
+            )
         if locked := authentication.locked_files:
             return (
                 f"{name} refuses the login, and the passphrase of {locked[0]} is missing or wrong: "

@@ -7,7 +7,13 @@ from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
 
 from roles.app import steps as app
-from roles.app.java import choose_java, java_error, missing_libraries
+from roles.app.java import (
+    DEFAULT_PACKAGE,
+    choose_java,
+    java_error,
+    missing_libraries,
+    unavailable_java_error,
+)
 from roles.engine.agent import PYTHON_PACKAGE
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -195,7 +201,9 @@ def install_packages(run: Run, member: Member) -> Commands:
     java = choose_java(run.settings, facts, run.decision.artifact)
     if missing := missing_packages(run.cluster, member, facts.packages, more, java.package):
         services = ("nginx", redis.SERVER_PACKAGE, redis.SENTINEL_PACKAGE)
-        yield from system.install(run, missing, services)
+        may_lack = java.package in missing and java.package != DEFAULT_PACKAGE
+        messages = {java.package: unavailable_java_error(java.package, facts)} if may_lack else {}
+        yield from system.install(run, missing, services, messages)
         # Gather the host's facts again, because later steps need the installed versions of packages
         # such as nginx. Also repeat the Java check, as Java's version may have been unknown before
         # the installation.

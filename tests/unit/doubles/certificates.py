@@ -39,8 +39,7 @@ def make_certificate(
     """Create a certificate for these names, valid for `days`, of which `left` remain."""
     key = ec.generate_private_key(ec.SECP256R1())
     ends = now + timedelta(days=left)
-    alternatives = x509.SubjectAlternativeName([x509.DNSName(name) for name in names])
-    made = (
+    builder = (
         x509.CertificateBuilder()
         .subject_name(_named(SUBJECT))
         .issuer_name(_named(issuer))
@@ -48,9 +47,11 @@ def make_certificate(
         .serial_number(x509.random_serial_number())
         .not_valid_before(ends - timedelta(days=days))
         .not_valid_after(ends)
-        .add_extension(alternatives, critical=False)
-        .sign(key, SHA256())
     )
+    if names:
+        alternatives = x509.SubjectAlternativeName([x509.DNSName(name) for name in names])
+        builder = builder.add_extension(alternatives, critical=False)
+    made = builder.sign(key, SHA256())
     pem, kind = Encoding.PEM, PrivateFormat.PKCS8
     return Made(
         made.public_bytes(pem),

@@ -12,7 +12,8 @@ from tests.unit.doubles.role import ARTIFACT, role_facts
 
 MESSAGE = (
     "app_jar is built for Java 21, but java_package=default-jre-headless provides Java 17: build "
-    "it for 17, or install a newer Java on the app servers and set java_command to its path."
+    "it for 17, or install that Java from a vendor such as Eclipse Temurin on each app server, "
+    "and set java_command to its path, because the kit knows no such package in Debian 12."
 )
 VENDOR_JAVA = "/opt/jdk/bin/java"
 

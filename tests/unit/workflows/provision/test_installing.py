@@ -1,5 +1,6 @@
 """Installing packages: the facts afterwards, and services that must not start yet."""
 
+import subprocess
 from types import SimpleNamespace
 
 import pytest
@@ -36,6 +37,17 @@ def test_facts_are_read_again_after_package_installation(
     assert "apt-get install" in hosts.given["command"]["command"]
     assert run.facts(lb).nginx_version == "1.26.3"
     assert run.facts(server).nginx_version is None
+
+
+@pytest.mark.parametrize(("candidate", "is_explained"), [("(none)", True), ("21.0.5", False)])
+def test_java_that_apt_lacks_is_explained(hosts, monkeypatch, candidate, is_explained):
+    run = hosts.run(java_package="openjdk-21-jre-headless")
+    install(run, run.cluster.app[0].name, monkeypatch)
+    apt = f"apt-get() {{ false; }}; apt-cache() {{ echo '  Candidate: {candidate}'; }}; "
+    command = ["bash", "-c", apt + hosts.given["command"]["command"]]
+    ended = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert ended.returncode == 1
+    assert ("have no openjdk-21-jre-headless. Set java_package" in ended.stderr) is is_explained
 
 
 def test_facts_of_host_with_all_packages_are_read_only_once(

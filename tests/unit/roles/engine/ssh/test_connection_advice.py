@@ -3,7 +3,7 @@
 import logging
 import socket
 import subprocess
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +14,7 @@ from pyinfra.api.exceptions import ConnectError
 from pyinfra.api.inventory import Inventory
 from pyinfra.api.state import State
 
-from roles.engine.ssh import prompts
+from roles.engine.ssh import authentication, prompts
 from roles.engine.ssh.connecting import LAST_ADVICE, connect
 from tests.unit.doubles.loopback_nginx import unused_port
 from tests.unit.doubles.ssh_server import LOOPBACK, RejectsForwarding, answering, ssh_server
@@ -86,6 +86,14 @@ def test_refused_login_gets_advice_to_check_user_and_key(tmp_path: Path, login: 
     with ssh_server(KEY) as port:
         message = advice(port, write_known_hosts(tmp_path, port, KEY), **offered[login])
     assert message.startswith("app1 refuses the login: check ssh_user and ssh_key")
+
+
+def test_agent_with_too_many_keys_gets_advice_to_name_one(tmp_path, monkeypatch):
+    keys = [ECDSAKey.generate() for _ in range(15)]
+    monkeypatch.setattr(authentication, "ssh_agent_keys", lambda _: nullcontext(keys))
+    with ssh_server(KEY) as port:
+        message = advice(port, write_known_hosts(tmp_path, port, KEY))
+    assert "the SSH agent has 15. Name the right key with ssh_key" in message
 
 
 def test_closed_port_gets_advice_to_check_that_host_runs(tmp_path: Path) -> None:
