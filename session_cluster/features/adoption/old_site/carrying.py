@@ -14,7 +14,12 @@ from roles.app.files import USUAL_UMASK
 from roles.app.folders import checked_working_directory
 from roles.app.passwords import SECRET_NAME
 from roles.app.settings import WORKING_DIRECTORY, AppSettings
-from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical, reserved_property_error
+from roles.app.spring import (
+    REDIS_AUTO_CONFIGURATIONS,
+    canonical,
+    reserved_property_error,
+    stop_seconds,
+)
 from roles.profile import Profile
 from session_cluster.features.adoption.old_site.front import RunningApp
 from session_cluster.features.adoption.old_site.sessions import (
@@ -37,6 +42,7 @@ from session_cluster.features.adoption.old_site.started import (
     read_launch_configuration,
 )
 from session_cluster.features.adoption.old_site.survey import Process
+from session_cluster.features.adoption.old_site.unit_options import has_dynamic_user, not_carried
 
 EXCLUDE = canonical("spring.autoconfigure.exclude")
 BOOT2_REDIS = re.compile(r"springredis(host|port|url|username|password|database|ssl)")
@@ -60,14 +66,6 @@ PLAIN_OPTION = re.compile(r"[\w@%+=:;,./*-]+")
 OPTIONS_FILE = "jvm.options"
 OPTIONS_FILE_ESCAPES = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
 DISTRIBUTIONS_JAVA = re.compile(r"/usr/lib/jvm/java-\d+-openjdk-\w+/bin/java")
-# Matches the systemd options that the kit takes care of. Most have an equivalent in the kit's unit.
-# A few, such as UMask, are read from the old process. Any other option in the old app's unit is
-# reported as "Not carried over".
-UNIT_OPTIONS = re.compile(
-    r"Description|Documentation|After|Wants|WantedBy|Type|User|Group|WorkingDirectory|ExecStart"
-    r"|Environment(File)?|SuccessExitStatus|Restart(Sec)?|Standard\w+|SyslogIdentifier|LimitNOFILE"
-    r"|Timeout\w*Sec|KillMode|KillSignal|PIDFile|PrivateTmp|UMask"
-)
 
 
 @dataclass
@@ -123,12 +121,13 @@ def carry_over(
     started.remove_overridden()
     _carry_properties(carried, started)
     _carry_options(carried, started, defaults.paths.app_files_folder)
-    _carry_process(carried, instance)
+    _carry_process(carried, instance, defaults)
+    _name_garbled_values(carried, started)
     return carried
 
 
 def _carry_user_and_directory(carried: Carried, process: Process, defaults: AppSettings) -> None:
-    if not process.user or "DynamicUser" in process.unit_options:
+    if not process.user or has_dynamic_user(process.unit_options):
         carried.to_do.append(
             "The old app's user has no lasting account, so the new app gets its own user, and "
             f"finds nothing in {process.folder}. Name its files in app_files and app_folders, or "
@@ -320,16 +319,23 @@ def _carry_options(carried: Carried, started: LaunchConfiguration, folder: str) 
         carried.settings["app_java_opts"] = " ".join(plain)
 
 
-def _carry_process(carried: Carried, instance: RunningApp) -> None:
+def _name_garbled_values(carried: Carried, started: LaunchConfiguration) -> None:
+    # The survey has replaced the bytes that aren't UTF-8.
+    if names := [name for name, value in started.given.items() if "\ufffd" in value]:
+        carried.to_do.append(
+            f"Not carried over intact, because the old app's value is not UTF-8: "
+            f"{', '.join(names)}. Correct each \ufffd in the files that this command has written."
+        )
+
+
+def _carry_process(carried: Carried, instance: RunningApp, defaults: AppSettings) -> None:
     process = instance.process
     if any(map(DATABASE.fullmatch, process.writes)):
         carried.settings["restarts"] = "in_place"
         carried.notes.append("The app has a database in a file, so only one instance can run.")
     if process.java.endswith("/java") and not DISTRIBUTIONS_JAVA.fullmatch(process.java):
         carried.settings["java_command"] = process.java
-    if others := sorted(
-        {each for each in process.unit_options if not UNIT_OPTIONS.fullmatch(each)}
-    ):
+    if others := not_carried(process.unit_options, stop_seconds(*defaults.given_properties)):
         carried.notes.append(
             f"Not carried over from {process.unit}: {', '.join(others)}. A drop-in can add them: "
             "docs/apps.md."

@@ -212,7 +212,7 @@ def test_app_keeps_its_surroundings(carry):
     ("differences", "unset", "to_do"),
     [
         ({"user": ""}, "app_user", "no lasting account"),
-        ({"unit_options": ("DynamicUser",)}, "app_user", "no lasting account"),
+        ({"unit_options": ("DynamicUser=yes",)}, "app_user", "no lasting account"),
         ({"folder": "/tmp/shop"}, "app_working_directory", "can't work in /tmp/shop"),
         ({"folder": "/srv/shop (deleted)"}, "app_working_directory", "can't work in /srv/shop"),
     ],
