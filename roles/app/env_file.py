@@ -4,12 +4,21 @@ Errors and warnings give the line number, but never the line's text, which may h
 """
 
 import re
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from pathlib import PurePath
 
+from roles.app.env_expansions import (
+    IF_LITERAL,
+    has_bare_name,
+    must_be_set,
+    references,
+    shell_syntax_problem,
+)
+from roles.app.limits import MB
 from roles.app.spring import variable_name
 from roles.engine.errors import RefusedError
-from roles.engine.text_files import UNDECODED, as_ansi, with_undecoded_bytes
+from roles.engine.text_files import decoded
 
 BLANKS_AND_COMMENTS = re.compile(r"(?:\s++|[#;].*+)*+")
 NAME = re.compile(r"(?:export[^\S\n]+)?'?([A-Za-z_][A-Za-z0-9_.-]*)'?[^\S\n]*=")
@@ -27,7 +36,8 @@ COMMENT = re.compile(r"\s#.*")
 # supports DOTENV_ESCAPES.
 COMMON_ESCAPES = {"\\": "\\", '"': '"', "$": "$", "`": "`", "\n": ""}
 DOTENV_ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "'": "'"}
-ESCAPE = re.compile(r"\\([\s\S])")
+ESCAPE_OR_REFERENCE = re.compile(r"\\([\s\S])|\$\{(\w+)\}")
+MOST_EXPANDED_CHARACTERS = 4 * MB
 # Matches a file in which every value is single-quoted.
 ADOPTED_TEXT = re.compile(r"(?:\w+='(?:\\[\\']|[^'\\])*+'\s*)+")
 # Where `init --adopt`, which takes over a hand-made site, writes its .env file.
@@ -43,15 +53,30 @@ ASSIGNMENT = "expected NAME=value, with a name of letters, digits and _, and wit
 
 @dataclass
 class EnvFile:
-    """The parsed variables. `doubts` has a warning for each variable whose value is ambiguous."""
+    """The parsed variables. `doubts` has a warning for each variable whose value is ambiguous.
+
+    `left_to_spring` has each ${NAME} that no earlier line sets, with the place that refers to it.
+    """
 
     variables: dict[str, str] = field(default_factory=dict)
     doubts: dict[str, str] = field(default_factory=dict)
+    left_to_spring: dict[str, str] = field(default_factory=dict)
+
+    def unset_error(self, other_variables: Collection[str]) -> str | None:
+        """Report a ${NAME} that nothing sets. Spring would bind it to a property as plain text."""
+        for name, place in self.left_to_spring.items():
+            if must_be_set(name) and name not in self.variables and name not in other_variables:
+                return (
+                    f"{place} refers to ${{{name}}}, which nothing sets. Set it in an earlier "
+                    "line, or name it in app_secrets to take it from this machine's environment. "
+                    "If a drop-in sets it, put the value in single quotes."
+                )
+        return None
 
 
 def parse_env_file(path: str, content: bytes) -> EnvFile:
     """Parse a .env file; raises RefusedError for the first invalid line."""
-    return _EnvFileParser(path, with_undecoded_bytes(content)).read()
+    return _EnvFileParser(path, decoded(content, f"{path} (app_env_file)")).read()
 
 
 class _EnvFileParser:
@@ -59,17 +84,17 @@ class _EnvFileParser:
         self._path, self._text = path, text
         self._position, self._line, self._first_line = 0, 1, 1
         self._looks_adopted = bool(ADOPTED_TEXT.fullmatch(text))
-        self._doubt = ""
+        self._found, self._expanded_characters = EnvFile(), 0
+        self._variable = self._doubt = ""
 
     def read(self) -> EnvFile:
-        found = EnvFile()
         while self._take(BLANKS_AND_COMMENTS) and self._position < len(self._text):
             self._first_line, self._doubt = self._line, ""
-            name, value = self._name(), self._decoded(self._value())
-            found.variables[name] = value
+            name = self._variable = self._name()
+            self._found.variables[name] = self._value()
             if self._doubt:
-                found.doubts[name] = f"{self._place}: {name} {self._doubt}."
-        return found
+                self._found.doubts[name] = f"{self._place}: {name} {self._doubt}."
+        return self._found
 
     @property
     def _place(self) -> str:
@@ -100,11 +125,35 @@ class _EnvFileParser:
     def _value(self) -> str:
         if quoted := self._take(QUOTED):
             if quoted["single"] is None:
-                return ESCAPE.sub(self._escaped, quoted["double"])
+                self._check_expansions(quoted["double"])
+                return ESCAPE_OR_REFERENCE.sub(self._in_double_quotes, quoted["double"])
             return self._single_quoted(quoted["single"])
         if literal := self._take(ENDS_WITH_BACKSLASH):
             return literal[1]
         return self._unquoted()
+
+    def _check_expansions(self, text: str) -> None:
+        name, earlier = self._variable, self._found.variables
+        if problem := shell_syntax_problem(text, name, earlier):
+            raise self._refusal(f"{name} {problem}. {IF_LITERAL}")
+        if has_bare_name(text):
+            self._doubt = (
+                "has a $, which the kit keeps and a shell would not. Use single quotes to be sure"
+            )
+        for reference in references(text):
+            if reference not in earlier:
+                self._found.left_to_spring.setdefault(reference, f"{self._place}: {name}")
+
+    def _expanded(self, reference: re.Match[str]) -> str:
+        """Return the value of an earlier line for ${NAME}, and any other match unchanged."""
+        value = self._found.variables.get(reference[2], reference[0])
+        self._expanded_characters += len(value)
+        if self._expanded_characters > MOST_EXPANDED_CHARACTERS:
+            raise self._refusal("the values of ${…} exceed 4 MB: put large values into app_files")
+        return value
+
+    def _in_double_quotes(self, found: re.Match[str]) -> str:
+        return self._escaped(found) if found[1] else self._expanded(found)
 
     def _escaped(self, escape: re.Match[str]) -> str:
         if escape[1] in DOTENV_ESCAPES:
@@ -141,6 +190,12 @@ class _EnvFileParser:
             lines.append(self._rest_of_line())
         text = "".join(lines)
         value = COMMENT.sub("", text).strip()
+        if value.startswith("~/"):
+            raise self._refusal(
+                f"{self._variable} starts with ~, which only a shell would replace. Write the "
+                f"whole path. {IF_LITERAL}"
+            )
+        self._check_expansions(value)
         if "\\" in value:
             self._doubt = (
                 "has a backslash outside of quotes, which the kit keeps and systemd would not. "
@@ -148,7 +203,7 @@ class _EnvFileParser:
             )
         elif value != text.strip():
             self._doubt = "ends before ` #`. If that is no comment, put the value in quotes"
-        return value
+        return ESCAPE_OR_REFERENCE.sub(self._expanded, value)
 
     def _rest_of_line(self) -> str:
         found = self._take(REST_OF_LINE)
@@ -166,27 +221,3 @@ class _EnvFileParser:
         if is_last or not line.endswith("\\") or COMMENT.search(line):
             return False
         return line.endswith(" \\") or not NAME.match(self._text, following)
-
-    def _decoded(self, value: str) -> str:
-        if not UNDECODED.search(value):
-            return value
-        western = as_ansi(value)
-        if not _is_western(western):
-            raise self._refusal("its encoding is unknown. Save the file as UTF-8")
-        self._doubt = "is not UTF-8, and is read as Windows-1252. Save the file as UTF-8 to be sure"
-        return western
-
-
-def _is_western(text: str) -> bool:
-    """Return whether text that was decoded as Windows-1252 looks like a Western language.
-
-    In such text, non-ASCII characters occur singly, or as two letters inside a word, as in Grüße.
-    """
-    for run in re.finditer(r"[^\x00-\x7f]+", text):
-        before, after = text[run.start() - 1 : run.start()], text[run.end() : run.end() + 1]
-        word = before + run[0] + after
-        is_in_word = run[0].isalpha() and before.isalpha() and (run[0].islower() or word.isupper())
-        if len(run[0]) > (2 if is_in_word else 1):
-            return False
-    # Japanese katakana in Shift JIS produce ƒ when they are decoded as Windows-1252.
-    return not re.search("[\ufffdƒ]", text)

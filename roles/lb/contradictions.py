@@ -5,6 +5,8 @@ from collections.abc import Iterator
 from os import R_OK, access
 from os.path import isfile
 
+from roles.engine.errors import RefusedError
+from roles.lb.own_pages import read_own_page
 from roles.lb.settings import LbSettings
 from roles.lb.tls_settings import KNOWN_TO_NGINX, ON_THE_HOST
 from roles.lb.upstream import variable_name
@@ -46,6 +48,11 @@ def _contradictions(settings: LbSettings) -> Iterator[str]:
             yield f"error_pages has {page!r} for {status}, but this machine has no such file."
         elif not access(page, R_OK):
             yield f"error_pages has {page!r} for {status}, which can't be read: make it readable."
+        else:
+            try:
+                read_own_page(page)
+            except RefusedError as error:
+                yield str(error)
 
 
 def challenges_error(settings: LbSettings, load_balancers: int) -> str | None:

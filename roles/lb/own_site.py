@@ -10,7 +10,7 @@ from functools import cache, cached_property
 from pathlib import Path
 
 from roles.engine.errors import RefusedError
-from roles.engine.text_files import read_text
+from roles.engine.text_files import decoded
 from roles.lb.existing_sites import Listen, NginxSite, http_blocks, listens_of, site_of
 from roles.lb.includes import NginxFiles, in_configuration
 from roles.lb.syntax import Directive, kilobytes_in, parse, seconds_in
@@ -150,7 +150,7 @@ def read_own_site(path: str, app_name: str) -> OwnSite:
     file = Path(path)
     try:
         if file.is_file() and file.stat().st_size <= MOST_BYTES:
-            own = OwnSite(path, read_text(file), app_name)
+            own = OwnSite(path, decoded(file.read_bytes(), f"{path} (nginx_site)"), app_name)
             _refuse_deep_nesting(own)
             return own
         found = "it is larger than 1 MB" if file.is_file() else "this machine has no such file"

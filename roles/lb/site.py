@@ -3,15 +3,14 @@
 import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from typing import cast
 
 from roles.engine.member import Member
 from roles.engine.templates import TEMPLATES, render
-from roles.engine.text_files import decoded
 from roles.lb.completing import CompletedSite, complete
 from roles.lb.inherited import resets
 from roles.lb.nginx_features import HostNginx
+from roles.lb.own_pages import read_own_page
 from roles.lb.own_site import OwnSite, public_listens, streams_bodies, with_host_files
 from roles.lb.settings import LbSettings, PageStatus
 from roles.lb.tls_paths import TlsPaths
@@ -84,14 +83,7 @@ def error_page(status: int, own: Mapping[PageStatus, str]) -> str:
     page = own.get(cast(PageStatus, str(status)))
     if not page:
         return (TEMPLATES / f"nginx/html/{status}.html").read_text(encoding="utf-8")
-    content = Path(page).read_bytes()
-    try:
-        return content.decode("utf-8")
-    except UnicodeDecodeError:
-        # The page isn't UTF-8, and its <meta> tag may declare its charset. The kit writes all files
-        # as UTF-8, so a browser that follows the tag would garble the text. Convert the page to
-        # ASCII with HTML character references, which is correct in either charset.
-        return decoded(content).encode("ascii", "xmlcharrefreplace").decode("ascii")
+    return read_own_page(page)
 
 
 @dataclass(frozen=True, kw_only=True)

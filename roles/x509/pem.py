@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_public_key,
 )
 
-from roles.engine.text_files import decoded
+from roles.engine.text_files import ascii_text
 
 BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----.+?-----END \1-----", re.DOTALL)
 
@@ -97,7 +97,7 @@ def has_issued(issuer: x509.Certificate, certificate: x509.Certificate) -> bool:
 
 
 def _blocks(content: bytes, kind: str) -> Sequence[bytes]:
-    found = BLOCK.finditer(decoded(content))
+    found = BLOCK.finditer(ascii_text(content))
     return [_tidied(block.group()) for block in found if block.group(1).endswith(kind)]
 
 

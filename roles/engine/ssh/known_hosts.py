@@ -23,7 +23,7 @@ from paramiko.hostkeys import HostKeyEntry, InvalidHostKey
 from paramiko.pkey import PublicBlob
 
 from roles.engine.ssh.route import SshRoute
-from roles.engine.text_files import read_text
+from roles.engine.text_files import ascii_text
 
 # How a binary key revocation list (KRL) begins.
 KRL_MAGIC = b"SSHKRL\n\0"
@@ -173,6 +173,6 @@ def _matches(name: str, pattern: str) -> bool:
 
 
 def _lines(file: str) -> Iterator[str]:
-    for line in map(str.strip, read_text(Path(file)).splitlines()):
+    for line in map(str.strip, ascii_text(Path(file).read_bytes()).splitlines()):
         if line and not line.startswith("#"):
             yield line

@@ -13,7 +13,7 @@ from typing import Any
 from urllib.parse import unquote
 
 from roles.app.host_limits import host_limit_errors
-from roles.app.own_files import missing_file_error, read_app_files
+from roles.app.own_files import missing_file_error, read_app_files, read_env_file
 from roles.app.passwords import SECRET_NAME, passwords_in_urls, secrets_in_text
 from roles.app.settings import AppSettings
 from roles.app.spring import application_json, flattened, reserved_property_error
@@ -25,6 +25,7 @@ from roles.engine.text_files import is_one_line
 from roles.engine.value_limits import beyond_limits
 from roles.lb.static_files import StaticFolder
 from session_cluster.shared.cluster.journey import JourneyStep, variables
+from session_cluster.shared.cluster.own_data import is_own_data
 from session_cluster.shared.cluster.settings import Settings
 
 # Every value from the app's .env file (the app_env_file setting) is masked in logs if it has at
@@ -63,6 +64,10 @@ def app_secrets(settings: AppSettings) -> dict[str, str]:
         read_secrets(settings.app_secrets, "app_secrets"),
         settings.env_file_variables,
     )
+    if error := read_env_file(settings.app_env_file).unset_error(
+        {*exported, *settings.app_environment}
+    ):
+        raise RefusedError(error)
     for name, value in (exported | in_file).items():
         if not is_one_line(re.sub(r"[\n\t]", "", value)):
             raise RefusedError(
@@ -118,7 +123,7 @@ def remember_unvalidated(data: Mapping[str, Any]) -> None:
             remember(texts)
         elif key in ("app_environment", "spring_properties"):
             remember(_secrets_among(value))
-        elif not SECRET_NAME.search(str(key)):
+        elif not SECRET_NAME.search(str(key)) and not is_own_data(key):
             remember_public(texts)
 
 

@@ -1,11 +1,12 @@
 """Error messages for invalid settings."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from difflib import get_close_matches
 from typing import Any
 
 from roles.engine.short_messages import may_be_secret, shown
 from session_cluster.shared.cluster.journey import journey_sentence
+from session_cluster.shared.cluster.own_data import KNOWN_KEYS, meant_setting
 from session_cluster.shared.cluster.settings import Settings
 
 FROM_CONTEXT = {
@@ -23,8 +24,10 @@ TYPES = {
 }
 
 
-def unknown_setting_sentence(key: object, known: Sequence[str]) -> str:
-    close = get_close_matches(str(key), known, n=1)
+def unknown_setting_sentence(key: object) -> str:
+    if meant := meant_setting(str(key)):
+        return f"{key} is not a setting: did you mean {meant}? If it is your own data, rename it."
+    close = get_close_matches(str(key), KNOWN_KEYS, n=1)
     hint = f"did you mean {close[0]}?" if close else "group_data/ lists the settings."
     return f"{key} is not a setting: {hint}"
 

@@ -19,12 +19,11 @@ from roles.lb.own_settings import implied_settings
 from session_cluster.shared.cluster.contradictions import contradiction
 from session_cluster.shared.cluster.host_data import data_error
 from session_cluster.shared.cluster.journey import Journey, StartPageStep, read_journey
+from session_cluster.shared.cluster.own_data import HOST_KEYS, is_own_data
 from session_cluster.shared.cluster.secrets import remember_settings, remember_unvalidated
 from session_cluster.shared.cluster.setting_errors import setting_sentence, unknown_setting_sentence
 from session_cluster.shared.cluster.settings import Settings
 
-# The keys that apply to a single host, not to the whole cluster.
-HOST_KEYS = ("address", "sudo_password_from", "visitor_addresses")
 HostData = Mapping[str, Mapping[str, Any]]
 # Legacy settings for the test requests, which the `journey` setting has replaced. Their defaults
 # describe the sample app's picture upload.
@@ -47,8 +46,7 @@ def refuse_other_keys(data: Iterable[str]) -> None:
         if key in EXECUTION_CONTROL_KEYS:
             raise RefusedError(execution_control_error(key))
         if key not in Settings.model_fields:
-            known = [*Settings.model_fields, *HOST_KEYS, *CONNECTION_KEYS]
-            raise RefusedError(unknown_setting_sentence(key, known))
+            raise RefusedError(unknown_setting_sentence(key))
 
 
 @short_refusals()
@@ -81,14 +79,15 @@ def build_settings(data: dict[str, Any]) -> Settings:
 def cluster_data(hosts: HostData) -> dict[str, Any]:
     """Merge the cluster's settings from the data of all hosts.
 
-    The result includes unknown keys, so that `build_settings` can report them. Raises RefusedError
-    if two hosts have different values for a setting.
+    The result omits the operator's own data, but includes misspelt settings, so that
+    `build_settings` can report them. Raises RefusedError if two hosts have different values for a
+    setting.
     """
     merged: dict[str, Any] = {}
     source: dict[str, str] = {}
     for name, data in hosts.items():
         for key, value in data.items():
-            if not is_cluster_setting(key):
+            if not is_cluster_setting(key) or is_own_data(key):
                 continue
             if key in Settings.model_fields and key in merged and merged[key] != value:
                 one, other = shown(merged[key]), shown(value)

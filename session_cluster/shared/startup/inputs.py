@@ -31,6 +31,7 @@ from roles.engine.short_messages import short_refusals
 from roles.engine.ssh.connecting import connect, refuse_other_connectors
 from roles.engine.ssh.route import ssh_alias
 from roles.engine.value_limits import TOO_DEEP
+from session_cluster.shared.cluster.own_data import is_own_data
 from session_cluster.shared.cluster.secrets import remember_inventory, remember_unvalidated
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.hosts import cluster_of, inventory_hosts
@@ -93,6 +94,10 @@ def validate_cluster(inventory: Inventory) -> None:
     if deploys_a_jar():
         # Read the JAR now, so that an invalid JAR is refused before connecting to the hosts.
         read_artifact(settings.jar)
+        if own := sorted(
+            {key for host in inventory for key in filter(is_own_data, host.data.dict())}
+        ):
+            logger.info(f"--> Your own data, which the kit doesn't read: {', '.join(own)}")
 
 
 def _group_data(folder: str) -> dict[str, dict[str, Any]]:

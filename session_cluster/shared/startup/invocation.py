@@ -14,6 +14,8 @@ from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import find_inventory
 from roles.engine.steps.failures import can_ask
 from session_cluster.shared.catalog import command_of
+from session_cluster.shared.cluster.own_data import is_own_data
+from session_cluster.shared.cluster.setting_errors import unknown_setting_sentence
 
 # The program name (argv[0]) with which the kit's commands `exec` and `logs` start pyinfra.
 SHELL_PROGRAM = "session-cluster exec"
@@ -83,6 +85,12 @@ def runs_own_code() -> bool:
     """Return whether the command line may name the operator's own deploy files or functions."""
     is_exec = click.get_current_context().params["operations"][0] == "exec"
     return None in _commands() and not is_exec
+
+
+def _runs_only_the_kit() -> bool:
+    """Return whether the command line has only the kit's scripts, or loads an inventory for it."""
+    operations = click.get_current_context().params["operations"]
+    return operations[0] == "debug-inventory" or None not in _commands()
 
 
 def deploys_a_jar() -> bool:
@@ -184,6 +192,9 @@ def _option_errors(parameters: Mapping[str, Any]) -> Iterator[str]:
     for item in parameters["data"]:
         if "=" not in item:
             yield f"--data {item} has no value: write --data {item}=VALUE."
+        elif is_own_data(key := item.partition("=")[0]) and _runs_only_the_kit():
+            # Nothing would read the operator's own data, so the key is a mistake.
+            yield unknown_setting_sentence(key)
     for folder in parameters["group_data"]:
         if not exists(folder):
             yield f"--group-data {folder} doesn't exist: name a folder or a file with settings."

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import redirect_stdout
 from difflib import get_close_matches
 from pathlib import Path
+from tokenize import detect_encoding
 from traceback import extract_tb
 from types import FunctionType, ModuleType
 from typing import Any
@@ -15,7 +16,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.known_secrets import without_secrets
 from roles.engine.pyinfra_data import CONNECTION_KEYS, EXECUTION_CONTROL_KEYS
 from roles.engine.ssh import transport
-from roles.engine.text_files import decoded, garbled_line
+from roles.engine.text_files import decoded
 from session_cluster.shared.cluster.settings import Settings
 
 PYINFRA_KEYS = [
@@ -39,9 +40,7 @@ def run_file(path: Path) -> dict[str, Any]:
         content = path.read_bytes()
     except OSError as error:
         raise RefusedError(f"{path} can't be read ({error.strerror}): make it readable.") from None
-    if number := garbled_line(content):
-        raise RefusedError(f"{path} has an unknown encoding in line {number}: save it as UTF-8.")
-    source = decoded(content)
+    source = decoded(content, str(path), _declared_encoding(path, content))
     lines = source.splitlines()
     try:
         tree = ast.parse(source, str(path))
@@ -70,6 +69,18 @@ def run_file(path: Path) -> dict[str, Any]:
         ) from None
     imported = set(_imported(tree))
     return {name: value for name, value in names.items() if name not in imported}
+
+
+def _declared_encoding(path: Path, content: bytes) -> str:
+    """Return the encoding in a coding line (PEP 263), or Python's default."""
+    # Without other bytes than ASCII, `detect_encoding` fails only for an unknown encoding.
+    lines = iter(content.decode("ascii", errors="ignore").encode().splitlines(keepends=True))
+    try:
+        return detect_encoding(lines.__next__)[0]
+    except SyntaxError as error:
+        raise RefusedError(
+            f"{path} has a wrong coding line ({error.msg}): remove it, and save the file as UTF-8."
+        ) from None
 
 
 def settings_of(names: dict[str, Any]) -> dict[str, Any]:

@@ -1,16 +1,17 @@
-"""Reading text files in any encoding, and recognising single lines."""
+"""Reading text files in their stated encoding, and recognising single lines."""
 
 import pytest
 
-from roles.engine.text_files import decoded, garbled_line, is_one_line
+from roles.engine.errors import RefusedError
+from roles.engine.text_files import decoded, is_one_line
 
 TEXT = "a = 'ü 19 €'\nb = 1\n"
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r"])
-def test_text_is_decoded_from_any_encoding_and_line_ending(encoding: str, end: str) -> None:
-    assert decoded(TEXT.replace("\n", end).encode(encoding)) == TEXT
+def test_text_is_decoded_by_its_mark_with_any_line_ending(encoding: str, end: str) -> None:
+    assert decoded(TEXT.replace("\n", end).encode(encoding), "a.txt") == TEXT
 
 
 @pytest.mark.parametrize(
@@ -21,19 +22,23 @@ def test_one_line_excludes_line_breaks_and_control_characters(text: str, expecte
     assert is_one_line(text) is expected
 
 
+@pytest.mark.parametrize("end", ["\n", "\r\n", "\r"])
+@pytest.mark.parametrize("mark", [b"", b"\xef\xbb\xbf"])
 @pytest.mark.parametrize(
-    ("text", "encoding", "line"),
-    [
-        ("로그아웃", "cp949", 2),
-        ("退出", "gbk", 2),
-        ("Выход", "cp1251", 2),
-        ("Größe", "cp1252", None),
-        ("退出", "utf-8", None),
-    ],
+    ("text", "encoding"), [("로그아웃", "cp949"), ("Łódź", "cp1250"), ("# Größe", "cp1252")]
 )
-def test_national_encoding_is_noticed_outside_of_comments(text, encoding, line):
-    assert garbled_line(f'# {text}\nshows = "{text}"'.encode(encoding)) == line
+def test_undeclared_encoding_is_refused_with_its_line(text, encoding, mark, end):
+    with pytest.raises(RefusedError) as refused:
+        decoded(mark + f"a{end}{end}{text}{end}".encode(encoding), "a.txt")
+    assert str(refused.value) == "a.txt is not valid UTF-8 in line 3: save it as UTF-8."
 
 
-def test_comment_in_another_encoding_garbles_no_value():
-    assert decoded("a = 'Grüße' ".encode() + "# 数据库".encode("gbk")).startswith("a = 'Grüße' #")
+def test_mark_takes_precedence_over_a_declaration():
+    assert decoded("Łódź".encode("cp1250"), "a.txt", "cp1250") == "Łódź"
+    assert decoded("Łódź".encode("utf-8-sig"), "a.txt", "cp1250") == "Łódź"
+
+
+@pytest.mark.parametrize("declared", ["klingon", "hex"])
+def test_unknown_declaration_is_refused(declared):
+    with pytest.raises(RefusedError, match=f"a.txt declares the unknown encoding {declared}"):
+        decoded(b"a", "a.txt", declared)

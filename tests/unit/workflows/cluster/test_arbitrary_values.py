@@ -19,9 +19,10 @@ from roles.lb.files import lb_files
 from roles.lb.site import SiteState
 from session_cluster.rollout.goals import batch_size_and_min_serving
 from session_cluster.shared.cluster.cluster import Cluster, build_cluster
+from session_cluster.shared.cluster.own_data import HOST_KEYS
 from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.cluster.validation import HOST_KEYS, SMOKE_DEFAULTS
+from session_cluster.shared.cluster.validation import SMOKE_DEFAULTS
 from session_cluster.shared.startup import inputs
 from session_cluster.shared.startup.local_files import resolve_file_paths
 from tests.unit.doubles.examples import defaults

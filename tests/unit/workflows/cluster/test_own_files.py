@@ -40,7 +40,13 @@ def site(tmp_path):
 def test_env_file_is_read_as_people_write_it(site, encoding):
     text = "# a note\r\nexport A=1 # why\r\nhttp_proxy = 'a b'\r\n\r\nC=\"x\r\ny\"\r\nD=${A}\r\nE="
     found = app_secrets(site(text.encode(encoding)).settings)
-    assert found == {"A": "1", "http_proxy": "a b", "C": "x\ny", "D": "${A}", "E": ""}
+    assert found == {"A": "1", "http_proxy": "a b", "C": "x\ny", "D": "1", "E": ""}
+
+
+def test_reference_in_env_file_must_be_set_somewhere(site):
+    with pytest.raises(RefusedError, match=r"\.env:1 .* refers to \$\{DB\}, which nothing sets"):
+        app_secrets(site("URL=${DB}").settings)
+    assert app_secrets(site("URL=${DB}", app_environment={"DB": "a"}).settings) == {"URL": "${DB}"}
 
 
 def test_env_file_that_init_writes_is_read_back(site):

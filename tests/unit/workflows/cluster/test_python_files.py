@@ -27,9 +27,9 @@ def refusal(folder: Path, text: str) -> str:
     return str(refused.value)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "latin-1"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r"])
-def test_file_is_read_with_any_encoding_and_line_endings(
+def test_file_is_read_with_any_mark_and_line_endings(
     tmp_path: Path, encoding: str, end: str
 ) -> None:
     file = tmp_path / "site.py"
@@ -37,11 +37,19 @@ def test_file_is_read_with_any_encoding_and_line_endings(
     assert settings_of(run_file(file)) == {"app_name": WORD}
 
 
+@pytest.mark.parametrize("head", ["# -*- coding: cp1250 -*-\n", "# Łódź\r\n# coding=cp1250\r\n"])
+def test_coding_line_is_honoured(tmp_path, head):
+    file = tmp_path / "site.py"
+    file.write_bytes(f"{head}city = 'Łódź'".encode("cp1250"))
+    assert settings_of(run_file(file)) == {"city": "Łódź"}
+
+
 @pytest.mark.parametrize(
     ("text", "message"),
     [
         ("a = 1\nmaintenance = true\n", "line 2, fails (NameError: name 'true' is not defined)"),
         ("maintenance = true\n", "In Python, write True."),
+        ("# coding: klingon\n", "has a wrong coding line (unknown encoding: klingon)"),
         ("lb = [\n", "line 1, is not valid Python ("),
         ('\nsession_profile: "sticky"\n', "line 2, sets nothing; write session_profile = 'sticky'"),
         ("lb = [1]\n", "the group lb has 1: a host is a name"),

@@ -113,7 +113,7 @@ def test_ipv4_and_ipv6_networks_and_addresses_are_accepted() -> None:
     ],
 )
 def test_unknown_setting_is_refused_with_a_suggestion(key: str, hint: str) -> None:
-    assert refusal(**{key: 1}) == f"{key} is not a setting: {hint}"
+    assert refusal(**{key: 1}).startswith(f"{key} is not a setting: {hint}")
 
 
 def test_missing_setting_is_refused() -> None:

@@ -25,7 +25,7 @@ def deploy(folder: Path, hosts: str, *data: str) -> str:
     [
         ("site.py", b"\n maintenance = True\n", "group_data/site.py, line 2, is not valid Python"),
         ("site.py", b"maintenance = true\n", "In Python, write True."),
-        ("site.py", "app_name = 'Ü'\n".encode("cp1252"), "app_name is 'Ü': expected lower-case"),
+        ("site.py", "app_name = 'Ü'\n".encode("cp1252"), "site.py is not valid UTF-8 in line 1"),
         ("Site.py", b"maintenance = True\n", "the group is site, so rename it to site.py."),
     ],
 )
