@@ -36,7 +36,7 @@ WRITTEN = {
 }
 ACCESS_LOG = "server.tomcat.accesslog"
 FILE_DATABASE = re.compile(
-    r"(?:jdbc:(?:h2:(?:file:)?|sqlite:(?:file:)?|hsqldb:file:|derby:)|r2dbc:h2:file://)(/[^;?]+).*"
+    r"(?:jdbc:(?:h2:(?:file:)?|sqlite:(?:file:)?|hsqldb:file:|derby:)|r2dbc:h2:file://)(~?/[^;?]+).*"
 )
 # The following patterns match canonical names: lower case, without separators.
 KEY_FILE = re.compile(r"(spring|javaxnetssl).*((key|trust)store|location|certificate|privatekey)")
@@ -85,9 +85,9 @@ def _set_on_the_host(settings: AppSettings) -> dict[str, str]:
     paths = settings.paths
     values = {
         "java.io.tmpdir": "/tmp",
-        "user.home": paths.app_state,
+        "user.home": paths.home,
         "user.dir": paths.app_state,
-        "HOME": paths.app_state,
+        "HOME": paths.home,
         "STATE_DIRECTORY": paths.app_state,
         "LOGS_DIRECTORY": paths.app_logs,
         "CACHE_DIRECTORY": paths.app_cache,
@@ -105,7 +105,8 @@ def _paths(
         value = configuration.resolved(entry.text).strip()
         path = re.sub(r"^file:(//)?", "", value)
         if database := FILE_DATABASE.fullmatch(value):
-            yield entry, database[1], Use.KEEPS_FILE, name.startswith("spring")
+            file = re.sub("^~", settings.paths.home, database[1])
+            yield entry, file, Use.KEEPS_FILE, name.startswith("spring")
         elif path.startswith("/") and (use := _use(name, path, configuration)):
             yield entry, path, *use
     for option, path in JVM_FILE.findall(settings.app_java_opts):

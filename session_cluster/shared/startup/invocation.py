@@ -87,12 +87,6 @@ def runs_own_code() -> bool:
     return None in _commands() and not is_exec
 
 
-def _runs_only_the_kit() -> bool:
-    """Return whether the command line has only the kit's scripts, or loads an inventory for it."""
-    operations = click.get_current_context().params["operations"]
-    return operations[0] == "debug-inventory" or None not in _commands()
-
-
 def deploys_a_jar() -> bool:
     return any(each.installs_jar for each in _kit_commands())
 
@@ -192,7 +186,7 @@ def _option_errors(parameters: Mapping[str, Any]) -> Iterator[str]:
     for item in parameters["data"]:
         if "=" not in item:
             yield f"--data {item} has no value: write --data {item}=VALUE."
-        elif is_own_data(key := item.partition("=")[0]) and _runs_only_the_kit():
+        elif is_own_data(key := item.partition("=")[0]) and None not in _commands():
             # Nothing would read the operator's own data, so the key is a mistake.
             yield unknown_setting_sentence(key)
     for folder in parameters["group_data"]:

@@ -30,6 +30,8 @@ def found(tmp_path):
         (URL, "jdbc:h2:file:/srv/db/shop;PASSWORD=hunter2", "/srv/db", True),
         (URL, "jdbc:sqlite:/home/ubuntu/db/shop.db", "/home/ubuntu/db", True),
         ("spring.servlet.multipart.location", "/srv/parts/", "/srv/parts", True),
+        (URL, "jdbc:h2:~/db/shop", "/opt/shop/db", True),
+        ("shop.storage.location", "${user.home}/uploads", "/opt/shop/uploads", False),
         ("file.upload-dir", "/var/www/uploads", "/var/www/uploads", False),
     ],
 )
@@ -57,7 +59,7 @@ def test_path_that_no_folder_can_allow_has_another_remedy(found, name, value, ph
 def test_usual_paths_and_urls_are_not_reported(found):
     properties = {
         LOG: "${base}/logs/app.log",
-        "base": "${user.home}/shop",
+        "base": "${user.dir}/shop",
         "logging.file.path": "/srv/ignored-because-of-the-name",
         URL: "jdbc:h2:file:./data/shop",
         KEY_STORE: "/etc/ssl/bank.p12",
