@@ -24,7 +24,8 @@ import java.util.jar.JarFile;
  */
 public final class Loader implements ClassFileTransformer {
 
-    private static final String SPRING_BOOT = "org/springframework/boot/SpringApplication";
+    private static final String SPRING_BOOT = "org.springframework.boot.SpringApplication";
+    private static final String SPRING_BOOT_INTERNAL = SPRING_BOOT.replace('.', '/');
     private static final String LIBRARY_CLASS = "sessioncluster/library/Start.class";
     private static final String NESTED_ONLY_FIELD = "nestedOnlyOptimizedLoader";
 
@@ -37,20 +38,32 @@ public final class Loader implements ClassFileTransformer {
     }
 
     public static void premain(String argument, Instrumentation jvm) {
-        jvm.addTransformer(new Loader(jvm, argument));
+        Loader agent = new Loader(jvm, argument);
+        // A JVM with an AOT cache loads the app's classes before it calls its agents.
+        for (Class<?> type : jvm.getAllLoadedClasses()) {
+            if (type.getName().equals(SPRING_BOOT)) {
+                agent.addLibraryOrLog(type.getClassLoader());
+                return;
+            }
+        }
+        jvm.addTransformer(agent);
     }
 
     @Override
     public byte[] transform(ClassLoader loader, String name, Class<?> old, ProtectionDomain domain, byte[] code) {
-        if (SPRING_BOOT.equals(name)) {
+        if (SPRING_BOOT_INTERNAL.equals(name)) {
             jvm.removeTransformer(this);
-            try {
-                addLibrary(loader);
-            } catch (Exception | LinkageError failure) {
-                System.err.println("session-cluster: cannot load library.jar: " + failure);
-            }
+            addLibraryOrLog(loader);
         }
         return null;
+    }
+
+    private void addLibraryOrLog(ClassLoader loader) {
+        try {
+            addLibrary(loader);
+        } catch (Exception | LinkageError failure) {
+            System.err.println("session-cluster: cannot load library.jar: " + failure);
+        }
     }
 
     private void addLibrary(ClassLoader loader) throws Exception {
