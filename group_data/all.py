@@ -29,9 +29,8 @@ minimum_version = ""
 session_namespace = "spring:session"
 session_timeout = "30m"
 
-# Key prefixes for the app's non-session data in the same Redis, such as caches and locks:
-# ["products::", "locks:"]. The app's Redis user may read and write keys with these prefixes, list
-# keys and run scripts.
+# Key prefixes of the app's own data in Redis, such as ["products::", "locks:"]. The only app of a
+# Redis needs none. Apps that share a Redis must list theirs, and get no other keys or channels.
 redis_key_prefixes: list[str] = []
 
 # The ports of Redis and, with several Redis hosts, of Sentinel.

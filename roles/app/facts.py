@@ -237,6 +237,8 @@ class AppFacts(SystemFacts):
     session_store_of: dict[str, SessionStore] = by_name(read=parse_session_store)
     # The revisions that use the Redis that the kit manages, rather than an external one.
     with_own_redis: tuple[str, ...] = all_of()
+    # The value of REDIS_DATA, for each revision that keeps its own data in Redis.
+    redis_data_of: dict[str, str] = by_name()
     # The path of each revision's Java executable, if that executable no longer exists.
     missing_java: dict[str, str] = by_name()
     history: tuple[str, ...] = all_of()

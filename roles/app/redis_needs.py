@@ -12,11 +12,24 @@ PROFILE = "org.springframework.context.annotation.Profile"
 # Matches the use of a RedisTemplate. A class with @Bean methods probably only defines the template
 # and stores nothing in Redis, so `RedisNeeds.add` ignores matches in those classes.
 TEMPLATE = re.compile(rb"data/redis/core/\w*(Template|Operations)")
+# A class name that doesn't end a type descriptor belongs to a call of one of the class's methods.
 OTHER_DATA = re.compile(
     rb"data/redis/(core/RedisHash;|cache/RedisCacheManager|listener/\w*ListenerContainer)"
+    rb"|data/redis/(core/\w+Operations|connection/Redis(Connection|\w+Commands))(?![;<\w$])"
+    rb"|data/redis/(stream/\w*ListenerContainer|support/(atomic|collections)/)"
+    rb"|org/redisson/(api/R[A-Z]|spring/cache/)|springframework/integration/redis/"
+    rb"|io/lettuce/core/api/a?sync/|redis/clients/jedis/(Jedis|JedisPooled|UnifiedJedis)(?![\w$])"
+)
+# Each match of the two patterns above contains one of these words, which are faster to find.
+CLIENT_WORDS = (b"redis", b"lettuce")
+# Matches the libraries that store locks, limits, queues or tokens in Redis for the app.
+DATA_LIBRARY = re.compile(
+    r"(spring-integration|shedlock-provider|bucket4j|lock4j|jetcache|sa-token|shiro)"
+    r"[\w-]*-(redis|lettuce|jedis)|redisson-hibernate|redis-om-spring|rqueue-"
 )
 KEEP_REDIS = (
-    "list the prefixes of its keys in redis_key_prefixes, which keeps Redis in every profile"
+    "name a Redis in the inventory. If there is one, the kit has missed the app's use of it, so "
+    "list the prefixes of its keys in redis_key_prefixes"
 )
 
 
@@ -26,12 +39,14 @@ class RedisNeed:
 
     `session_annotation` names the annotation that puts the sessions into Redis, and is "" if the
     class uses Redis for data. `profiles` has the expressions of each @Profile on the class and on
-    its enclosing classes.
+    its enclosing classes. `is_certain` is false if only the running app knows whether it loads the
+    class, as with a @Conditional… annotation.
     """
 
     class_name: str
     session_annotation: str = ""
     profiles: tuple[tuple[str, ...], ...] = ()
+    is_certain: bool = True
 
     def applies(self, active: Collection[str]) -> bool:
         return all(any(accepts(each, active) for each in listed) for listed in self.profiles)
@@ -45,10 +60,10 @@ class RedisNeeds:
         self._profiles: dict[str, tuple[str, ...]] = {}
         self._conditional: set[str] = set()
 
-    def add(self, name: str, code: bytes) -> None:
-        if b"data/redis/" in code and (
-            OTHER_DATA.search(code) or (TEMPLATE.search(code) and b"annotation/Bean;" not in code)
-        ):
+    def add(self, name: str, code: bytes, is_in_module: bool = False) -> None:
+        if is_in_module:
+            self._conditional.add(name)
+        if any(word in code for word in CLIENT_WORDS) and _uses_data(code):
             self._found.append((name, ""))
         if any(word in code for word in (b"/EnableRedis", b"/Profile;", b"/Conditional")):
             for annotation in read_annotations(code):
@@ -65,15 +80,15 @@ class RedisNeeds:
             self._conditional.add(name)
 
     def result(self) -> tuple[RedisNeed, ...]:
-        """Return the classes that need Redis.
-
-        Classes with a @Conditional… annotation are omitted, because only the running app can
-        evaluate the condition.
-        """
         needs = []
         for name, annotation in self._found:
             classes = dict.fromkeys((name, name.rpartition("$")[0], name.partition("$")[0]))
-            if self._conditional.isdisjoint(classes):
-                profiles = tuple(self._profiles[each] for each in classes if each in self._profiles)
-                needs.append(RedisNeed(name, annotation, profiles))
+            profiles = tuple(self._profiles[each] for each in classes if each in self._profiles)
+            is_certain = self._conditional.isdisjoint(classes)
+            needs.append(RedisNeed(name, annotation, profiles, is_certain))
         return tuple(needs)
+
+
+def _uses_data(code: bytes) -> bool:
+    only_defines = b"annotation/Bean;" in code and b"convertAndSend" not in code
+    return bool(OTHER_DATA.search(code) or (TEMPLATE.search(code) and not only_defines))

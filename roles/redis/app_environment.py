@@ -1,6 +1,6 @@
 """Computes the Redis settings for the app's environment: address, credentials and timeouts."""
 
-from roles.agent.slots.environment import CONFIGURE_ACTIONS
+from roles.agent.slots.environment import CONFIGURE_ACTIONS, REDIS_DATA
 from roles.redis.access import redis_places
 from roles.redis.group import RedisGroup
 from roles.redis.sentinel_files import failover_timeout_ms
@@ -52,4 +52,6 @@ def redis_defaults(group: RedisGroup) -> dict[str, str]:
         "SPRING_DATA_REDIS_CONNECTTIMEOUT": (
             f"{settings.redis_connect_timeout_ms or connection}ms"
         ),
+        # Later runs read this from the stored revision, because they no longer have its JAR.
+        **({REDIS_DATA: settings.own_data.text()} if settings.own_data else {}),
     }

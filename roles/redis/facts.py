@@ -6,6 +6,7 @@ from typing import Literal, cast
 
 from roles.agent.facts import Found
 from roles.engine.facts import all_of, facts, flag, number, text
+from roles.redis.own_data import EVERY_KEY, OwnData
 from roles.system.facts import SystemFacts
 
 
@@ -15,6 +16,13 @@ class RedisUser:
 
     name: str
     prefixes: tuple[str, ...]
+
+    @property
+    def own_data(self) -> OwnData | None:
+        """What an app's user may store besides sessions, if it has every key."""
+        if EVERY_KEY not in self.prefixes:
+            return None
+        return OwnData(frozenset(self.prefixes[1:]) - {EVERY_KEY})
 
 
 @dataclass(frozen=True)

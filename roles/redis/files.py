@@ -5,6 +5,7 @@ from math import ceil
 from roles.engine.member import Member
 from roles.engine.templates import render
 from roles.redis.group import RedisGroup
+from roles.redis.own_data import OwnData
 from roles.redis.paths import RedisPaths
 from roles.redis.primary import PRIORITY
 from roles.redis.settings import SEPARATOR, RedisSettings
@@ -30,41 +31,74 @@ DATA_COMMANDS = (
     # For Actuator's health check.
     "+info",
 )
-# Additional commands, only for an app that keeps caches or locks in Redis. RedisCacheManager needs
-# KEYS or SCAN to clear a cache, so both are allowed although they reveal other apps' session IDs.
-# The same goes for the tracking that client-side caches use. Locks and rate limits need the
-# commands for Lua scripts.
+# Additional commands, only for an app with `redis_key_prefixes`. RedisCacheManager needs KEYS or
+# SCAN to clear a cache, so both are allowed although they reveal other apps' session IDs. The same
+# goes for the tracking that client-side caches use. Locks and rate limits need the commands for Lua
+# scripts. Redisson's locks need WAITAOF, which Redis 7.0 doesn't know, so its category stands in.
 CACHE_COMMANDS = (
-    *("+keys", "+scan", "+client|tracking", "+client|caching"),
+    *("+@connection", "-@dangerous", "+info", "+keys", "+scan"),
     *("+eval", "+evalsha", "+script|load", "+script|exists"),
 )
+# The commands of a Redis's only app: all but the administrative ones, and those that empty Redis.
+OWNER_COMMANDS = (
+    *("+@all", "-@admin", "-@dangerous", "+info", "+keys", "+sort", "+sort_ro", "+restore"),
+)
+# That app may subscribe to every channel, and publish to all but __sentinel__:hello, through which
+# it could choose the primary. An ACL can't exclude a channel, so the patterns spell out the rest.
+OWNER_CHANNELS = ("&[^_]*", "&_[^_]*", "&__[^s]*", "(allchannels +subscribe +psubscribe)")
 # An additional command, only for an app that configures Redis at startup. The app uses CONFIG GET
 # to check that keyspace notifications are on. The command is denied by default, because it also
 # reveals the replication password.
 CONFIGURING_COMMAND = "+config|get"
 
 
-def redis_rights(settings: RedisSettings, sets_up: bool = False) -> str:
+def redis_rights(
+    settings: RedisSettings, sets_up: bool = False, own_data: OwnData | None = None
+) -> str:
     """Return the ACL rules of the app's Redis user.
 
     The rules cover Spring Session's default repository and its indexed repository. They also allow
-    the commands for caches and locks if the setting `redis_key_prefixes` is set, and CONFIG GET if
-    the app configures Redis itself at startup (`sets_up`).
+    the caches, locks and channels under `redis_key_prefixes`, or everywhere with `own_data`, and
+    CONFIG GET if the app configures Redis itself at startup (`sets_up`).
     """
-    sessions, prefixes = settings.session_keys, settings.redis_key_prefixes
-    # The indexed repository listens for deleted and expired keys of database 0.
-    keyevent_channels = [f"__keyevent@0__:{event}" for event in ("del", "expired")]
-    channels = [f"{sessions}event:0:created:*", *keyevent_channels, *map(_lock_channel, prefixes)]
-    rights = [
-        *("resetkeys", *(f"~{prefix}*" for prefix in (sessions, *prefixes))),
+    rights = _owner_rights(own_data) if own_data else _restricted_rights(settings)
+    # The scripts on the hosts take the first key pattern for the sessions' namespace.
+    rights = ["resetkeys", f"~{settings.session_keys}*", *rights]
+    return " ".join([*rights, CONFIGURING_COMMAND] if sets_up else rights)
+
+
+def _owner_rights(own_data: OwnData) -> list[str]:
+    keys = (f"~{pattern}" for pattern in own_data.patterns)
+    return [*keys, "resetchannels", *OWNER_CHANNELS, *OWNER_COMMANDS]
+
+
+def _restricted_rights(settings: RedisSettings) -> list[str]:
+    prefixes = settings.redis_key_prefixes
+    derived = [pattern for prefix in prefixes for pattern in _redisson_patterns(prefix)]
+    channels = [
+        f"{settings.session_keys}event:0:created:*",
+        # The indexed repository listens for deleted and expired keys of database 0.
+        *(f"__keyevent@0__:{event}" for event in ("del", "expired")),
+        *map(_lock_channel, prefixes),
+        *(f"{prefix}*" for prefix in prefixes),
+        *derived,
+    ]
+    return [
+        *(f"~{prefix}*" for prefix in prefixes),
+        # %RW~ means the same as ~, but the scripts on the hosts don't take it for a prefix.
+        *(f"%RW~{pattern}" for pattern in derived),
         *("resetchannels", *(f"&{channel}" for channel in channels)),
         *DATA_COMMANDS,
+        *(CACHE_COMMANDS if prefixes else ()),
     ]
-    if sets_up:
-        rights.append(CONFIGURING_COMMAND)
-    if prefixes:
-        rights += CACHE_COMMANDS
-    return " ".join(rights)
+
+
+def _redisson_patterns(prefix: str) -> tuple[str, str]:
+    """Return the keys and channels that Redisson derives from a name that begins with `prefix`.
+
+    For the lock "locks:a", they include redisson_unlock_latch:{locks:a}:ID and {locks:a}:ID.
+    """
+    return f"redisson_*{{{prefix}*", f"{{{prefix}*"
 
 
 def _lock_channel(prefix: str) -> str:

@@ -38,6 +38,8 @@ class RedisPaths(SitePaths):
     # This file holds Redis's eviction count at the last health check. The file is in /run, which is
     # writable even if the disk is full.
     redis_evictions_file = "/run/session-cluster-redis-evictions"
+    # The key in which keep-room.lua counts the sessions that it has evicted.
+    redis_evictions_key = "session-cluster-evictions"
 
     # The service that deletes leftover session copies after an interrupted rehearsal (the test of a
     # release on copies of live sessions).

@@ -1,5 +1,6 @@
 """Checks whether a host's Redis can be changed to match the settings."""
 
+import json
 from collections.abc import Sequence
 
 from roles.engine.member import Member
@@ -118,21 +119,38 @@ def renewal_error(group: RedisGroup) -> str | None:
     return None
 
 
+def other_apps(group: RedisGroup, facts: RedisFacts) -> list[RedisUser]:
+    own = (ADMINISTRATOR, group.settings.app_name, group.settings.paths.sentinel_user)
+    return [user for user in facts.redis_users if user.name not in own]
+
+
 def shared_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
     """Return an error if this app's settings conflict with other apps that use the same Redis."""
     if not group.deploys(member):
         return None
-    own = (ADMINISTRATOR, group.settings.app_name, group.settings.paths.sentinel_user)
-    others = [user for user in facts.redis_users if user.name not in own]
-    if not others:
+    if not (others := other_apps(group, facts)):
         return None
     names = " and ".join(user.name for user in others)
     return (
-        _sentinel_conflict(group, facts, names)
+        _owner_conflict(others)
+        or _sentinel_conflict(group, facts, names)
         or _port_conflict(group, facts, names)
         or _memory_conflict(group, facts, names)
         or _key_prefix_conflict(group, others)
     )
+
+
+def _owner_conflict(others: Sequence[RedisUser]) -> str | None:
+    for user in others:
+        if data := user.own_data:
+            caches = f", including {json.dumps(sorted(data.caches))}" if data.caches else ""
+            return (
+                f"{user.name} is the only app of its Redis and may use every key there, so it "
+                f"could read and delete this app's sessions. List the prefixes of {user.name}'s "
+                f"keys in its redis_key_prefixes{caches}, and deploy {user.name} first. Or give "
+                "this app its own Redis host."
+            )
+    return None
 
 
 def _port_conflict(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:

@@ -14,6 +14,8 @@ from roles.engine.member import Member
 from roles.engine.steps.run import RoleRun
 from roles.redis.facts import RedisFacts
 from roles.redis.group import RedisGroup
+from roles.redis.own_data import OwnData, combined
+from roles.redis.preflight import other_apps
 from roles.redis.primary import (
     departed_primary,
     find_primary,
@@ -33,13 +35,15 @@ def primary_of(
 
 
 class RedisRun:
-    """The Redis role's view of a run. Two callbacks provide information about the app servers.
+    """The Redis role's view of a run. Three callbacks provide information about the app servers.
 
     `used_addresses()` returns the Redis addresses to which app servers connect without Sentinel.
 
     `is_set_up_by_app(after_rollout)` returns whether the app may send CONFIG commands to Redis at
     startup. Spring Session sends them to enable keyspace notifications. If `after_rollout` is true,
     the callback ignores the old JVMs that the rollout replaces.
+
+    `needed_data()` returns what the app's releases keep in Redis besides sessions.
     """
 
     def __init__(
@@ -48,9 +52,11 @@ class RedisRun:
         group: RedisGroup,
         used_addresses: Callable[[], Collection[str]],
         is_set_up_by_app: Callable[[bool], bool],
+        needed_data: Callable[[], OwnData | None] = lambda: None,
     ) -> None:
         self.run, self.group = run, group
         self.used_addresses, self.is_set_up_by_app = used_addresses, is_set_up_by_app
+        self.needed_data = needed_data
         self.facts, self.paths = run.facts, group.settings.paths
         self._passwords: dict[StateStage, Greenlet[..., list[str]]] = {}
 
@@ -75,6 +81,22 @@ class RedisRun:
         primary, addresses = self.primary(), [each.address for each in self.group.every]
         departed = departed_primary(list(map(self.facts, self.group.members)), addresses)
         return departed or replication_error(self.facts(member), primary.name, self.facts(primary))
+
+    def other_apps(self) -> list[str]:
+        """Return the names of the other apps that use the kit's Redis."""
+        found = (other_apps(self.group, self.facts(member)) for member in self.group.members)
+        return sorted({user.name for users in found for user in users})
+
+    def installed_data(self) -> OwnData | None:
+        """Return the app's own data according to the rights that its Redis user has now."""
+        users = (user for member in self.group.members for user in self.facts(member).redis_users)
+        return combined(each.own_data for each in users if each.name == self.run.settings.app_name)
+
+    def granted_data(self) -> OwnData | None:
+        """Return the data for which the app gets every key. Only a Redis's only app does."""
+        if self.run.settings.redis_key_prefixes or self.other_apps():
+            return None
+        return self.needed_data()
 
     def forget_password(self) -> None:
         """Discard the cached password, so that it is read again after a rotation."""

@@ -2,18 +2,19 @@
 
 import os
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from ipaddress import IPv6Address
 from itertools import product
-from typing import Annotated
+from typing import Annotated, Self
 
-from pydantic import AfterValidator, StringConstraints
+from pydantic import AfterValidator, PrivateAttr, StringConstraints
 
 from roles.engine.durations import duration_in
 from roles.engine.errors import RefusedError
 from roles.engine.local_paths import LocalFile
 from roles.engine.setting_types import KeyPrefix, UnprivilegedPort, setting
 from roles.engine.shares import Percent
+from roles.redis.own_data import OwnData
 from roles.redis.paths import RedisPaths
 from roles.site import SiteSettings
 
@@ -98,6 +99,28 @@ class RedisSettings(SiteSettings):
     sentinel_port: UnprivilegedPort = setting(example=26390)
     redis_down_after_ms: Annotated[int, duration_in("ms", "1000ms", "60s")] = setting(example="5s")
 
+    _read_own_data: Callable[[], OwnData | None] = PrivateAttr(default_factory=lambda: lambda: None)
+    _has_redis: bool = PrivateAttr(False)
+
+    def with_app(self, read_own_data: Callable[[], OwnData | None], has_redis: bool) -> Self:
+        """Return these settings for an app whose JAR `read_own_data` reads when it is needed.
+
+        `has_redis` is true if the inventory names a Redis.
+        """
+        settings = self.model_copy()
+        settings._read_own_data, settings._has_redis = read_own_data, has_redis
+        return settings
+
+    @property
+    def own_data(self) -> OwnData | None:
+        """What the JAR keeps in Redis besides sessions. `redis_key_prefixes` replaces that."""
+        return None if self.redis_key_prefixes else self._read_own_data()
+
+    @property
+    def has_own_data(self) -> bool:
+        """Return whether the app gets Redis for its own data, even with sessions in memory."""
+        return bool(self.redis_key_prefixes or (self._has_redis and self.own_data))
+
     @property
     def paths(self) -> RedisPaths:
         return RedisPaths(self.app_name)
@@ -110,18 +133,20 @@ class RedisSettings(SiteSettings):
     @property
     def uses_redis(self) -> bool:
         """Return whether the app stores anything in Redis: sessions, caches or locks."""
-        return self.session_profile.in_redis or bool(self.redis_key_prefixes)
+        return self.session_profile.in_redis or self.has_own_data
 
     @property
     def options_without_redis(self) -> str:
         """The command-line options that error messages suggest for deploying without Redis.
 
-        The options also clear `redis_key_prefixes`, because an app with such prefixes needs Redis
-        even if its sessions are in memory.
+        An app with its own data in Redis gets one even if its sessions are in memory, so the
+        options also clear `redis_key_prefixes`, and the inventory must name no Redis.
         """
         options = ["--data session_profile=sticky"] if self.session_profile.in_redis else []
         if self.redis_key_prefixes:
             options.append("--data 'redis_key_prefixes=[]'")
+        if self._has_redis and self._read_own_data():
+            options.append(f"{'and ' if options else ''}an empty group redis")
         return " ".join(options)
 
     @property

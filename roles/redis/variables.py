@@ -52,10 +52,11 @@ def redis_variables(
     CONFIG GET at startup, while the new release does not.
     """
     group, primary = redis.group, redis.primary().address
+    sets_up = redis.is_set_up_by_app(is_last)
     return {
         **step_variables(redis.run),
         "action": action,
-        "rights": redis_rights(group.settings, redis.is_set_up_by_app(is_last)),
+        "rights": redis_rights(group.settings, sets_up, redis.granted_data()),
         "configuration": _configuration(redis, member),
         "originals": " ".join(foreign_config_files(group, redis.facts(member))),
         "seed": render_redis_seed(),

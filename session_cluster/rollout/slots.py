@@ -258,7 +258,8 @@ class SlotController:
         """Return the current Redis password and address, for starting a stored revision."""
         cluster, password, place = self.cluster, self.decision.redis_password(), ""
         if cluster.redis and password is not None and not cluster.settings.redis_address:
-            redis = redis_connection(cluster.redis_group, password, self.decision.redis_ca())
+            group = cluster.with_redis.redis_group
+            redis = redis_connection(group, password, self.decision.redis_ca())
             place = render_redis_lines(cluster.settings, redis)
         return CurrentRedisAccess(password or "", place)
 

@@ -6,7 +6,8 @@
 # Five times a second, this script:
 # 1. Runs keep-room.lua in Redis, to delete cache entries if memory is short.
 # 2. Sets the maxmemory-policy that keep-room.lua returns. On a primary with caches, the policy is normally noeviction,
-#    which protects the sessions. It becomes volatile-ttl if memory is short and no more cache entries are found.
+#    which protects the sessions. It becomes volatile-ttl if memory is short and no more cache entries are found,
+#    unless an app has other data, such as locks. keep-room.lua then evicts the sessions itself.
 #
 # Usage: keep-room.sh TLS_FOLDER [end]
 # With `end`, this script only restores the configured maxmemory-policy. systemd passes `end` when the service stops.
@@ -28,21 +29,15 @@ connection_options() {
 # Prints the key prefixes of the apps' caches, taken from the ACL file. A prefix counts as a cache prefix if it ends in
 # "::" like Spring's default cache prefixes, or contains "cache" but not "lock". The first prefix of each ACL user never
 # counts, because it is the app's session namespace. A rollback uses the same rule (roles/redis/settings.py).
-# Other prefixes that lie inside a cache's, such as "cache:locks:" in "cache:", are printed with "!" in front.
+# The namespaces are printed with "@" in front, and all other prefixes with "!". A lone "!" stands for every key.
 cache_prefixes() {
-    awk '{
+    awk '$2 != "default" {
         position = 0
-        for (i = 1; i <= NF; i++) if ($i ~ /^~.+\*$/) {
+        for (i = 1; i <= NF; i++) if ($i ~ /^~.*\*$/) {
             prefix = substr($i, 2, length($i) - 2)
             name = tolower(prefix)
-            if (++position > 1 && (name ~ /::$/ || (name ~ /cache/ && name !~ /lock/))) caches[prefix] = 1
-            else others[prefix] = 1
-        }
-    }
-    END {
-        for (cache in caches) {
-            print cache
-            for (other in others) if (index(other, cache) == 1) print "!" other
+            is_cache = name ~ /::$/ || (name ~ /cache/ && name !~ /lock/)
+            print (++position == 1 ? "@" : is_cache ? "" : "!") prefix
         }
     }' "{{ redis_users }}"
 }

@@ -1,11 +1,13 @@
 package kit.counter;
 
+import java.io.Serializable;
+import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.*;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.annotation.*;
 import org.springframework.context.annotation.*;
-import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.*;
 import org.springframework.data.redis.connection.*;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.*;
@@ -104,12 +106,59 @@ class Caches {
 }
 
 @Configuration
+class Seeding {
+    @Bean
+    Runnable seed(StringRedisTemplate template) {
+        return () -> template.opsForValue().set("shop:seeded", "yes");
+    }
+}
+
+@Configuration
+@EnableCaching
+class Offers {
+    @Cacheable("offers")
+    List<Offer> all() {
+        return List.of();
+    }
+
+    @Cacheable("offers")
+    Bargain best(Offers unused) {
+        return new Bargain();
+    }
+}
+
+record Offer(int price) {
+}
+
+class Stored implements Serializable {
+}
+
+class Bargain extends Stored {
+}
+
+@Configuration
+class PrefixedKeys {
+    @Bean
+    RedisCacheConfiguration keys() {
+        return RedisCacheConfiguration.defaultCacheConfig().prefixCacheNameWith("shop:");
+    }
+}
+
+@Configuration
+class ComputedKeys {
+    @Bean
+    RedisCacheConfiguration keys() {
+        return RedisCacheConfiguration.defaultCacheConfig().computePrefixWith(name -> name + ":");
+    }
+}
+
+@Configuration
 class Listener {
     @Bean
     RedisMessageListenerContainer container(RedisConnectionFactory factory) {
         var container = new RedisMessageListenerContainer();
         container.setConnectionFactory(factory);
-        container.addMessageListener((message, pattern) -> { }, new ChannelTopic("shop-channel:news"));
+        container.addMessageListener((message, pattern) -> { }, new ChannelTopic("news"));
         return container;
     }
 }

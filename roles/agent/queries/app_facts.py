@@ -24,6 +24,7 @@ from roles.agent.slots.counts import Counts, count_sessions, is_vacant, names_st
 from roles.agent.slots.description import broken_hooks, has_flag, reported_cookie_scope
 from roles.agent.slots.environment import (
     CONFIGURE_ACTIONS,
+    REDIS_DATA,
     redis_places,
     session_store_in,
     uses_own_redis,
@@ -304,6 +305,8 @@ def _revision_facts(files: Files, layout: Layout) -> Facts:
             yield "session_store_of", f"{name} {store.text()}"
         if uses_own_redis(environment, layout.app_name):
             yield "with_own_redis", name
+        if redis_data := environment.value(REDIS_DATA):
+            yield "redis_data_of", f"{name} {redis_data}"
         if static := environment.note(STATIC_FILES):
             yield "static_of", f"{name} {static}"
         if cookie := files.line(f"{folder}/cookie"):

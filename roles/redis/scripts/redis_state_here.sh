@@ -9,5 +9,6 @@ installed_port=$(sed -n 's/^port //p' "$redis_settings" 2>/dev/null)
 client="$redis_cli $(redis_options "${installed_port:-$port}")"
 print_redis_state || exit 0
 [ "$marker_action" != set ] || timeout 3 $client set "$marker" 1 ex "$marker_seconds" >/dev/null
+echo "evicted_sessions $(timeout 3 $client get "$redis_evictions_key")"
 echo "has_marker $(timeout 3 $client exists "$marker")"
 [ "$marker_action" != del ] || timeout 3 $client del "$marker" >/dev/null

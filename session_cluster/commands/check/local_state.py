@@ -79,7 +79,7 @@ def state_findings(states: Sequence[LocalState]) -> Iterator[Finding]:
                 url = re.sub(r":[0-9a-f-]{36}$", "", name)
                 yield _warning(f"The app uses the embedded database {url}", "a database server")
             elif kind == "cache" and LOCAL_CACHE.search(detail):
-                shared = "Redis (spring.cache.type, redis_key_prefixes)"
+                shared = "Redis (spring.cache.type)"
                 yield _warning(f'The app uses the cache "{name}" in memory', shared)
             elif kind == "broker":
                 shared = "an external broker (enableStompBrokerRelay)"

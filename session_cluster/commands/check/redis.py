@@ -74,7 +74,9 @@ def local_redis(settings: Settings, folder: Path, sets_up: bool = False) -> Iter
     redis = LocalRedis(unused_port(), token_hex(16), token_hex(16))
     # If the site uses an external Redis (the setting redis_address), allow everything, because the
     # kit doesn't manage the ACL of an external Redis.
-    rights = "~* &* +@all" if settings.redis_address else redis_rights(settings, sets_up)
+    rights = "~* &* +@all"
+    if not settings.redis_address:
+        rights = redis_rights(settings, sets_up, settings.own_data)
     lines = [
         f"bind {LOOPBACK}",
         f"port {redis.port}",

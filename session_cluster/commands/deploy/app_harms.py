@@ -24,6 +24,7 @@ from session_cluster.shared.cluster.redis_use import (
     cache_changes,
     data_without_redis,
     forced_redis_sessions,
+    shared_redis_changes,
 )
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.run.running_apps import running_apps
@@ -166,6 +167,9 @@ def _denied_redis(run: Run, artifact: Artifact) -> Iterator[Harm]:
         for text in data_without_redis(artifact, settings):
             yield Harm(text, difference_id("data without Redis"))
     is_same_jar = all(each.release == run.decision.release for each in all_facts)
-    if settings.uses_redis and not (had_redis and is_same_jar):
-        for change in cache_changes(artifact, settings):
+    # An app that lists its prefixes for the first time gives up all other keys.
+    loses_keys = settings.redis_key_prefixes and run.redis.installed_data()
+    if settings.uses_redis and (loses_keys or not (had_redis and is_same_jar)):
+        shared = shared_redis_changes(artifact, settings, run.redis.other_apps())
+        for change in (*shared, *cache_changes(artifact, settings)):
             yield Harm(str(change), difference_id("denied caches"))

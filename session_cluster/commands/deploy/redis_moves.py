@@ -144,9 +144,9 @@ def _steps_to_drain(cluster: Cluster, facts: HostFacts, store: SessionStore) -> 
     )
     if has_left_redis:
         steps = [drain, "Repeat this run."]
-    elif cluster.settings.redis_key_prefixes and _reconfigures(cluster, store):
+    elif cluster.settings.has_own_data and _reconfigures(cluster, store):
         # The operator must restore the old Redis settings before switching to in-memory sessions.
-        # This app also uses Redis for caches or locks (redis_key_prefixes), so every deploy
+        # This app also uses Redis for its own data, so every deploy
         # configures Redis. The new settings would cut the draining slot off from its sessions.
         steps = [
             f"Undo the change of Redis's settings, and run {deploy}.",

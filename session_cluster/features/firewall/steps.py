@@ -9,7 +9,6 @@ remove app servers, and therefore update who may connect to Redis.
 """
 
 from contextlib import suppress
-from dataclasses import replace
 
 from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
@@ -59,15 +58,12 @@ def install_nftables(run: Run, member: Member) -> Commands:
 
 def prepare_ports(run: Run, member: Member) -> None:
     cluster = run.cluster
-    # Reading `run.decision.profile` raises RefusedError if there is no release to roll back to.
-    # Ignore that error, because the preflight checks report it.
+    # Reading the decision raises RefusedError if there is no release to roll back to. Ignore that
+    # error, because the preflight checks report it.
     with suppress(RefusedError):
-        if run.command.rolls_back and run.decision.profile.in_redis:
-            # Open Redis's port for the rollback, because the restored release keeps its sessions in
-            # Redis. The current settings may specify the `sticky` profile (in-memory sessions),
-            # which would leave the port closed.
-            restored = cluster.settings.model_copy(update={"session_profile": run.decision.profile})
-            cluster = replace(cluster, settings=restored)
+        if run.decision.restores_redis:
+            # The current settings may need no Redis, which would leave its port closed.
+            cluster = cluster.with_redis
     firewall.prepare_ports(run, member, services_of(cluster, member))
 
 
@@ -137,13 +133,16 @@ def _draining_slot_needs_redis(run: Run, member: Member) -> bool:
     """Return whether a draining JVM keeps the firewall from closing this host's Redis port.
 
     After a change to in-memory sessions, the settings no longer need Redis, but old JVMs may still
-    have sessions in Redis. The port must then remain open, even if this host is no longer in the
-    inventory group `redis`.
+    have sessions or data there. The port must then remain open, even if this host is no longer in
+    the inventory group `redis`.
     """
 
     def uses_this_redis(server: Member) -> bool:
-        stores = filter(None, (slot.session_store for slot in run.facts(server).slots))
-        return any(member.url_address in store.hosts for store in stores)
+        facts = run.facts(server)
+        stores = filter(None, (slot.session_store for slot in facts.slots))
+        has_data = any(slot.revision in facts.redis_data_of for slot in facts.slots)
+        is_data_host = has_data and run.facts(member).redis is not None
+        return is_data_host or any(member.url_address in store.hosts for store in stores)
 
     if run.settings.session_profile.in_redis or run.cluster.redis_group.deploys(member):
         return False

@@ -57,7 +57,7 @@ class OldReleases:
         return str(error) if error and error.status >= SERVER_FAULT else None
 
     def _cause(self, old: Watched) -> str:
-        caches = self._run.settings.cache_prefixes
+        caches = self._run.cache_prefixes()
         clear_caches(self._run)
         if not caches or self._server_error(old):
             return SHARED_DATA

@@ -1,8 +1,8 @@
 """Builds the validated model of a cluster, with its hosts and settings, from an inventory."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
-from functools import cached_property
+from dataclasses import dataclass, replace
+from functools import cache, cached_property, partial
 from itertools import compress
 
 from roles.engine.errors import RefusedError
@@ -10,10 +10,12 @@ from roles.engine.member import InventoryHost, Member, host_address, refuse_shar
 from roles.engine.short_messages import short_refusals
 from roles.lb.contradictions import challenges_error
 from roles.lb.virtual_address import virtual_ip_error
+from roles.profile import Profile
 from roles.redis.group import RedisGroup
 from roles.redis.settings import redis_hosts_error
 from session_cluster.shared.cluster.contradictions import shared_port_error, skipped_hosts_error
 from session_cluster.shared.cluster.host_data import data_error
+from session_cluster.shared.cluster.redis_use import read_own_data
 from session_cluster.shared.cluster.secrets import remember_inventory
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import (
@@ -55,6 +57,12 @@ class Cluster:
     @cached_property
     def redis_group(self) -> RedisGroup:
         return RedisGroup(self.settings, self.every_redis, self.every_app, self.without)
+
+    @property
+    def with_redis(self) -> "Cluster":
+        """This cluster as a revision with Redis needs it, although the settings may need none."""
+        clustered = self.settings.model_copy(update={"session_profile": Profile.CLUSTERED})
+        return replace(self, settings=clustered)
 
     def _included(self, members: tuple[Member, ...]) -> tuple[Member, ...]:
         return tuple(member for member in members if member.name not in self.without)
@@ -119,6 +127,8 @@ def build_cluster(hosts: Iterable[InventoryHost]) -> Cluster:
     refuse_shared_addresses((member.name, member.address) for member in members.values())
     data = {host.name: host.data for host in hosts}
     settings = build_settings(cluster_data(data))
+    has_redis = bool(groups["redis"] or settings.redis_address)
+    settings = settings.with_app(cache(partial(read_own_data, settings)), has_redis)
     without = frozenset(settings.left_behind)
     cluster = Cluster(settings, groups["lb"], groups["app"], groups["redis"], without)
     check_login(data, settings.app_name)

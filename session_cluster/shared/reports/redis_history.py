@@ -38,8 +38,15 @@ class RedisState:
     link_is_up: bool = flag("master_link_status", "up")
     run_id: str = text("")
     evicted_keys: int | None = number()
+    # The sessions that keep-room.lua has evicted, as RUN_ID:COUNT.
+    evicted_sessions: str = text("")
     flushes: tuple[int, ...] = all_of(read=int)
     has_marker: bool = flag(word="1")
+
+    @property
+    def evictions(self) -> int:
+        run_id, _, count = self.evicted_sessions.partition(":")
+        return (self.evicted_keys or 0) + (int(count) if count and run_id == self.run_id else 0)
 
     @property
     def is_replica(self) -> bool:
@@ -94,14 +101,14 @@ class ObservedRedis:
         for each in states:
             # The kit reads all of its own hosts, so a process that appears later has just started.
             is_new = self.hosts and self.last_answer
-            self.old_evictions.setdefault(each.run_id, 0 if is_new else each.evicted_keys or 0)
+            self.old_evictions.setdefault(each.run_id, 0 if is_new else each.evictions)
         state = max(states, key=_relevance)
         self.first, self.latest = self.first or state, state
         if not state.answers:
             return
         if self.last_answer:
             self.losses += losses_between(self.last_answer, state, self.is_restart_planned)
-        if (state.evicted_keys or 0) > self.old_evictions[state.run_id]:
+        if state.evictions > self.old_evictions[state.run_id]:
             self.losses.append(EVICTED)
         self.last_answer = state
 

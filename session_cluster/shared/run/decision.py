@@ -64,7 +64,7 @@ class Decision:
             cluster = self.hosts.cluster
             all_facts = {server.name: self.hosts.facts(server) for server in cluster.app}
             is_rotation = self.redis.run.command.renews_passwords
-            needs_clustered = is_rotation and not settings.redis_key_prefixes
+            needs_clustered = is_rotation and not settings.has_own_data
             self._targets[stage] = (
                 require_running_revision(all_facts, settings.session_profile, needs_clustered)
                 if self.stays
@@ -76,6 +76,15 @@ class Decision:
     def restores_revision(self) -> bool:
         """Whether this is a manual rollback to a stored revision."""
         return self.redis.run.command.rolls_back and self.hosts.settings.release != ORIGINAL
+
+    @property
+    def restores_redis(self) -> bool:
+        """Whether a rollback restores a revision that uses Redis, whatever the settings say."""
+        if not self.restores_revision:
+            return False
+        revision, servers = self.kept_revision, map(self.hosts.facts, self.hosts.cluster.app)
+        has_data = any(revision.name in each.redis_data_of for each in servers)
+        return revision.profile.in_redis or has_data
 
     @property
     def restoration(self) -> Restoration:
@@ -136,7 +145,7 @@ class Decision:
         yet, so this method returns the old password. The exception is the `deploy` command, which
         gets the new password because it adds that password to all Redis hosts.
         """
-        uses_redis = self.profile.in_redis or self.hosts.settings.uses_redis
+        uses_redis = self.profile.in_redis or self.hosts.settings.uses_redis or self.restores_redis
         is_deploy = self.artifact is not None
         return self.redis.password(to_come=is_deploy) if uses_redis else None
 

@@ -16,6 +16,7 @@ from roles.engine.steps.lock import FoundLock
 from roles.engine.steps.run import RoleRun
 from roles.engine.version import HOST_FORMAT
 from roles.lb.static_files import read_static_folder
+from roles.redis.own_data import OwnData, combined
 from roles.redis.preflight import renewal_error
 from roles.redis.run import RedisRun
 from roles.redis.settings import supplied_password
@@ -77,7 +78,9 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
                 )
         if command.changes_hosts and settings.uses_redis:
             supplied_password(settings.redis_password_from, settings.local_secrets)
-        self.redis = RedisRun(self, self.cluster.redis_group, self.used_redis, self._sets_up_redis)
+        self.redis = RedisRun(
+            self, self.cluster.redis_group, self.used_redis, self._sets_up_redis, self._needed_data
+        )
         stays = command.changes_hosts and not command.changes_revision
         self.decision = Decision(self, self.redis, artifact, secrets, stays)
 
@@ -117,6 +120,29 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         # Until the rollout has finished, the old JVMs count too. For example, a previous kit
         # version may have started them with the feature enabled.
         return not is_last and any(self.facts(server).sets_up_redis for server in servers)
+
+    def _own_data(self) -> OwnData | None:
+        """Return what the new release and the stored revisions keep in Redis besides sessions.
+
+        A stored revision counts because its JVM may still run, and a rollback may start it again.
+        """
+        servers = map(self.facts, self.cluster.app)
+        stored = [OwnData.parse(text) for each in servers for text in each.redis_data_of.values()]
+        return combined([self.settings.own_data if self.decision.artifact else None, *stored])
+
+    def _needed_data(self) -> OwnData | None:
+        """Rights end only with a rollout to all servers, as a skipped server may still use them."""
+        servers = self.cluster.app
+        may_end = servers == self.cluster.every_app and any(map(self.needs_update, servers))
+        return combined([self._own_data(), None if may_end else self.redis.installed_data()])
+
+    def cache_prefixes(self) -> list[str]:
+        """Return the key prefixes of the app's caches in Redis."""
+        if self.settings.redis_key_prefixes or self.redis.other_apps():
+            return self.settings.cache_prefixes
+        if not (self.cluster.redis or self.settings.redis_address):
+            return []
+        return sorted(data.caches) if (data := self._own_data()) else []
 
     def needs_update(self, server: Member) -> bool:
         """Return whether this run must start the desired revision on `server`.

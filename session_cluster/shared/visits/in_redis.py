@@ -118,7 +118,7 @@ def clear_caches(run: Run) -> list[str]:
     deserialize.
     """
     settings = run.settings
-    if not (caches := settings.cache_prefixes):
+    if not (caches := run.cache_prefixes()):
         return []
     # Don't delete other data whose prefix begins with a cache's prefix. For example, clearing
     # "cache:" must keep "cache:locks:".

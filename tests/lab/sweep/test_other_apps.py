@@ -161,7 +161,9 @@ class TestShop:
 
     @pytest.fixture
     def app(self, rig, seen):
-        with alone(rig, "shop", (*shop.SHOP, 'app_folders=["/srv/shop/uploads"]'), seen) as app:
+        # As the only app of its Redis, the shop needn't list its cache.
+        settings = [each for each in shop.SHOP if not each.startswith("redis_key_prefixes")]
+        with alone(rig, "shop", (*settings, 'app_folders=["/srv/shop/uploads"]'), seen) as app:
             yield app
 
     def test_shop_opens_and_only_root_on_its_server_can_read_the_secret(self, rig, app):

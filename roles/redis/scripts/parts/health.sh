@@ -8,12 +8,15 @@
 # maxmemory is raised.
 print_evictions() {
     sample=$redis_evictions_file.$$
-    query_redis_with_password "$redis_admin_password_file" info | tr -d '\r' | awk -F: -v now="$(date +%s)" \
+    printf '%s\n' info "get $redis_evictions_key" | query_redis_with_password "$redis_admin_password_file" |
+        tr -d '\r' | awk -F: -v now="$(date +%s)" \
         -v previous="$(cat "$redis_evictions_file" 2>/dev/null)" -v sample="$sample" '
         { info[$1] = $2 }
         END {
             if (!("evicted_keys" in info)) exit 1
-            count = info["evicted_keys"]; limit = info["maxmemory"]; uptime = info["uptime_in_seconds"]
+            # keep-room.lua stores its own count as RUN_ID:COUNT.
+            count = info["evicted_keys"] + info[info["run_id"]]
+            limit = info["maxmemory"]; uptime = info["uptime_in_seconds"]
             is_full = info["used_memory"] > 0.9 * limit
             split(previous, last, " ")
             last_process = last[1]; last_count = last[2]; last_limit = last[3]; last_time = last[4]

@@ -95,7 +95,7 @@ def test_nothing_runs_unless_scheduling_is_enabled(tmp_path, classes):
 
 
 def test_caches_are_found_inside_other_annotations(tmp_path, classes):
-    assert app(tmp_path, classes).redis_code.caches == {"a", "b", "c"}
+    assert app(tmp_path, classes).redis_code.caches.names == {"a", "b", "c"}
 
 
 def test_damaged_class_raises_nothing(classes):

@@ -37,7 +37,7 @@ def test_caches_and_locks_get_their_keys_channels_and_commands() -> None:
     # RedisLockRegistry("locks") stores locks:KEY, and subscribes to released locks by this pattern.
     assert "&locks-channel:*" in granted and "&once-channel:*" in granted
     assert {"+keys", "+scan", "+eval", "+evalsha"} < set(granted)
-    assert granted.index("-@dangerous") < granted.index("+keys")
+    assert "-@dangerous" not in granted[granted.index("+keys") :]
     assert granted.index("-@scripting") < granted.index("+eval")
 
 

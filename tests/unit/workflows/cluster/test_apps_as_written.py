@@ -1,15 +1,9 @@
-"""Older versions of Spring Boot, and caches."""
-
-from dataclasses import replace
+"""Older versions of Spring Boot."""
 
 import pytest
 
-from roles.app.classes import RedisCode
 from roles.engine.errors import RefusedError
-from session_cluster.shared.cluster.redis_use import redis_warnings
-from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
-from tests.unit.doubles.role import ARTIFACT
 
 
 @pytest.mark.parametrize(
@@ -33,20 +27,3 @@ def test_missing_feature_is_refused_before_any_host_is_read(
         hosts.run(app_jar=old, **data)
     assert not hosts.given
     hosts.run(app_jar=new, **data)
-
-
-@pytest.mark.parametrize(
-    ("data", "line"),
-    [
-        ({}, '"spring.cache.type": "simple"'),
-        ({"redis_key_prefixes": ["a::"]}, 'redis_key_prefixes = ["a::", "b::"]'),
-        ({"spring_properties": {"spring.cache.redis.key-prefix": "x:"}}, '["x:a::", "x:b::"]'),
-        ({"redis_key_prefixes": ["a::", "b::"]}, None),
-        ({"app_environment": {"SPRING_CACHE_TYPE": "caffeine"}}, None),
-        ({"session_profile": "sticky"}, None),
-    ],
-)
-def test_caches_are_named_until_they_have_a_place(data, line):
-    artifact = replace(ARTIFACT, redis_code=RedisCode(caches=frozenset("ab")))
-    warnings = redis_warnings(artifact, cluster(**data).settings)
-    assert line in warnings[0] if line else not warnings

@@ -5,15 +5,18 @@ import subprocess
 import pytest
 
 from roles.redis.files import eviction_files, redis_rights
+from roles.redis.own_data import OwnData
 from session_cluster.commands.check.redis import local_redis
 from tests.unit.doubles.examples import cluster
 
 FILL = "for i = 1, 30 do redis.call('set', ARGV[1] .. i, string.rep('x', 1e5)) end"
+EXPIRING = FILL.replace("1e5)", "1e5), 'ex', ARGV[2] + i")
 
 
-def cache_prefixes(script, settings, users_file):
+def cache_prefixes(script, settings, users_file, own_data=None):
     """Run the script's function of that name on an ACL file in which the app is the second user."""
-    users_file.write_text(f"user default on ~* +@all\nuser shop on {redis_rights(settings)}\n")
+    rights = redis_rights(settings, own_data=own_data)
+    users_file.write_text(f"user default on ~* +@all\nuser shop on {rights}\n")
     functions = script.partition("\ntls=")[0].replace(settings.paths.redis_users, str(users_file))
     return subprocess.check_output(["sh"], input=f"{functions}\ncache_prefixes", text=True).split()
 
@@ -48,6 +51,38 @@ def test_full_redis_without_cache_entries_may_evict_sessions(tmp_path):
         redis.ask("eval", FILL, "0", "spring:session:sessions:")
         redis.ask("config", "set", "maxmemory", "2mb", "maxmemory-policy", "noeviction")
         assert redis.ask("eval", command, "0", "products::").strip() == "volatile-ttl"
+
+
+@pytest.mark.parametrize(
+    ("prefixes", "own_data"),
+    [([], OwnData(frozenset(["products::"]))), (["products::", "locks:", "orders::7:"], None)],
+    ids=["only app", "listed"],
+)
+def test_full_redis_gives_up_caches_then_sessions_and_nothing_else(prefixes, own_data, tmp_path):
+    settings = cluster(redis_key_prefixes=prefixes).settings
+    paths, sessions = settings.paths, "spring:session:sessions:"
+    files = eviction_files(paths)
+    words = cache_prefixes(files[paths.redis_room_script], settings, tmp_path / "acl", own_data)
+
+    def left_under(limit):
+        redis.ask("config", "set", "maxmemory", limit, "maxmemory-policy", "noeviction")
+        # An answer would be a policy with which Redis evicts the locks.
+        assert not redis.ask("eval", files[paths.redis_room_command], "0", *words)
+        kinds = "products::[0-9]", sessions, "locks:", "orders::7:", "products::lock"
+        return [len(redis.ask("keys", f"{each}*").split()) for each in kinds]
+
+    with local_redis(settings, tmp_path) as redis:
+        redis.ask("eval", EXPIRING, "0", sessions, "1800")
+        redis.ask("eval", EXPIRING, "0", "locks:", "100")
+        redis.ask("eval", FILL, "0", "products::")
+        redis.ask("eval", FILL, "0", "orders::7:")
+        redis.ask("hset", "products::lock", "owner", "1")
+        caches, *others = left_under("16mb")
+        assert caches < 30 and others == [30, 30, 30, 1]
+        caches, kept, *others = left_under("10mb")
+        assert caches == 0 and 0 < kept < 30 and others == [30, 30, 1]
+        assert redis.ask("exists", f"{sessions}1", f"{sessions}30") == "1"
+        assert left_under("2mb") == [0, 0, 30, 30, 1]
 
 
 def test_eviction_and_rollback_agree_on_what_a_cache_is(tmp_path):

@@ -239,6 +239,8 @@ def test_swap_must_not_take_away_the_redis_with_the_apps_data(
     site, monkeypatch, profile, is_refused
 ):
     monkeypatch.setattr(redis_use, "_active_needs", lambda *_: [RedisNeed("shop.Prices")])
+    # The JAR is read as if the inventory named no Redis.
+    monkeypatch.setattr(redis_use, "own_data_of", lambda *_: None)
     site.runs(profile)
     assert ("shop.Prices" in site.refusal(session_profile="sticky")) == is_refused
 

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from roles.redis.own_data import OwnData
 from session_cluster.commands.check.redis import local_redis
 from tests.unit.doubles.examples import cluster
 
@@ -22,13 +23,23 @@ FOR_CACHES_AND_LOCKS = {
     *("keys products::*", "scan 0", "del products::1", "set products::1 x PX 1000 NX"),
     *("eval return(1) 1 locks:a", "evalsha x 1 locks:a", "eval return(1) 0"),
     *("psubscribe locks-channel:*", "publish locks-channel:locks:a x"),
-    "client tracking on bcast",
+    *("client tracking on bcast", "subscribe locks:news", "publish locks:news x"),
+    # What Redisson derives from the name of a lock.
+    *("set redisson_unlock_latch:{locks:a}:1 1", "del {locks:a}:1:rwlock_timeout:1"),
+    *("subscribe redisson_lock__channel:{locks:a}", "publish redisson_rwlock:{locks:a} 0"),
 }
-FOR_NO_APP = {
+FOR_THE_ONLY_APP = {
+    *("get redisson_unlock_latch:{other:a}:1", "publish _news x", "psubscribe *", "sort other:1"),
     *("hgetall other:sessions:x", "eval return(1) 1 other:1", "randomkey"),
     *("subscribe __keyevent@0__:expire", "psubscribe __keyevent@*__:*"),
     "publish other:event:0:created:x y",
-    *("script flush", "function flush", "flushall", "config set maxmemory 1"),
+    *("script flush", "function flush"),
+}
+FOR_NO_APP = {
+    *("flushall", "flushdb", "swapdb 0 1", "config set maxmemory 1", "shutdown", "save"),
+    *("replicaof no one", "monitor", "client kill id 1", "client pause 1", "acl setuser x"),
+    # Sentinels would take this for the announcement of a new primary.
+    "publish __sentinel__:hello x",
     *("acl list", "client list", "debug sleep 0"),
     # This would reveal the password that Redis hosts use among themselves.
     "config get masterauth",
@@ -50,20 +61,30 @@ WITHOUT_KEYS = {
 }
 
 
+FOR_LISTED = FOR_SESSIONS | FOR_CACHES_AND_LOCKS
+
+
 @pytest.mark.parametrize(
-    ("prefixes", "needed"),
-    [([], FOR_SESSIONS), (["products::", "locks:"], FOR_SESSIONS | FOR_CACHES_AND_LOCKS)],
-    ids=["sessions", "caches and locks"],
+    ("prefixes", "own_data", "needed"),
+    [
+        ([], None, FOR_SESSIONS),
+        (["products::", "locks:"], OwnData(), FOR_LISTED),
+        ([], OwnData(frozenset(["products::"])), FOR_LISTED | FOR_THE_ONLY_APP),
+    ],
+    ids=["sessions", "caches and locks", "only app"],
 )
-def test_app_may_use_only_the_commands_and_keys_that_it_needs(prefixes, needed, tmp_path):
-    settings = cluster(redis_key_prefixes=prefixes).settings
+def test_app_may_use_only_the_commands_and_keys_that_it_needs(prefixes, own_data, needed, tmp_path):
+    settings = cluster(redis_key_prefixes=prefixes).settings.with_app(lambda: own_data, True)
     with local_redis(settings, tmp_path) as redis:
         allowed = {
             command
-            for command in FOR_SESSIONS | FOR_CACHES_AND_LOCKS | FOR_NO_APP
+            for command in FOR_LISTED | FOR_THE_ONLY_APP | FOR_NO_APP
             if redis.ask("acl", "dryrun", settings.app_name, *command.split()) == "OK"
         }
+        # Redisson's locks use WAITAOF where Redis has it.
+        answer = redis.ask("acl", "dryrun", settings.app_name, "waitaof", "0", "0", "1")
     assert allowed == needed
+    assert "not found" in answer or (answer == "OK") == (needed != FOR_SESSIONS)
 
 
 def test_app_has_no_unreviewed_command_without_keys(tmp_path):

@@ -107,3 +107,12 @@ def test_evictions_from_before_a_failover_are_not_the_runs(hosts_of_kit):
     redis.note(replace(promoted, evicted_keys=6))
     assert redis.losses == [RESTARTED, EVICTED]
     assert (EVICTED in redis.accidents) == bool(hosts_of_kit)
+
+
+@pytest.mark.parametrize(("counted", "losses"), [("1:4", [EVICTED]), ("1:3", []), ("0:9", [])])
+def test_sessions_that_the_kit_has_evicted_count_for_their_process(counted, losses):
+    state = RedisState(ping="PONG", run_id="1", evicted_keys=0, evicted_sessions="1:3")
+    redis = ObservedRedis(STORE, ["redis1"])
+    redis.note(state)
+    redis.note(replace(state, evicted_sessions=counted))
+    assert redis.losses == losses

@@ -8,6 +8,8 @@ import pytest
 from roles.agent.health.symptoms import Symptom
 from roles.engine.facts import lines_after
 from roles.engine.scripts import script_file
+from roles.redis.files import eviction_files
+from roles.redis.paths import RedisPaths
 from session_cluster.commands.check.redis import local_redis
 from tests.unit.doubles.examples import cluster
 
@@ -28,9 +30,10 @@ def check(tmp_path):
         . "{PARTS}/health.sh"
         date() {{ echo {1_800_000_000 + 60 * minute}; }}
         query_redis_with_password() {{
-            REDISCLI_AUTH={redis.admin_password} redis-cli -p {redis.port} "$2" | sed '{edit}'
+            REDISCLI_AUTH={redis.admin_password} redis-cli -p {redis.port} | sed '{edit}'
         }}
         redis_evictions_file={tmp_path}/evictions
+        redis_evictions_key={RedisPaths.redis_evictions_key}
         print_evictions
         """
         lines = subprocess.check_output(["sh"], input=script, text=True).splitlines()
@@ -59,6 +62,16 @@ def test_evictions_are_reported_until_five_minutes_after_the_last(start_redis, c
         assert not check(redis, 8)
         more = overfill(redis) - count
         assert f"{more} sessions or other expiring keys within the last 61 min" in check(redis, 68)
+
+
+def test_sessions_that_the_kit_evicts_are_reported_too(start_redis, check):
+    paths = cluster().settings.paths
+    with start_redis() as redis:
+        redis.ask("eval", FILL.replace("'session'", "'s:sessions:'"), "0")
+        redis.ask("config", "set", "maxmemory", "4mb", "maxmemory-policy", "noeviction")
+        redis.ask("eval", eviction_files(paths)[paths.redis_room_command], "0", "@s:", "!")
+        left = len(redis.ask("keys", "s:*").split())
+        assert 0 < left < 60 and f"evicted {60 - left} sessions" in check(redis, 0)
 
 
 def test_higher_limit_ends_the_report_also_of_evictions_since_the_last_check(start_redis, check):

@@ -119,7 +119,7 @@ class Release:
 )
 def test_journey_shows_harm_and_its_likely_cause(monkeypatch, old, new, cause):
     monkeypatch.setattr(old_releases, "clear_caches", lambda run: [])
-    releases = old_releases.OldReleases(Mock(**{"settings.cache_prefixes": ["members::"]}))
+    releases = old_releases.OldReleases(Mock(**{"cache_prefixes.return_value": ["members::"]}))
     running = [Release(*old)]
     releases.look_before(running)
     harm = releases.harm(Release(new), running)
