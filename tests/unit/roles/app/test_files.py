@@ -129,8 +129,8 @@ def test_app_restarts_after_any_number_of_crashes() -> None:
     assert int(found["Service"]["RestartSec"]) >= 5
 
 
-def test_app_that_runs_out_of_memory_ends_so_that_it_restarts() -> None:
-    assert "-XX:+ExitOnOutOfMemoryError" in unit()["Service"]["ExecStart"].split()
+def test_one_request_that_runs_out_of_memory_does_not_end_the_jvm() -> None:
+    assert "-XX:+ExitOnOutOfMemoryError" not in unit()["Service"]["ExecStart"].split()
 
 
 def test_supervisor_restarts_after_any_number_of_crashes() -> None:

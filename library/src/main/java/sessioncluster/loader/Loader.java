@@ -38,6 +38,7 @@ public final class Loader implements ClassFileTransformer {
     }
 
     public static void premain(String argument, Instrumentation jvm) {
+        MemoryWatch.start();
         Loader agent = new Loader(jvm, argument);
         // A JVM with an AOT cache loads the app's classes before it calls its agents.
         for (Class<?> type : jvm.getAllLoadedClasses()) {
