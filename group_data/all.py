@@ -25,9 +25,12 @@ app_name = "image-studio"
 # The oldest kit version that may use these settings; "" allows every version.
 minimum_version = ""
 
-# Prefix of the session keys in Redis, and how long an idle session lives (a time with its unit).
+# Prefix of the session keys in Redis.
 session_namespace = "spring:session"
-session_timeout = "30m"
+
+# How long an idle session lives, such as "2h". With None, each release has the timeout from its own
+# Spring properties, or else Spring's 30 minutes.
+session_timeout: str | None = None
 
 # Key prefixes of the app's own data in Redis, such as ["products::", "locks:"]. The only app of a
 # Redis needs none. Apps that share a Redis must list theirs, and get no other keys or channels.
@@ -62,8 +65,10 @@ redis_address = ""
 redis_user = ""
 redis_password_from = ""
 
-# The largest upload in megabytes. The limits of nginx, Spring and Tomcat are derived from it.
-upload_limit_mb = 10
+# The largest upload in megabytes. The limits of nginx, Spring and Tomcat are derived from it. With
+# None, each release keeps the limits from its own Spring properties, and nginx lets the largest of
+# them through. The limit is then 10 MB for an app that has none.
+upload_limit_mb: int | None = None
 
 # The scripted requests with which a test visitor gets a session, in health checks and in
 # `session-cluster verify`. The last step checks that the session still exists, and is repeated on

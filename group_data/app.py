@@ -103,7 +103,7 @@ migrations = "auto"
 # How long the old release keeps serving visitors who have an in-memory session, such as "30m". The
 # old JVM then restarts with the new release, provided that all its sessions can survive the
 # restart. With None, sessions move to the new JVM at once. Sessions that can't move stay on the old
-# JVM, as if linger were set to session_timeout. The kit extends a very short time, such as "0s", so
+# JVM, as if linger were their session timeout. The kit extends a very short time, such as "0s", so
 # that the deploy can finish first. The minimum is 15 s + drain_timeout + 2 * watch_seconds. A
 # deploy that skips one of these two waits leaves it out of the sum.
 linger: str | None = None

@@ -17,6 +17,8 @@ HEADER_BUFFER_KB = 20
 HEADER_BUFFERS = 2
 # Tomcat's limit for request headers, which must fit the visitor's headers plus what nginx adds.
 MOST_REQUEST_HEADERS_KB = HEADER_BUFFERS * HEADER_BUFFER_KB + 4
+# The upload limit if neither the settings nor the app has a higher one, and the highest setting.
+UPLOAD_MB, MOST_UPLOAD_MB = 10, 1024
 # Added to the upload limit, to allow for the non-file fields of a multipart request.
 FORM_ALLOWANCE_MB = 1
 NAMESPACE_PATTERN = r"^[A-Za-z0-9:_-]+$"
@@ -31,16 +33,19 @@ class SiteSettings(RoleSettings):
     session_namespace: Annotated[str, StringConstraints(pattern=NAMESPACE_PATTERN)] = setting(
         example="shop", accepts="letters, digits and : _ -"
     )
-    session_timeout: Annotated[str, duration_for_spring("1s", "365d")] = setting(example="2h")
+    session_timeout: Annotated[str, duration_for_spring("1s", "365d")] | None = setting(
+        example="2h"
+    )
     session_cookie: CookieName = setting(example="SHOPSESSION", accepts="the name of a cookie")
-    upload_limit_mb: Annotated[int, Field(ge=1, le=1024)] = setting(example=50)
+    upload_limit_mb: Annotated[int, Field(ge=1, le=MOST_UPLOAD_MB)] | None = setting(example=50)
     app_heap_percent: Percent = setting(example=40)
     drain_timeout: Seconds = setting(example=60)
     readiness_timeout: Seconds = setting(example="5min")
 
     @property
-    def session_timeout_seconds(self) -> int:
-        return int(seconds_of(self.session_timeout))
+    def session_timeout_seconds(self) -> int | None:
+        """None if each release has the timeout of its JAR; see `SlotFacts.session_seconds`."""
+        return int(seconds_of(self.session_timeout)) if self.session_timeout else None
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -15,6 +15,7 @@ from lab.ledger.line import line_to
 from lab.ledger.stay import Stay, StayOverError
 from lab.ledger.visitor import Visitor
 from roles.engine.member import Member
+from roles.site import UPLOAD_MB
 from session_cluster.verify.target import Target
 
 MEGABYTE = 2**20
@@ -86,7 +87,8 @@ class Crowd:
             kind = self.rare[rare % len(self.rare)]
         else:
             kind = deal(self.kinds, self._place(number), len(self.target.cluster.app))
-        return kind.within(self.target.cluster.settings.upload_limit_mb * MEGABYTE - ENVELOPE)
+        limit_mb = self.target.cluster.settings.upload_limit_mb or UPLOAD_MB
+        return kind.within(limit_mb * MEGABYTE - ENVELOPE)
 
     def _pace(self, number: int) -> float:
         slow = number - self.visitors

@@ -81,3 +81,6 @@ MIN_AVAILABLE_MB = 48
 # alone would not limit that number, because each change of settings adds a revision of the same
 # release.
 MOST_REVISIONS = 50
+
+# Spring's session timeout, for a JVM whose environment has none.
+DEFAULT_SESSION_SECONDS = 1800

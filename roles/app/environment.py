@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 from roles.agent.slots.environment import EXCLUDE
 from roles.agent.slots.environment_file import parse_environment
+from roles.agent.slots.jvm_limits import SESSION_TIMEOUT
 from roles.app.actuator import LOOPBACK
 from roles.app.artifact import Artifact
 from roles.app.dependencies import boot_is_before, has_library, keeps_own_sessions
@@ -27,13 +28,19 @@ from roles.app.spring import (
     configured_values,
     variable_name,
 )
+from roles.app.written_values import WrittenValues, written_values
 from roles.engine.member import Member
 from roles.engine.templates import render
-from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, MOST_REQUEST_HEADERS_KB, RedisConnection
+from roles.site import (
+    FORM_ALLOWANCE_MB,
+    HEADER_BUFFER_KB,
+    MOST_REQUEST_HEADERS_KB,
+    UPLOAD_MB,
+    RedisConnection,
+)
 
 COOKIE = "server.servlet.session.cookie"
 INTERNAL_PROXIES = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"
-FORWARDING = "SERVER_FORWARDHEADERSSTRATEGY"
 # The kit sets these properties, but must not print their values, which may contain secrets.
 SECRET = {"spring.data.redis.password", "spring.data.redis.url", "java.opts"}
 # The kit sets these properties if there are several Redis hosts.
@@ -96,7 +103,8 @@ def app_environment(
     Names follow Spring's rule for environment variables: upper case, _ for dots, no dashes.
     """
     secrets = secrets or {}
-    defaults = _defaults(settings, peers.uses_tls)
+    written = written_values(settings, artifact, secrets)
+    defaults = _defaults(settings, peers.uses_tls, written)
     profile = _render_profile(settings, peers.redis, artifact, secrets)
     profile_variables = dict(parse_environment(profile).variables)
     # The template has merged the kit's and the operator's excluded auto-configurations into one
@@ -115,32 +123,25 @@ def app_environment(
         "SPRING_CONFIG_ADDITIONALLOCATION": "file:" + settings.paths.properties_file,
         "SERVER_ADDRESS": member.address,
         "SERVER_PORT": str(settings.app_port),
-        # Don't move FORWARDING to `defaults`. That would reorder the lines of the environment file,
-        # and the next deploy would restart the app of every existing site.
-        FORWARDING: "native",
         "SERVER_SHUTDOWN": "graceful",
         "SERVER_SSL_ENABLED": "false",
-        "SPRING_SESSION_TIMEOUT": settings.session_timeout,
-        "SERVER_SERVLET_SESSION_TIMEOUT": settings.session_timeout,
+        **_timeouts(written.session_timeout, artifact),
         **profile_variables,
     }
     defaults |= peers.redis_defaults
-    if (
-        artifact
-        and has_library(artifact, "spring-webflux")
-        and not has_library(artifact, "spring-webmvc")
-    ):
-        defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = settings.session_timeout
-    names = configured_names(settings.given_properties)
-    # Let the operator override server.forward-headers-strategy.
-    if canonical(FORWARDING) in names:
-        del environment[FORWARDING]
+    names = configured_names(settings.given_properties) | written.left_to_app
+    # Spring Boot 2's aliases must not refer to a variable that the kit leaves out.
+    defaults = {
+        name: value
+        for name, value in defaults.items()
+        if canonical(name) not in written.left_to_app
+    }
     if artifact and boot_is_before(artifact, 3):
         defaults |= boot2_variables(
             environment | defaults, {*names, *map(canonical, settings.app_secrets)}
         )
-    # Drop the default of each property that the operator sets, because an environment variable
-    # would take precedence over the operator's value.
+    # Drop the default of each property that the operator or the app sets, because an environment
+    # variable would take precedence over that value.
     defaults = {name: value for name, value in defaults.items() if canonical(name) not in names}
     other_secrets = {name: value for name, value in secrets.items() if name not in excluded}
     return environment | defaults | settings.app_environment | excluded | other_secrets
@@ -179,9 +180,19 @@ def _render_profile(
     )
 
 
-def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
+def _timeouts(timeout: str | None, artifact: Artifact | None) -> dict[str, str]:
+    """Give all session stores the same timeout, so that a swap doesn't change it."""
+    names = ["SPRING_SESSION_TIMEOUT", SESSION_TIMEOUT]
+    is_reactive = artifact and has_library(artifact, "spring-webflux")
+    if artifact and is_reactive and not has_library(artifact, "spring-webmvc"):
+        names.append("SERVER_REACTIVE_SESSION_TIMEOUT")
+    return dict.fromkeys(names, timeout) if timeout else {}
+
+
+def _defaults(settings: AppSettings, uses_tls: bool, written: WrittenValues) -> dict[str, str]:
     """Return the environment variables that the operator's settings may override."""
-    request_limit = f"{settings.upload_limit_mb + FORM_ALLOWANCE_MB}MB"
+    file_limit_mb = settings.upload_limit_mb or UPLOAD_MB
+    request_limit = f"{written.upload_limit_mb + FORM_ALLOWANCE_MB}MB"
     actuator, management = settings.actuator, dict[str, str]()
     if actuator.has_own_port:
         management["MANAGEMENT_SERVER_PORT"] = str(actuator.port)
@@ -189,8 +200,9 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
         management["MANAGEMENT_SERVER_ADDRESS"] = LOOPBACK
     return {
         **management,
+        "SERVER_FORWARDHEADERSSTRATEGY": "native",
         SHUTDOWN_PHASE: f"{SHUTDOWN_SECONDS}s",
-        "SPRING_SERVLET_MULTIPART_MAXFILESIZE": f"{settings.upload_limit_mb}MB",
+        "SPRING_SERVLET_MULTIPART_MAXFILESIZE": f"{file_limit_mb}MB",
         "SPRING_SERVLET_MULTIPART_MAXREQUESTSIZE": request_limit,
         "SERVER_TOMCAT_MAXSWALLOWSIZE": request_limit,
         # Track sessions only by cookie. By default, Tomcat also appends ;jsessionid=… to the URLs
@@ -203,7 +215,7 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
             variable_name(f"{COOKIE}.{key}"): value
             for key, value in cookie_defaults(uses_tls).items()
         },
-        "SERVER_TOMCAT_MAXHTTPFORMPOSTSIZE": request_limit,
+        "SERVER_TOMCAT_MAXHTTPFORMPOSTSIZE": f"{file_limit_mb + FORM_ALLOWANCE_MB}MB",
         "MANAGEMENT_ENDPOINT_HEALTH_PROBES_ENABLED": "true",
         # Leave Redis out of the readiness check, so that a short Redis outage doesn't take all
         # servers out of rotation at once.
@@ -217,10 +229,9 @@ def plain_names(settings: AppSettings, uses_tls: bool, of_redis: Iterable[str]) 
         *OWNED,
         *SENTINEL,
         *SSL_BUNDLE,
-        *_defaults(settings, uses_tls),
+        *_defaults(settings, uses_tls, written_values(settings)),
         *of_redis,
         EXCLUDE,
-        FORWARDING,
         INTERNAL_PROXIES,
     }
     return frozenset(map(canonical, kit_names - SECRET))

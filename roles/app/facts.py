@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Self
 
 from roles.agent.facts import Found
+from roles.agent.limits import DEFAULT_SESSION_SECONDS
 from roles.agent.queries.inspect_slots import Inspections, SlotInspection
 from roles.agent.slots.accounts import Account, parse_account
 from roles.agent.slots.names import SLOTS, State
@@ -92,6 +93,7 @@ class SlotFacts:
     # The running JVM's limits: the options for its heap, and the time for its stop.
     heap_options: str = text("")
     stop_seconds: int = number(0)
+    session_seconds: int = number(DEFAULT_SESSION_SECONDS)
     # Where in Redis the slot stores its sessions; None if it doesn't store them in Redis.
     session_store: SessionStore | None = fact(_session_store)
     # The checksum of the slot's password for the kit's own Redis; "" if the slot has none.
@@ -231,6 +233,8 @@ class AppFacts(SystemFacts):
     locations: tuple[str, ...] = all_of("location")
     # The version of the static files (the setting static_folder) that belongs to each revision.
     static_of: dict[str, str] = by_name()
+    # The largest upload in MB, by revision. Revisions of kit 0.7.0 and earlier have none.
+    upload_limit_of: dict[str, int] = by_name(read=int)
     # The name of the session cookie, by revision, if the revision's JVM has reported it.
     cookie_of: dict[str, str] = by_name()
     # Where in Redis each revision stores its sessions.
@@ -245,6 +249,12 @@ class AppFacts(SystemFacts):
     rolled_back: tuple[str, ...] = all_of("rolled-back")
 
     slots: tuple[SlotFacts, ...] = facts(_slots)
+
+    @property
+    def session_seconds(self) -> int:
+        """The session timeout of the active slot."""
+        return self.slot("active").session_seconds
+
     # The Redis hosts to which a slot connects without TLS, with IPv6 addresses in brackets.
     redis_in_clear: tuple[str, ...] = all_of()
     accounts: tuple[Account, ...] = all_of("account", parse_account)

@@ -16,6 +16,7 @@ from roles.agent.slots.environment_file import (
     PROFILE,
     READINESS,
     STATIC_FILES,
+    UPLOAD_LIMIT,
     Environment,
     environment_text,
 )
@@ -27,7 +28,8 @@ from roles.app.own_files import files_sum, read_app_files
 from roles.app.packaged_actuator import actuator_url
 from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
-from roles.app.spring import shutdown_seconds, stop_seconds
+from roles.app.spring import stop_seconds
+from roles.app.written_values import WrittenValues, written_values
 from roles.engine.agent import PYTHON, program, variables_of
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
@@ -97,6 +99,7 @@ def render_environment(
         ACTUATOR: actuator_url(artifact, settings, secrets),
         APP_FILES: files_sum(read_app_files(settings.app_files)),
         STATIC_FILES: static,
+        UPLOAD_LIMIT: str(written_values(settings, artifact, secrets).upload_limit_mb),
     }
     variables = app_environment(settings, member, peers, artifact, secrets)
     return environment_text(Environment(variables, notes))
@@ -126,9 +129,11 @@ def properties_text(properties: Mapping[Any, Any]) -> str:
     return f"# Made by the deploy.\n{text}"
 
 
-def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str:
+def render_unit(
+    settings: AppSettings, java: str, release: str, jar: str, written: WrittenValues | None = None
+) -> str:
     """Render a slot's systemd unit; `java` is the executable's path, `jar` the JAR's file name."""
-    paths = settings.paths
+    paths, shutdown_seconds = settings.paths, (written or written_values(settings)).shutdown_seconds
     return render(
         "app/systemd/system/app@slot.service.j2",
         **paths.variables,
@@ -136,8 +141,8 @@ def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str
         release_folder=paths.release(release),
         jar=jar,
         app_heap_percent=settings.app_heap_percent,
-        shutdown_seconds=shutdown_seconds(*settings.given_properties),
-        stop_seconds=stop_seconds(*settings.given_properties),
+        shutdown_seconds=shutdown_seconds,
+        stop_seconds=stop_seconds(shutdown_seconds),
         app_user=settings.app_user,
         user=settings.user,
         group=settings.group,
@@ -167,7 +172,7 @@ def shared_files(settings: AppSettings, url_address: str) -> dict[str, bytes]:
     variables = {
         **paths.variables,
         **variables_of(readiness_checks(settings, url_address)),
-        "session_seconds": str(settings.session_timeout_seconds),
+        "session_seconds": str(settings.session_timeout_seconds or 0),
         "restart_hung_jvm": "yes" if settings.restart_hung_jvm else "",
     }
 

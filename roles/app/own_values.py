@@ -1,7 +1,7 @@
 """Finds out where the kit overrides a Spring property from the app's configuration files.
 
-The module also works out which kit settings would preserve the app's values. The `init` command
-writes these settings, and a deploy suggests them in warnings.
+The module also works out how the settings would preserve the app's values, for `init` and for a
+deploy's warnings. written_values.py has the values that need no setting.
 """
 
 import json
@@ -9,43 +9,31 @@ import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from math import ceil
 from typing import Any
 
 from roles.agent.slots.environment import EXCLUDE
+from roles.app.actuator import HEALTH_URL_PROPERTIES, PORT
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.documents import INDEX
 from roles.app.jar_properties import active_properties, effective, list_elements
 from roles.app.settings import AppSettings
-from roles.app.spring import SPRING_TIME, canonical, configured_names, reserved_property_reason
+from roles.app.spring import canonical, configured_names, reserved_property_reason
+from roles.app.written_values import APP_PROPERTIES, TIMEOUTS, UPLOAD_PROPERTIES, bytes_of
 from roles.engine.durations import seconds_of
 from roles.engine.installed_files import checksum
 from roles.engine.short_messages import shortened
 
-FILE_SIZE = "spring.servlet.multipart.max-file-size"
-REQUEST_SIZE = "spring.servlet.multipart.max-request-size"
-FORM_SIZE = "server.tomcat.max-http-form-post-size"
-# Each tuple lists alternative properties for one value, with the highest precedence first.
-SERVER_TIMEOUTS = ("server.servlet.session.timeout", "server.reactive.session.timeout")
-TIMEOUTS = ("spring.session.timeout", *SERVER_TIMEOUTS)
 NAMESPACES = ("spring.session.data.redis.namespace", "spring.session.redis.namespace")
-# The properties whose values `init` copies from the app into the setting spring_properties, so that
-# the kit's defaults don't replace them. The other properties that the kit sets aren't copied,
-# because their values must match the kit's nginx, Redis and health checks.
-COPIED = (
-    FILE_SIZE,
-    REQUEST_SIZE,
-    FORM_SIZE,
-    "server.tomcat.max-swallow-size",
-    "server.max-http-header-size",
-    "server.max-http-request-header-size",
-    "server.tomcat.max-http-response-header-size",
-    "server.forward-headers-strategy",
-    "server.servlet.session.tracking-modes",
-    "server.servlet.session.cookie.same-site",
-    "spring.lifecycle.timeout-per-shutdown-phase",
-)
+# The properties that `init` copies into spring_properties. nginx, the health checks and `verify`
+# depend on them, also in commands that don't read the JAR.
+SAME_SITE = "server.servlet.session.cookie.same-site"
+COPIED = (SAME_SITE, *(name for name in HEALTH_URL_PROPERTIES if name != PORT))
+# The settings that override the app's properties only if the operator sets them.
+OPTIONAL_SETTINGS = {
+    **dict.fromkeys(map(canonical, TIMEOUTS), "session_timeout"),
+    **dict.fromkeys(map(canonical, UPLOAD_PROPERTIES), "upload_limit_mb"),
+}
 # Properties that are never reported as overridden. EXCLUDE is the list of excluded
 # auto-configurations, which the kit extends but doesn't replace. spring.profiles.active has a
 # separate warning.
@@ -64,22 +52,20 @@ ADOPTED = (
         for name in ("host", "port", "username", "password")
     ),
 )
-SIZE = re.compile(r"(-?\d{1,18}) *([KMGT]?B)?")
-BYTES = {None: 1, "B": 1, "KB": 2**10, "MB": 2**20, "GB": 2**30, "TB": 2**40}
-# The kit's default size limit for a request: 10 MB for an upload (the setting upload_limit_mb),
-# plus 1 MB for the rest of the form.
-DEFAULT_REQUEST_MB = 11
-MOST_UPLOAD_MB, YEAR = 1024, 365 * 86_400
 
 
 @dataclass(frozen=True)
 class Override:
-    """An overridden property: `own` is the app's value in `file`, `used` the effective value."""
+    """An overridden property: `own` is the app's value in `file`, `used` the effective value.
+
+    `removal` says what to remove from the settings so that the app gets its value, if that works.
+    """
 
     name: str
     own: str
     used: str
     file: str
+    removal: str = ""
 
     @property
     def mark(self) -> str:
@@ -98,6 +84,8 @@ class Override:
 
     @property
     def _remedy(self) -> str:
+        if self.removal:
+            return f"To keep it, remove {self.removal}"
         settings = settings_for({self.name: self.own})
         reason = reserved_property_reason(self.name.replace("spring.redis.", "spring.data.redis."))
         if reason and not settings:
@@ -105,10 +93,7 @@ class Override:
         lines = [f"{name} = {json.dumps(value)}" for name, value in settings.items()]
         if not reason:
             lines.append(f'"{self.name}": {json.dumps(shortened(self.own))} in spring_properties')
-        # The kit's settings have no value for "unlimited", so they can only approximate it.
-        is_unlimited = self.own.startswith("-") or self.own == "0"
-        goal = "To come closest" if is_unlimited and settings else "To keep it"
-        return f"{goal}, set {' and '.join(lines)}"
+        return f"To keep it, set {' and '.join(lines)}"
 
 
 def overrides(
@@ -124,9 +109,12 @@ def overrides(
         *settings.env_file_variables,
     }
     names = {canonical(name) for name in environment.keys() - operator_variables}
-    # Also compare the properties that `init` has copied into spring_properties. If a later JAR
-    # changes such a property, the old copy still takes precedence, so the operator needs a warning.
-    names |= configured_names([settings.spring_properties]).intersection(map(canonical, COPIED))
+    # Also compare spring_properties, whose values may be outdated copies from an earlier JAR.
+    compared = map(canonical, (*COPIED, *APP_PROPERTIES, *UPLOAD_PROPERTIES))
+    names |= configured_names([settings.spring_properties]).intersection(compared)
+    if not settings.session_timeout:
+        # The kit's variables only repeat the timeout that the app would have without the kit.
+        names -= set(map(canonical, TIMEOUTS))
     names -= set(map(canonical, NOT_COMPARED))
     if settings.app_user:
         # For an adopted app (`init --adopt` sets app_user), skip the properties that were copied
@@ -149,14 +137,25 @@ def overrides(
             # If a placeholder may have resolved to a secret, show the unresolved text instead.
             is_public = own == without_secrets.resolved(written)
             file = shortened(entries[-1].document.file.rpartition("/")[2])
-            yield Override(
-                INDEX.sub("", entries[-1].name), own if is_public else written, used, file
-            )
+            spelling = INDEX.sub("", entries[-1].name)
+            shown = own if is_public else written
+            yield Override(spelling, shown, used, file, _removal(name, settings))
+
+
+def _removal(name: str, settings: AppSettings) -> str:
+    setting = OPTIONAL_SETTINGS.get(name)
+    is_left_to_app = setting or name in map(canonical, APP_PROPERTIES)
+    places = []
+    if is_left_to_app and name in configured_names([settings.spring_properties]):
+        places.append("it from spring_properties")
+    if setting and getattr(settings, setting):
+        places.append(f"{setting} from the settings")
+    return " and ".join(places)
 
 
 def _normalised_value(name: str, value: str) -> object:
     """Normalise a value, so that spellings such as 30m and 1800 compare as equal."""
-    if name.endswith("size") and (size := _bytes(value)) is not None:
+    if name.endswith("size") and (size := bytes_of(value)) is not None:
         return size
     if "timeout" in name:
         with suppress(ValueError):
@@ -164,62 +163,24 @@ def _normalised_value(name: str, value: str) -> object:
     return value if name.endswith("namespace") else value.lower()
 
 
-def _bytes(size: str) -> int | None:
-    found = SIZE.fullmatch(size.upper())
-    return int(found[1]) * BYTES[found[2]] if found else None
-
-
-def own_settings(configuration: Configuration, uses_spring_session: bool) -> dict[str, Any]:
-    """Return the settings needed to keep the kit's defaults from overriding the app's values."""
-    timeouts = TIMEOUTS if uses_spring_session else SERVER_TIMEOUTS
-    names = (*timeouts, *NAMESPACES, FILE_SIZE, REQUEST_SIZE, FORM_SIZE, "server.port")
-    return settings_for({name: configuration.value(name) for name in names})
+def own_settings(configuration: Configuration) -> dict[str, Any]:
+    """Return the settings that give the app its own port and Redis namespace."""
+    return settings_for({name: configuration.value(name) for name in (*NAMESPACES, "server.port")})
 
 
 def settings_for(properties: Mapping[str, str]) -> dict[str, Any]:
-    """Return the kit's settings that best reproduce the given Spring properties."""
+    """Return the kit's settings that reproduce the given Spring properties."""
     values = {canonical(name): value for name, value in properties.items() if value}
-
-    def given(*names: str) -> list[str]:
-        return [values[name] for name in map(canonical, names) if name in values]
-
+    namespace = next((values[name] for name in map(canonical, NAMESPACES) if name in values), "")
+    port = values.get(canonical("server.port"), "")
     found: dict[str, Any] = {}
-    for namespace in given(*NAMESPACES)[:1]:
-        if re.fullmatch("[A-Za-z0-9:_-]+", namespace):
-            found["session_namespace"] = namespace
-    for time in given(*TIMEOUTS)[:1]:
-        with suppress(ValueError):
-            found["session_timeout"] = _session_timeout(time)
-    if sizes := list(filter(None, map(_bytes, given(FILE_SIZE, REQUEST_SIZE, FORM_SIZE)))):
-        # A negative size means unlimited. nginx must allow the largest request that the app
-        # accepts.
-        largest = MOST_UPLOAD_MB if min(sizes) < 0 else ceil(max(sizes) / BYTES["MB"])
-        # Never lower upload_limit_mb below the default. This setting limits all requests, whereas
-        # each Spring property limits only one kind, such as forms. If the app has a low limit,
-        # `init` copies that property into spring_properties.
-        if largest > DEFAULT_REQUEST_MB:
-            found["upload_limit_mb"] = min(largest, MOST_UPLOAD_MB)
-    for port in given("server.port"):
-        if re.fullmatch("[0-9]{4,5}", port) and 1024 <= int(port) <= 65_535:
-            found["app_port"] = int(port)
+    if re.fullmatch("[A-Za-z0-9:_-]+", namespace):
+        found["session_namespace"] = namespace
+    if re.fullmatch("[0-9]{4,5}", port) and 1024 <= int(port) <= 65_535:
+        found["app_port"] = int(port)
     return found
-
-
-def _session_timeout(time: str) -> str:
-    seconds = 0 if time.startswith("-") else int(seconds_of(time, "s"))
-    # In Tomcat, a timeout of 0 or less means that sessions never expire. The closest value of the
-    # setting session_timeout is its maximum, 365d.
-    if not 0 < seconds < YEAR:
-        return "365d"
-    if seconds % 60:
-        return f"{seconds}s"
-    return f"{seconds // 60}m" if seconds % 3600 else f"{seconds // 3600}h"
 
 
 def can_be_copied(override: Override) -> bool:
     """Return whether `init` puts the app's value into spring_properties."""
-    name = canonical(override.name)
-    # Don't copy a shutdown timeout that has no unit, because the kit would reject it in
-    # spring_properties.
-    is_valid = "timeout" not in name or bool(SPRING_TIME.fullmatch(override.own))
-    return is_valid and name in map(canonical, COPIED)
+    return canonical(override.name) == canonical(SAME_SITE)

@@ -1,5 +1,6 @@
 """Settings of the app."""
 
+import json
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -46,6 +47,16 @@ ACCOUNT = "[A-Za-z_][A-Za-z0-9_.-]*"
 WORKING_DIRECTORY = r"^(/|/[^\x00-\x1f\x7f-\x9f%\\]*[^\x00-\x20\x7f-\x9f%\\])?$"
 
 
+def _variable_as_text(value: object) -> object:
+    """Write whole numbers and booleans as Spring reads them."""
+    if isinstance(value, float):
+        raise ValueError("a value in quotes, because Python reads a number such as 1.10 as 1.1")
+    return json.dumps(value) if isinstance(value, int) else value
+
+
+VariableValue = Annotated[TextLine, BeforeValidator(_variable_as_text)]
+
+
 class AppSettings(SiteSettings):
     """The app, its Java and its configuration."""
 
@@ -67,7 +78,7 @@ class AppSettings(SiteSettings):
         accepts="Spring profiles of letters, digits and . _ -, separated by commas",
     )
     spring_properties: dict[Any, Any] = setting(example={"logging.level.root": "WARN"})
-    app_environment: dict[EnvironmentName, TextLine] = setting(
+    app_environment: dict[EnvironmentName, VariableValue] = setting(
         example={"SHOP_CURRENCY": "KRW"}, accepts="variables (A-Z, 0-9, _) with single-line values"
     )
     app_secrets: list[EnvironmentName] = setting(

@@ -180,10 +180,10 @@ def shutdown_error(*settings: Mapping[str, Any]) -> str | None:
     return None
 
 
-def shutdown_seconds(*settings: Mapping[str, Any]) -> int:
-    """Return the timeout of one shutdown phase: the operator's value, or the kit's default."""
+def configured_shutdown_seconds(*settings: Mapping[str, Any]) -> int | None:
+    """Return the operator's timeout of one shutdown phase, if there is one."""
     values = configured_values(SHUTDOWN_PHASE, *settings)
-    return (_spring_seconds(values[-1]) or 0) if values else SHUTDOWN_SECONDS
+    return _spring_seconds(values[-1]) if values else None
 
 
 def _spring_seconds(value: object) -> int | None:
@@ -193,9 +193,9 @@ def _spring_seconds(value: object) -> int | None:
         return None
 
 
-def stop_seconds(*settings: Mapping[str, Any]) -> int:
+def stop_seconds(shutdown_seconds: int) -> int:
     """Return how long systemd waits for an app to stop."""
-    return SHUTDOWN_PHASES * shutdown_seconds(*settings) + SPARE_SECONDS
+    return SHUTDOWN_PHASES * shutdown_seconds + SPARE_SECONDS
 
 
 def shutdown_seconds_for(stop: int) -> int:

@@ -66,6 +66,12 @@ def seconds_of(value: object, plain_unit: str | None = None) -> Fraction:
     return sum((number * UNITS[unit] for number, unit in _parts(value, plain_unit)), Fraction())
 
 
+def in_largest_unit(seconds: int) -> str:
+    """Write a duration as a whole number of s, m, h or d, which Spring reads too."""
+    unit = next(unit for unit in "dhms" if not seconds % UNITS[unit])
+    return f"{seconds // UNITS[unit]}{unit}"
+
+
 def _whole_units(seconds: Fraction, unit: str, least: str, most: str) -> int:
     if not seconds_of(least) <= seconds <= seconds_of(most):
         raise ValueError(f"a time from {least} to {most}")
@@ -94,9 +100,9 @@ def duration_for_spring(least: str, most: str) -> PlainValidator:
         # Keep the user's unit if possible. Rewriting 60m as 1h would change the app's configuration
         # files, and so restart the app.
         _, written = _parts(value, None)[-1]
-        units = [written, *"dhms"] if written in tuple("dhms") else list("dhms")
-        unit = next(unit for unit in units if not seconds % UNITS[unit])
-        return f"{seconds // UNITS[unit]}{unit}"
+        if written in tuple("dhms") and not seconds % UNITS[written]:
+            return f"{seconds // UNITS[written]}{written}"
+        return in_largest_unit(seconds)
 
     return PlainValidator(read)
 

@@ -16,7 +16,7 @@ from roles.lb.settings import LbSettings, PageStatus
 from roles.lb.tls_paths import TlsPaths
 from roles.lb.tls_settings import TLS_CIPHERS
 from roles.lb.upstream import INNER, KEEPALIVE_SUFFIX, NO_KEEPALIVE_SUFFIX, variable_name
-from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
+from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS, UPLOAD_MB
 
 # The Retry-After header of error pages.
 RETRY_AFTER_SECONDS = 60
@@ -107,6 +107,8 @@ class SiteState:
     ticket_sum: str = ""
     holds_long: bool = False
     static: str = ""
+    # The app's own limit, which counts unless the setting upload_limit_mb is set.
+    upload_limit_mb: int = UPLOAD_MB
 
 
 def render_site(
@@ -209,7 +211,7 @@ def _values(
         header_buffer_kb=HEADER_BUFFER_KB,
         buffer_limit=BUFFER_LIMIT,
         streams_bodies=False,
-        body_limit_mb=settings.upload_limit_mb + 2 * FORM_ALLOWANCE_MB,
+        body_limit_mb=(settings.upload_limit_mb or state.upload_limit_mb) + 2 * FORM_ALLOWANCE_MB,
         shorter_hsts=_smaller_numbers_pattern(settings.hsts_seconds),
         retry_after=RETRY_AFTER_SECONDS,
         actuators=_actuator_pattern(state.actuators, settings.public_endpoints),

@@ -99,6 +99,7 @@ def _site_state(run: LbRun, member: Member, routing: Routing) -> SiteState:
         certificate_sum=tls.certificate_sum,
         ticket_sum=tls.ticket_sum,
         holds_long=routing.holds_long,
+        upload_limit_mb=routing.app.upload_limit_mb,
         static=routing.static or run.facts(member).static,
     )
 

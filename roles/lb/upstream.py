@@ -14,6 +14,7 @@ from roles.lb.cookies import ENCODED_UUID, CookieNames, SessionCookies, fits_ngi
 from roles.lb.inherited import map_sizes
 from roles.lb.routes import route_by_address, routes_to_redis, routes_to_slots
 from roles.lb.settings import LbSettings
+from roles.site import UPLOAD_MB
 
 # These templates are rendered into a single file, which can be replaced atomically. With several
 # files, nginx or the hold service (which delays requests during a restart) could read a partly
@@ -54,6 +55,8 @@ class ProxiedApp:
     # The session cookie's path and domain, if the operator's properties set them.
     cookie_path: str = ""
     cookie_domain: str = ""
+    # The largest upload that the app accepts.
+    upload_limit_mb: int = UPLOAD_MB
 
     @property
     def cookie_scope(self) -> str:

@@ -148,7 +148,8 @@ def _empty_move(run: Run, old: Slot, new: Slot) -> Move:
     settings, member = run.cluster.settings, run.cluster.member(old.server)
     facts, jvm = run.facts(member), _facts_of(run, old)
     jvms_mb = sum(each.mb for each in facts.slots if each.name in (old.name, new.name))
-    heap, stop = heap_mb(settings, facts.memory_mb), stop_seconds(*settings.given_properties)
+    heap = heap_mb(settings, facts.memory_mb)
+    stop = stop_seconds(run.decision.written.shutdown_seconds)
     return Move(
         host=old.server,
         is_in_place=old.key == new.key,

@@ -117,7 +117,7 @@ class Observer:
             obstacle=obstacle,
             drawback=drawback,
             may_fall_back=may_fall_back,
-            copies_last=seconds_of_copies(facts, self.cluster.settings.session_timeout_seconds),
+            copies_last=seconds_of_copies(facts, facts.session_seconds),
         )
 
     def _slot(self, member: Member, found: SlotFacts) -> Slot:
@@ -246,6 +246,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
             is_tested=found.is_tested_for_redis,
             kilobytes=found.kilobytes,
         ),
+        session_seconds=found.session_seconds,
         unwatched_since=facts.unwatched_since if found.state == "active" else 0,
     )
 

@@ -10,10 +10,11 @@ from functools import partial
 from time import time
 from typing import TypeVar
 
-from roles.agent.limits import LEAST_LINGER
+from roles.agent.limits import DEFAULT_SESSION_SECONDS, LEAST_LINGER
 from roles.app.actuator import path_on_site_port
 from roles.app.environment import configured_cookie_value
 from roles.app.facts import AppFacts
+from roles.engine.durations import in_largest_unit, seconds_of
 from roles.lb.backends import Backend
 from roles.lb.cookies import CookieNames, SessionCookies, safe_cookie_attribute
 from roles.lb.steps import Routing
@@ -29,6 +30,13 @@ from session_cluster.shared.run.run import Run
 Timed = TypeVar("Timed", Slot, Backend)
 
 
+def _linger(settings: Settings, plan: Plan) -> str:
+    """Return the setting `linger`, or else the longest session timeout of the draining slots."""
+    timeouts = (slot.session_seconds for slot in plan.slots(Action.DRAIN))
+    longest = max(timeouts, default=DEFAULT_SESSION_SECONDS)
+    return settings.linger or settings.session_timeout or in_largest_unit(longest)
+
+
 def linger_after(route: Step, settings: Settings, plan: Plan) -> int:
     """Return the seconds from a change of the routing until the end of `linger`."""
     least = LEAST_LINGER
@@ -38,7 +46,7 @@ def linger_after(route: Step, settings: Settings, plan: Plan) -> int:
     # rollback.
     watches = sum(step.action.has(Trait.WATCHES) for step in plan.steps)
     least += 2 * watches * settings.watch_seconds
-    return max(settings.linger_seconds, least)
+    return max(int(seconds_of(_linger(settings, plan))), least)
 
 
 def longest_linger(settings: Settings, plan: Plan) -> str:
@@ -47,8 +55,8 @@ def longest_linger(settings: Settings, plan: Plan) -> str:
         step for step in plan.steps if step.action is Action.ROUTE and plan.begins_linger(step)
     )
     seconds = max((linger_after(route, settings, plan) for route in routes), default=0)
-    is_longer = seconds > settings.linger_seconds
-    return f"{seconds}s" if is_longer else settings.linger or settings.session_timeout
+    linger = _linger(settings, plan)
+    return f"{seconds}s" if seconds > seconds_of(linger) else linger
 
 
 class Router:
@@ -106,6 +114,7 @@ class Router:
             actuators=self._actuator_paths(servers, is_final, backends),
             cookie_path=safe_cookie_attribute(configured_cookie_value(settings, "path")),
             cookie_domain=safe_cookie_attribute(configured_cookie_value(settings, "domain")),
+            upload_limit_mb=self.decision.upload_limit_mb,
         )
 
     def _actuator_paths(

@@ -171,7 +171,8 @@ class SlotController:
             if self._restores_old_redis(slot)
             else self._current_redis_access(),
         )
-        stop = stop_seconds(*settings.given_properties)
+        running = (each.stop_seconds for each in self.run.facts(member).slots)
+        stop = max([stop_seconds(self.decision.written.shutdown_seconds), *running])
         timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
         timeout += HANDOVER_SECONDS * HANDOVER_PHASES.get(action, 0)
         moves = (Actions.try_redis, Actions.try_move, Actions.move, Actions.move_out)

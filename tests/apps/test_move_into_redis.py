@@ -19,6 +19,7 @@ from websockets.sync.client import connect
 from lab.counting import counter_jar
 from lab.visitor_threads import VisitorThreads
 from roles.agent.machine.network import PROBE, TEST_HEADER
+from roles.app.written_values import written_values
 from roles.profile import Profile
 from tests.apps.counter_visitors import Visitor, cookie_in, eventually
 from tests.apps.local_swap import ALL_MOVED, NEW_ID, OLD_ID, SECRET, both_slots, local_swap
@@ -152,7 +153,8 @@ def test_idle_time_goes_on(swap):
     eventually(lambda: time() > last_request + 2)
     swap.give("move")
     expiry = int(swap.redis.ask("PEXPIRETIME", swap.key_of(visitor.cookie))) / 1000
-    assert expiry == pytest.approx(last_request + swap.settings.session_timeout_seconds, abs=1)
+    timeout = written_values(swap.settings).session_seconds
+    assert expiry == pytest.approx(last_request + timeout, abs=1)
 
 
 def test_no_update_is_lost_while_the_sessions_move(swap):

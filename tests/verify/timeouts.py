@@ -26,10 +26,10 @@ def stored_seconds(value: bytes) -> int | None:
 
 @dataclass(frozen=True)
 class SessionTimeout:
-    """A session's timeout, or None if it is unreadable, and the setting session_timeout."""
+    """A session's timeout, or None if it is unreadable, and session_timeout if it is set."""
 
     seconds: int | None
-    configured: int
+    configured: int | None
     is_indexed: bool = False
 
     def allows(self, ttl: int) -> bool:
@@ -48,12 +48,14 @@ class SessionTimeout:
 
     @property
     def remark(self) -> str:
-        """Say how the timeout differs from the settings; "" if it doesn't."""
-        if self.seconds == self.configured:
+        """Name the timeout; "" if it is the one in the settings."""
+        if self.seconds == self.configured and self.configured:
             return ""
         if self.seconds is None:
             return "; its timeout was not compared, because the app's serializer is unknown"
         own = "never expires" if self._is_endless else f"has a timeout of {self.seconds} s"
+        if self.configured is None:
+            return f"; it {own}"
         return f"; it {own}, although session_timeout is {self.configured} s"
 
     @property

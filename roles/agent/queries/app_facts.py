@@ -32,6 +32,7 @@ from roles.agent.slots.environment import (
 from roles.agent.slots.environment_file import (
     ACTUATOR,
     STATIC_FILES,
+    UPLOAD_LIMIT,
     Environment,
     parse_environment,
     read_environment,
@@ -40,7 +41,7 @@ from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
 from roles.agent.slots.handover import is_heir, is_shared, staying
 from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.into_redis import can_take
-from roles.agent.slots.jvm_limits import heap_options_in, stop_seconds_in
+from roles.agent.slots.jvm_limits import heap_options_in, session_seconds_in, stop_seconds_in
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.linger import foreseen_reason
 from roles.agent.slots.outdated import missing_java
@@ -162,6 +163,7 @@ def _running(
         else name_of_jvm(machine, slot, process),
         "mb": machine.processes.megabytes(process),
         "heap_options": heap_options_in(environment, files.text(slot.unit_file)) or None,
+        "session_seconds": session_seconds_in(environment),
         "stop_seconds": stop_seconds_in(files.text(slot.unit_file)),
         "is_fresh": is_fresh,
         "fingerprint": app_fingerprint(installed, properties, unit, release),
@@ -309,6 +311,8 @@ def _revision_facts(files: Files, layout: Layout) -> Facts:
             yield "redis_data_of", f"{name} {redis_data}"
         if static := environment.note(STATIC_FILES):
             yield "static_of", f"{name} {static}"
+        if (upload_limit := environment.note(UPLOAD_LIMIT)).isdecimal():
+            yield "upload_limit_of", f"{name} {upload_limit}"
         if cookie := files.line(f"{folder}/cookie"):
             yield "cookie_of", f"{name} {cookie}"
         if files.exists(f"{folder}/migrations"):

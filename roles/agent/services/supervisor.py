@@ -25,7 +25,7 @@ LOOK_SECONDS = 1
 class SupervisorSettings(NamedTuple):
     """The settings of the supervisor service."""
 
-    # The app's session timeout.
+    # The setting session_timeout; 0 if each slot has the timeout of its JAR.
     session_seconds: int
     # The path of a systemd unit file that contains Redis's port. With Sentinel, the supervisor
     # reads the port from this file to find the app's connections to Redis.

@@ -2,7 +2,7 @@
 
 import re
 
-from roles.agent.slots.environment_file import PROFILE, Environment, parse_environment
+from roles.agent.slots.environment_file import PROFILE, Environment
 from roles.agent.slots.session_store import SessionStore
 
 # Setting these variables to "none" stops Spring Session's indexed repository from configuring
@@ -23,10 +23,6 @@ BOOT2_REDIS_HOSTS = re.compile("SPRING_REDIS_(HOST|PORT|SENTINEL_[A-Z]*)")
 REDIS_PLACE = re.compile(
     f"{REDIS_HOSTS.pattern}|SPRING_DATA_REDIS_SSL_[A-Z]*|SPRING_SSL_BUNDLE_PEM_SESSIONCLUSTER_[A-Z_]*"
 )
-
-
-def comment_in(text: str, name: str) -> str:
-    return parse_environment(text).note(name)
 
 
 def with_profile_of(current: Environment, draining: Environment) -> Environment:

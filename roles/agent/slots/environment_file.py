@@ -14,6 +14,7 @@ from roles.profile import Profile
 PROFILE = "Made by the deploy. Session profile"
 READINESS, ACTUATOR = "Readiness", "Actuator"
 APP_FILES, STATIC_FILES = "Files", "Static files"
+UPLOAD_LIMIT = "Upload limit in MB"
 
 # The syntax of EnvironmentFile= in systemd.exec(5). The kit writes only double quotes, but an
 # operator may have added a line in any of the other forms.

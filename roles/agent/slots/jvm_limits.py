@@ -2,9 +2,18 @@
 
 import re
 
+from roles.agent.limits import DEFAULT_SESSION_SECONDS
 from roles.agent.slots.environment_file import Environment
 
 HEAP_OPTION = re.compile(r"(?:-Xmx|-XX:MaxHeapSize=|-XX:MaxRAMPercentage=)[0-9.]+[kKmMgGtT]?")
+SESSION_TIMEOUT = "SERVER_SERVLET_SESSION_TIMEOUT"
+SECONDS_PER_UNIT = {"s": 1, "m": 60, "h": 3600, "d": 86_400}
+
+
+def session_seconds_in(environment: Environment) -> int:
+    """Return the session timeout, which the kit writes as a number with a unit, such as 30m."""
+    found = re.fullmatch("([0-9]+)([smhd])", environment.value(SESSION_TIMEOUT))
+    return int(found[1]) * SECONDS_PER_UNIT[found[2]] if found else DEFAULT_SESSION_SECONDS
 
 
 def stop_seconds_in(unit: str) -> int:

@@ -7,7 +7,7 @@ from roles.agent.machine.machine import Machine
 from roles.agent.machine.network import ProbeResponse
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.description import read_description
-from roles.agent.slots.environment import comment_in
+from roles.agent.slots.environment_file import ACTUATOR, READINESS, read_environment
 from roles.agent.slots.migrating import (
     has_just_migrated,
     has_unfinished_migration,
@@ -45,9 +45,9 @@ def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) 
     app also reports readiness, and serves as the fallback. The library's report is returned as a
     response with status 200 or 503.
     """
-    app, environment = read_description(files, slot), files.text(slot.environment)
-    default = comment_in(environment, "Actuator") + READINESS_ENDPOINT
-    if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
+    app, environment = read_description(files, slot), read_environment(files, slot.environment)
+    default = environment.note(ACTUATOR) + READINESS_ENDPOINT
+    if not app or environment.note(READINESS) != default or answer.status in (0, 503):
         return answer
     is_rejected = answer.is_from_app and answer.status != 200
     # If the app has Actuator, use the fallback only when Actuator is at `url` and rejects the
@@ -137,8 +137,8 @@ def unguarded_actuator(files: Files, slot: HostSlot) -> str:
     The kit has read the app's configuration files, but the app's code or a configuration server
     can move Actuator too.
     """
-    app, environment = read_description(files, slot), files.text(slot.environment)
-    expected = comment_in(environment, "Actuator")
+    app, environment = read_description(files, slot), read_environment(files, slot.environment)
+    expected = environment.note(ACTUATOR)
     # Without a host, the URL is on the app's port. The kit's variables enforce any other port.
     if not app or not app.actuator or not expected.startswith(":"):
         return ""

@@ -12,8 +12,10 @@ from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, MIN_AVAILABLE_M
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import accounts, changes, handover, move_order
 from roles.agent.slots.counts import Counts, count_sessions
+from roles.agent.slots.environment_file import read_environment
 from roles.agent.slots.inspection import inspect_sessions
 from roles.agent.slots.installing import install_slot
+from roles.agent.slots.jvm_limits import session_seconds_in
 from roles.agent.slots.linger import reason_to_keep_release
 from roles.agent.slots.migrating import await_migration
 from roles.agent.slots.readiness import Readiness, await_readiness
@@ -77,7 +79,8 @@ class Supervisor(NamedTuple):
 
     def _supervise_draining(self, slot: HostSlot) -> None:
         machine, files = self.machine, self.machine.files
-        is_idle = self.idle_seconds(slot.record.port) >= self.session_seconds
+        own_timeout = session_seconds_in(read_environment(files, slot.environment))
+        is_idle = self.idle_seconds(slot.record.port) >= (self.session_seconds or own_timeout)
         counts = count_sessions(machine, slot)
         seconds_overdue = int(machine.clock.now()) - slot.record.until
         other, is_shared = read_other(files, slot), handover.is_shared(files, slot)

@@ -11,7 +11,9 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
+from roles.app.artifact import read_artifact
 from roles.app.environment import configured_cookie_value
+from roles.app.written_values import written_values
 from roles.lb.backends import Backend
 from roles.lb.cookies import CookieNames
 from roles.lb.nginx_features import HostNginx
@@ -19,6 +21,7 @@ from roles.lb.site import ERROR_PAGES, SiteState, error_page, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
 from session_cluster.commands.check.processes import LOOPBACK, serving
 from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.secrets import app_secrets
 
 # nginx resolves these relative paths against the folder that contains nginx.conf.
 NGINX_CONF = """
@@ -71,8 +74,10 @@ def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None
     app = ProxiedApp(settings.actuator.site, CookieNames(configured_cookie_value(settings, "name")))
     # Always route by cookie, because ip_hash would send all local test visitors to the same server.
     upstream = render_upstream(settings.model_copy(update={"sticky_by": "cookie"}), backends, app)
+    written = written_values(settings, read_artifact(settings.jar), app_secrets(settings))
+    state = SiteState(maintenance=False, actuators=(), upload_limit_mb=written.upload_limit_mb)
     site = (
-        render_site(settings, (), ANY_NGINX, SiteState(maintenance=False, actuators=()))
+        render_site(settings, (), ANY_NGINX, state)
         .replace("listen ", f"listen {LOOPBACK}:")
         .replace(f"{paths.nginx_secrets}/", "")
         .replace(paths.error_pages, "errors")

@@ -13,8 +13,7 @@ from roles.app.dependencies import (
     missing_session_starters,
     own_session_store,
 )
-from roles.app.own_values import TIMEOUTS
-from roles.app.spring import canonical
+from roles.app.sandbox_paths import forbidden_paths
 from roles.engine.errors import RefusedError
 from roles.engine.short_messages import shortened
 from roles.profile import Profile
@@ -44,7 +43,7 @@ from session_cluster.shared.cluster.staging import (
     is_on_own_host,
     is_staging,
 )
-from session_cluster.shared.comparison.overrides import example_environment, overrides_of
+from session_cluster.shared.comparison.overrides import example_environment
 
 # The variables that systemd or Spring Boot gives to every app.
 PROVIDED = (
@@ -74,16 +73,12 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     settings = cluster.settings
     if settings.server_names and not settings.uses_tls and not settings.nginx_site:
         yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": docs/https.md.'
-    # Warn if the kit overrides one of the app's session timeouts. This happens if the app sets
-    # different timeouts for Spring Session and Tomcat, because the kit has one setting for both.
-    for each in overrides_of(cluster, artifact, {}):
-        if canonical(each.name) in map(canonical, TIMEOUTS):
-            yield each.sentence
     yield from forced_redis_sessions(artifact, settings)
     yield from data_without_redis(artifact, settings)
     yield from missing_database(artifact, settings)
     yield from _unset_variables(artifact, cluster)
     yield from ddl_warnings(artifact, settings)
+    yield from (each.sentence for each in forbidden_paths(artifact, settings, {}))
     configuration = Configuration(artifact, settings, {})
     if jobs := list(unlocked_job_warnings(artifact, configuration, len(cluster.app))):
         yield "\n".join([*jobs, LOCK_ADVICE])

@@ -10,7 +10,7 @@ import click
 from roles.app.artifact import Artifact, read_artifact
 from roles.app.built_jars import VERSION, for_any_version
 from roles.app.configuration import Configuration
-from roles.app.dependencies import keeps_own_sessions, missing_session_starters
+from roles.app.dependencies import missing_session_starters
 from roles.app.own_values import can_be_copied, own_settings
 from roles.app.settings import DEFAULT_PROFILE
 from roles.app.spring import canonical, configured_names
@@ -143,7 +143,7 @@ def _ask_site(answers: Answers, artifact: Artifact, is_staging: bool) -> NewSite
 def complete_and_validate(
     site: NewSite, artifact: Artifact | None, draft: Path
 ) -> tuple[NewSite, Cluster]:
-    """Add the app's Spring values, such as its session timeout, to the site's settings.
+    """Add the app's Spring values, such as its port, to the site's settings.
 
     To validate the result, write a temporary inventory to the path `draft` and load that file.
     Return the updated site and the loaded inventory.
@@ -173,12 +173,10 @@ def write_and_report(site: NewSite, cluster: Cluster, inventory: Path) -> None:
 def with_own_values(site: NewSite, artifact: Artifact, draft: Cluster) -> NewSite:
     """Copy values from the app's Spring properties into the site's settings; return the new site.
 
-    The kit sets some Spring properties itself, such as the session timeout. If the app's values
-    weren't copied, the kit's defaults would override them. `draft` holds the site's hosts and
-    original settings.
+    The kit controls the app's port, Redis namespace and cookie security, so its defaults would
+    override the app's values. `draft` holds the site's hosts and original settings.
     """
-    uses_spring_session = draft.settings.session_profile.in_redis or keeps_own_sessions(artifact)
-    own = own_settings(Configuration(artifact, draft.settings, {}), uses_spring_session)
+    own = own_settings(Configuration(artifact, draft.settings, {}))
     kept = {
         name: value
         for name, value in own.items()

@@ -119,7 +119,8 @@ class AdoptingRunner(Runner):
 
     def old_site_lines(self) -> list[str]:
         files = announced_files(self._cluster, self.run.facts)
-        return [*files, *announced_adoption(self.run.settings, self.old_site)]
+        written = self.run.decision.written
+        return [*files, *announced_adoption(self.run.settings, self.old_site, written)]
 
     def changes(self, member: Member) -> bool:
         return member in self._hosts

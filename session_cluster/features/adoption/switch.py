@@ -7,6 +7,8 @@ from dataclasses import dataclass, replace
 from gevent.pool import Group
 
 from roles.app.environment import cookie_attributes
+from roles.app.written_values import WrittenValues
+from roles.engine.durations import in_largest_unit
 from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.old_files import removed_files, rewritten_files, staying_servers
@@ -83,12 +85,12 @@ def announced_files(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
             yield f"The server blocks of {described(others)} stay where they are."
 
 
-def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
+def announced_adoption(settings: Settings, old: OldApps, written: WrittenValues) -> Iterator[str]:
     cookie = cookie_attributes(settings, settings.uses_tls)
     attributes = ", ".join(f"{name} {value}" for name, value in cookie.items())
     yield (
         f"The new app has port {settings.app_port}, and its session cookie has {attributes}. "
-        f"Unless it has its own limit, it accepts uploads of {settings.upload_limit_mb} MB."
+        f"Unless it has its own limit, it accepts uploads of {written.upload_limit_mb} MB."
     )
     for member, count in Counter(each.member for each in old.apps).items():
         if count > 1:
@@ -106,7 +108,7 @@ def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
         elif not settings.session_profile.in_redis:
             yield (
                 f"Keeps {name} running for its sessions, and stops it when it has had no "
-                f"request for {settings.session_timeout}."
+                f"request for {in_largest_unit(written.session_seconds)}."
             )
         else:
             yield f"Stops {name} when the new app has passed its checks and its watch."

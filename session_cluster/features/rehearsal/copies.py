@@ -64,12 +64,13 @@ def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
         return _change(run, access, "background", service)
 
     _on_redis_hosts(run, delete_later)
+    timeout = min(run.facts(server).session_seconds for server in run.cluster.app)
     variables = {
         "test_session_ids": " ".join([own_session, *run.test_session_ids]),
         "most": str(settings.rehearsal_sessions),
         "most_bytes": str(MOST_BYTES),
         # With a short session timeout, even live sessions may have a TTL below ENDED_SECONDS.
-        "least_seconds": str(min(ENDED_SECONDS, settings.session_timeout_seconds // 2)),
+        "least_seconds": str(min(ENDED_SECONDS, timeout // 2)),
         "copy_seconds": str(COPY_SECONDS),
         "new_ids": "\n".join(f"{uuid4()} {uuid4()}" for _ in range(settings.rehearsal_sessions)),
     }

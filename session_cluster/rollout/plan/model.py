@@ -8,6 +8,7 @@ from typing import Literal, NamedTuple, TypeVar
 
 from gevent.pool import Group
 
+from roles.agent.limits import DEFAULT_SESSION_SECONDS
 from roles.agent.slots.names import State
 from roles.agent.slots.reasons import Code
 from roles.lb.backends import Backend
@@ -132,6 +133,7 @@ class Slot:
     # sessions from Redis.
     loads_exported: bool = False
     unwatched_since: int = 0
+    session_seconds: int = DEFAULT_SESSION_SECONDS
 
     @property
     def key(self) -> str:

@@ -172,7 +172,8 @@ class ReturningVisitor:
 
     @property
     def has_timed_out(self) -> bool:
-        return monotonic() - self._seen_at >= self._run.settings.session_timeout_seconds
+        timeout = self._run.settings.session_timeout_seconds or self.slot.session_seconds
+        return monotonic() - self._seen_at >= timeout
 
     @property
     def other_logins(self) -> int:

@@ -61,7 +61,7 @@ MADE_ROOM = (
     "another test visitor's journey failed, so the returning visitor logged out to rule out a "
     "conflict between their logins"
 )
-TIMED_OUT = "the test session was idle for longer than session_timeout"
+TIMED_OUT = "the test session was idle for longer than its timeout"
 OTHER_JOURNEY = "the two releases have different journeys"
 LOST_EARLIER = "the running release lost the test session before the run had changed its slot"
 ENDED_EARLY = "the run ended before the test visitor could return"

@@ -13,7 +13,6 @@ from roles.engine.durations import (
     SecondsOrZero,
     duration_for_spring,
     duration_in,
-    seconds_of,
 )
 from roles.engine.local_paths import LocalFile, LocalFolder
 from roles.engine.setting_types import RoleSettings, ShellCommand, TextLine, setting
@@ -66,11 +65,6 @@ class RolloutSettings(SiteSettings):
         example="./notify.sh", accepts="a shell command for this machine, as one string"
     )
     hook_timeout: Seconds = setting(example="20min")
-
-    @property
-    def linger_seconds(self) -> int:
-        """Return how long the previous release may keep serving its existing sessions."""
-        return int(seconds_of(self.linger or self.session_timeout))
 
 
 class CheckSettings(RoleSettings):

@@ -16,15 +16,16 @@ from roles.app.passwords import SECRET_NAME
 from roles.app.settings import WORKING_DIRECTORY, AppSettings
 from roles.app.spring import (
     REDIS_AUTO_CONFIGURATIONS,
+    SHUTDOWN_SECONDS,
     canonical,
     reserved_property_error,
     stop_seconds,
 )
+from roles.app.written_values import keeps_sessions_in_redis
 from roles.profile import Profile
 from session_cluster.features.adoption.old_site.front import RunningApp
 from session_cluster.features.adoption.old_site.sessions import (
     REDIS_PASSWORD,
-    keeps_sessions_in_redis,
     redis_login,
     redis_notes,
     redis_obstacles,
@@ -335,7 +336,7 @@ def _carry_process(carried: Carried, instance: RunningApp, defaults: AppSettings
         carried.notes.append("The app has a database in a file, so only one instance can run.")
     if process.java.endswith("/java") and not DISTRIBUTIONS_JAVA.fullmatch(process.java):
         carried.settings["java_command"] = process.java
-    if others := not_carried(process.unit_options, stop_seconds(*defaults.given_properties)):
+    if others := not_carried(process.unit_options, stop_seconds(SHUTDOWN_SECONDS)):
         carried.notes.append(
             f"Not carried over from {process.unit}: {', '.join(others)}. A drop-in can add them: "
             "docs/apps.md."

@@ -7,10 +7,11 @@ from collections.abc import Iterator
 from urllib.parse import unquote, urlsplit
 
 from roles.app.artifact import Artifact
+from roles.app.classes import CLASSES
 from roles.app.configuration import Configuration
-from roles.app.dependencies import has_library, keeps_own_sessions
 from roles.app.own_values import own_settings
-from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
+from roles.app.spring import canonical
+from roles.app.written_values import session_timeout_of, timeout_entries
 
 REDIS_PASSWORD = "ADOPTED_REDIS_PASSWORD"
 REDIS_PORT = "6379"
@@ -20,16 +21,6 @@ def _redis(configuration: Configuration, name: str) -> str:
     """Return a Redis property by its Spring Boot 3 name, falling back to the Boot 2 name."""
     return configuration.value(f"spring.data.redis.{name}") or configuration.value(
         f"spring.redis.{name}"
-    )
-
-
-def keeps_sessions_in_redis(artifact: Artifact, configuration: Configuration) -> bool:
-    excluded = configuration.values("spring.autoconfigure.exclude")
-    return (
-        has_library(artifact, "spring-session-data-redis")
-        and not keeps_own_sessions(artifact)
-        and set(excluded).isdisjoint(REDIS_AUTO_CONFIGURATIONS)
-        and configuration.value("spring.session.store-type").lower() in ("", "redis")
     )
 
 
@@ -73,7 +64,10 @@ def session_settings(artifact: Artifact, configuration: Configuration) -> dict[s
     Without these settings, the kit's defaults would override the app's properties.
     """
     profiles = ",".join(configuration.values("spring.profiles.active"))
-    uses_spring_session = keeps_sessions_in_redis(artifact, configuration) or keeps_own_sessions(
-        artifact
-    )
-    return {"spring_profiles": profiles, **own_settings(configuration, uses_spring_session)}
+    found: dict[str, object] = {"spring_profiles": profiles, **own_settings(configuration)}
+    # A deploy reads the JAR's timeout itself, but can't see the old app's files and options.
+    entry = next(timeout_entries(artifact, configuration), None)
+    is_in_jar = entry and entry.source.startswith(CLASSES) and "${" not in entry.text
+    if not is_in_jar and (timeout := session_timeout_of(artifact, configuration)):
+        found["session_timeout"] = timeout
+    return found

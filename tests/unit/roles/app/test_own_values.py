@@ -4,7 +4,7 @@ import pytest
 
 from roles.app.artifact import read_artifact
 from roles.app.environment import Peers, app_environment
-from roles.app.own_values import overrides, settings_for
+from roles.app.own_values import overrides
 from roles.site import RedisConnection
 from tests.unit.doubles.environments import APP1, app_settings
 from tests.unit.doubles.jars import write_app
@@ -22,26 +22,23 @@ def sentences(folder, properties, secrets=None, boot="4.1.0", **changes):
     return " ".join(each.sentence for each in overrides(jar, settings, environment))
 
 
+def test_named_setting_ends_the_override(tmp_path):
+    line = "server.port=${PORT:9000}"
+    assert "To keep it, set app_port = 9000" in sentences(tmp_path, line)
+    assert sentences(tmp_path, line, app_port=9000) == ""
+
+
 @pytest.mark.parametrize(
-    ("line", "remedy", "settings"),
+    ("line", "settings", "removal"),
     [
-        (
-            "server.servlet.session.timeout=28800",
-            'session_timeout = "8h"',
-            {"session_timeout": "8h"},
-        ),
-        ("server.port=${PORT:9000}", "app_port = 9000", {"app_port": 9000}),
-        (f"{SIZE}=50MB", "upload_limit_mb = 50", {"upload_limit_mb": 50}),
-        (
-            f"{FORWARDING}=framework",
-            f'"{FORWARDING}": "framework" in spring_properties',
-            {"spring_properties": {FORWARDING: "framework"}},
-        ),
+        ("server.servlet.session.timeout=28800", {"session_timeout": "1h"}, "session_timeout from"),
+        (f"{SIZE}=50MB", {"upload_limit_mb": 20}, "upload_limit_mb from"),
+        (f"{FORWARDING}=framework", {"spring_properties": {FORWARDING: "none"}}, "it from spring"),
     ],
 )
-def test_named_setting_ends_the_override(tmp_path, line, remedy, settings):
-    assert f"To keep it, set {remedy}" in sentences(tmp_path, line)
-    assert sentences(tmp_path, line, **settings) == ""
+def test_removing_a_copy_ends_the_override(tmp_path, line, settings, removal):
+    assert f"To keep it, remove {removal}" in sentences(tmp_path, line, **settings)
+    assert sentences(tmp_path, line) == ""
 
 
 @pytest.mark.parametrize(
@@ -55,13 +52,15 @@ def test_named_setting_ends_the_override(tmp_path, line, remedy, settings):
     ],
 )
 def test_same_value_is_no_override(tmp_path, line):
-    assert sentences(tmp_path, line) == ""
+    assert sentences(tmp_path, line, session_timeout="30m", upload_limit_mb=10) == ""
 
 
 def test_jars_value_is_not_recommended_where_a_file_on_the_server_may_have_replaced_it(tmp_path):
-    packaged = f"{SIZE}=20MB\nspring.session.timeout=1h\n{FORWARDING}=framework"
-    found = sentences(tmp_path, packaged, app_user="ubuntu", spring_properties={SIZE: "3MB"})
-    assert found.count("The app gets") == 1 and FORWARDING in found
+    packaged = f"{SIZE}=20MB\nspring.session.timeout=1h\nserver.shutdown=immediate"
+    found = sentences(
+        tmp_path, packaged, app_user="ubuntu", session_timeout="2h", spring_properties={SIZE: "3MB"}
+    )
+    assert found.count("The app gets") == 1 and "server.shutdown" in found
 
 
 def test_copy_in_the_settings_does_not_hide_a_new_value_in_the_jar(tmp_path):
@@ -74,8 +73,3 @@ def test_no_secret_is_shown(tmp_path):
     own = "spring.redis.password=jars-secret\nspring.redis.host=${CACHE}"
     said = sentences(tmp_path, own, {"CACHE": "secret.internal"}, boot="2.7.18")
     assert said.count("The kit must set it") == 2 and "secret" not in said
-
-
-def test_no_limit_becomes_the_largest_setting():
-    own = {SIZE: "-1", "spring.session.timeout": "-1"}
-    assert settings_for(own) == {"session_timeout": "365d", "upload_limit_mb": 1024}

@@ -125,7 +125,7 @@ def test_settings_of_the_current_folder_precede_the_defaults(site: Path) -> None
     (site.parent / "group_data/all.py").write_text('session_profile = "sticky"\n')
     (site.parent / "config.py").write_text("raise SystemExit('not read')")
     data = data_of(site, site.parent)
-    assert data["session_profile"] == "sticky" and data["session_timeout"] == "30m"
+    assert data["session_profile"] == "sticky" and data["session_namespace"] == "spring:session"
 
 
 @pytest.mark.thorough

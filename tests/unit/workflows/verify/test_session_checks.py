@@ -115,7 +115,8 @@ def test_profile_local_has_no_session_to_check(verify):
 
 @pytest.mark.thorough
 def test_own_timeout_of_the_app_is_accepted_and_named(verify):
-    output = verify(f"journey = {LOGIN}", ttl=3600, timeout=b"3600".hex())
+    settings = f"journey = {LOGIN}\nsession_timeout = '30m'"
+    output = verify(settings, ttl=3600, timeout=b"3600".hex())
     assert "TTL 3600 s; it has a timeout of 3600 s, although session_timeout is 1800 s" in output
 
 

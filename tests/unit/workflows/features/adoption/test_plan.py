@@ -62,7 +62,7 @@ def test_only_sessions_in_memory_stay_with_the_old_apps(adoption, profile, addre
 def test_plan_says_what_visitors_notice_without_memory_for_both(adoption):
     run = adoption(server=["available_mb 200"])
     runner = runner_of(run, goal_of(run))
-    said = " ".join(announced_adoption(run.settings, runner.old_site))
+    said = " ".join(announced_adoption(run.settings, runner.old_site, run.decision.written))
     assert "503 MB of memory are needed, and 200 MB are available. Requests wait" in said
     losses = {str(place): count for place, count in runner.plan.losses.items()}
     assert losses == {"in shop.service on app1": None, "in shop.service on app2": None}
@@ -72,7 +72,11 @@ def test_plan_says_what_visitors_notice_without_memory_for_both(adoption):
 def test_plan_says_where_one_jvm_replaces_two(adoption):
     second = ["available_mb 9000", "old_app 8001 300 shop2.service"]
     run = adoption(server=second, adopt_apps=[*OLD, "192.0.2.11:8001"])
-    said = " ".join(announced_adoption(run.settings, runner_of(run, goal_of(run)).old_site))
+    said = " ".join(
+        announced_adoption(
+            run.settings, runner_of(run, goal_of(run)).old_site, run.decision.written
+        )
+    )
     assert "One JVM replaces the 2 on app1." in said and said.count("One JVM") == 1
 
 
