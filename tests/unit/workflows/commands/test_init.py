@@ -321,38 +321,21 @@ def test_domain_needs_a_decision_about_https_without_a_terminal(folder, domain):
 
 
 @pytest.mark.thorough
-def test_apps_own_values_become_settings(folder):
+def test_only_values_that_the_kit_controls_become_settings(folder):
+    cookie = {"server.servlet.session.cookie.same-site": "strict"}
     own = {
-        "spring.servlet.multipart.max-file-size": "20MB",
         "spring.servlet.multipart.max-request-size": "100MB",
         "server.forward-headers-strategy": "framework",
+        "server.servlet.session.timeout": "8h",
+        "server.port": "${PORT:9000}",
     }
-    lines = [f"{name}={value}" for name, value in own.items()]
-    lines += ["server.servlet.session.timeout=8h", "server.port=${PORT:9000}"]
+    lines = [f"{name}={value}" for name, value in (own | cookie).items()]
     build(folder, *LIBRARIES, application="\n".join(lines))
     assert init({**APP, **HOSTS}).exit_code == 0
     with open_target(str(folder / "production.py")) as target:
         settings = target.cluster.settings
-    assert (settings.session_timeout, settings.upload_limit_mb, settings.app_port) == (
-        "8h",
-        100,
-        9000,
-    )
-    assert settings.spring_properties == own
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize(
-    ("redis", "used", "other"), [(HOSTS["redis"], "2h", "8h"), ("", "8h", "2h")]
-)
-def test_timeout_of_the_session_store_counts_and_the_other_is_named(folder, redis, used, other):
-    build(
-        folder,
-        *LIBRARIES,
-        application="spring.session.timeout=2h\nserver.servlet.session.timeout=8h",
-    )
-    assert f'set session_timeout = "{other}"' in init({**APP, **HOSTS, "redis": redis}).output
-    assert f'session_timeout = "{used}"' in (folder / "group_data/production.py").read_text()
+    assert (settings.session_timeout, settings.upload_limit_mb) == (None, None)
+    assert (settings.app_port, settings.spring_properties) == (9000, cookie)
 
 
 def test_staging_site_must_name_its_own_servers(folder):
