@@ -64,6 +64,7 @@ public final class ReplicatedSessions {
     private static final int LOCK_COUNT = 1024;
     // The estimated heap per byte of a session's file. Small objects need several times their serialized size.
     private static final int HEAP_PER_BYTE = 8;
+    private static final int OUT_OF_MEMORY_EXIT_CODE = 3;
 
     final TomcatSessions tomcat;
     final SessionFolder folder;
@@ -449,8 +450,22 @@ public final class ReplicatedSessions {
             if (folder.exists()) {
                 throw failure;
             }
+        } catch (OutOfMemoryError failure) {
+            crash();
         } finally {
             lock.unlock();
+        }
+    }
+
+    /**
+     * Ends the JVM before it sends the response. A session and its file may differ now, so the other JVM could undo a
+     * change that the visitor has seen, such as a logout. A handover is safe against a crash.
+     */
+    private static void crash() {
+        try {
+            Tasks.say("the JVM exits, because it has run out of memory while it handed a session over");
+        } finally {
+            Runtime.getRuntime().halt(OUT_OF_MEMORY_EXIT_CODE);
         }
     }
 }
