@@ -140,7 +140,8 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         """Return the key prefixes of the app's caches in Redis."""
         if self.settings.redis_key_prefixes or self.redis.other_apps():
             return self.settings.cache_prefixes
-        if not (self.cluster.redis or self.settings.redis_address):
+        has_redis = self.cluster.redis or self.settings.redis_address
+        if not (has_redis and (self.settings.uses_redis or self.decision.restores_redis)):
             return []
         return sorted(data.caches) if (data := self._own_data()) else []
 

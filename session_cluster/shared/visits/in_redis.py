@@ -41,7 +41,7 @@ def _as_app(run: Run, script: str, inputs: Mapping[str, str], seconds: int) -> S
 
     If the script fails, the result has a single line with the error message.
     """
-    access = redis_access(run.redis.group)
+    access = redis_access(run.cluster.with_redis.redis_group)
     login = {
         "redis_password": run.decision.redis_password() or "",
         "client": " ".join(access.client),

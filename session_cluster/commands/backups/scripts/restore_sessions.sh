@@ -2,8 +2,7 @@
 # Copies an app's unexpired sessions from a snapshot into the live Redis. The snapshot is loaded into a temporary Redis,
 # which only this script can reach.
 #
-# Caches and locks (the setting redis_key_prefixes) are not restored. The app refills its caches, and old locks would
-# block current work.
+# The app's other keys are not restored. The app refills its caches, and old locks would block current work.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . commands/backups/scripts/parts/second_redis.sh

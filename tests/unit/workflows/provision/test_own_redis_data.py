@@ -1,22 +1,27 @@
 """The only app of a Redis gets every key while one of its releases needs that."""
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
 from roles.app.artifact import read_artifact
 from roles.app.caches import CacheCode
 from roles.app.classes import RedisCode
+from roles.app.facts import Revision
 from roles.app.redis_needs import RedisNeed
 from roles.engine.errors import RefusedError
+from roles.profile import Profile
 from roles.redis.preflight import shared_redis_error
 from roles.redis.variables import RedisAction, redis_variables
 from session_cluster.commands.deploy.app_harms import refuse_known_harm
-from session_cluster.features.firewall.steps import block_other_hosts
+from session_cluster.features.firewall import rules
+from session_cluster.features.firewall.steps import block_other_hosts, prepare_ports
 from session_cluster.shared.cluster import redis_use
 from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.cluster.redis_use import redis_warnings
 from session_cluster.shared.run import run as run_module
+from session_cluster.shared.run.decision import Decision
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -120,6 +125,18 @@ def test_redis_stays_open_to_a_jvm_whose_successor_needs_none(deploy, stored, is
     app = [*RUNNING, *REVISION, *stored]
     run = deploy(redis=["redis sum", "ssh_port 22"], app=app, session_profile="sticky")
     assert bool([*block_other_hosts._inner(run, run.cluster.redis[0])]) == is_closed
+
+
+@pytest.mark.parametrize("stored", [[STORED], []], ids=["own data", "no Redis"])
+def test_rollback_gives_redis_back_although_the_settings_need_none(deploy, monkeypatch, stored):
+    restored = Revision("0ld.1", "0ld", "sum1", Profile.STICKY)
+    monkeypatch.setattr(Decision, "kept_revision", restored)
+    prepare = Mock()
+    monkeypatch.setattr(rules, "prepare_ports", prepare)
+    run = deploy(app=stored, work="rollback", session_profile="sticky")
+    prepare_ports(run, run.cluster.redis[0])
+    opened = [service.port for service in prepare.call_args.args[2]]
+    assert (opened, run.cache_prefixes()) == ((["6379/tcp"], ["rates::"]) if stored else ([], []))
 
 
 def test_second_app_is_refused_until_the_first_lists_its_prefixes(deploy):
