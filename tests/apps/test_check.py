@@ -135,7 +135,8 @@ def test_interrupted_check_leaves_nothing_behind(tmp_path):
 
 @pytest.mark.sweep
 def test_own_connection_factory_and_all_caches_are_named(tmp_path):
-    report = check(notes(tmp_path, "3.1", "redis", "factory", "caches"), NOTES)
+    listed = 'redis_key_prefixes=["prices::"]'
+    report = check(notes(tmp_path, "3.1", "redis", "factory", "caches"), NOTES, listed)
     text = " ".join(f"{each['problem']} {each['fix']}" for each in report["findings"])
     assert "kit.notes.RedisConfig creates its own" in text and "setUsername" in text
     assert 'redis_key_prefixes = ["prices::", "rates::", "taxes::"]' in text
