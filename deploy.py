@@ -102,6 +102,8 @@ def clean_up(run: Run, member: Member) -> None:
         record_site(run, member)
     adoption.end_old_app(run, member)
     if "app" in roles:
+        if len(run.cluster.every_app) == 1:
+            app.mark_only_server(run, member, is_only_server=True)
         app.restore_tcp_timeout(run, member)
         app.archive_classes(run, member, run.decision.new_artifact)
     if "redis" in roles:

@@ -190,6 +190,8 @@ class AppFacts(SystemFacts):
     # Whether the host has the sysctl file with which previous kit versions lowered
     # net.ipv4.tcp_retries2.
     has_short_tcp_timeout: bool = flag()
+    # Whether a deploy has marked the host as the site's only app server.
+    is_only_server: bool = flag()
     java: str | None = text()
     java_version: int | None = number()
     # The paths of the installed OpenJDK executables, by major version.

@@ -10,6 +10,7 @@ from roles.agent.slots.candidate import file_lines
 from roles.agent.slots.fingerprint import shared_sum
 from roles.agent.slots.names import SLOTS
 from roles.agent.steps import install_slots as installing
+from roles.agent.steps import only_server
 from roles.app.artifact import Artifact
 from roles.app.delta import delta
 from roles.app.facts import AppFacts
@@ -60,6 +61,17 @@ def install_slots(run: AppRun, member: Member) -> Commands:
         paths = run.settings.paths
         files = installing.Shared(file_lines(shared), paths.earlier_shared_paths)
         yield script_step(run, *call_of(installing.main, paths.layout, files))
+
+
+@step("Note whether this is the only app server")
+def mark_only_server(run: AppRun, member: Member, is_only_server: bool) -> Commands:
+    """Allow or forbid that sessions in memory survive a reboot (roles/agent/slots/resuming.py).
+
+    Forbid it before nginx gets a second server, and allow it only after nginx has lost the others.
+    """
+    if run.facts(member).is_only_server != is_only_server and not run.failure:
+        order = only_server.OnlyServer(is_only_server)
+        yield script_step(run, *call_of(only_server.main, run.settings.paths.layout, order))
 
 
 def incoming_file(run: AppRun, kind: str) -> str:

@@ -24,7 +24,7 @@ from roles.app.files import readiness_checks
 from roles.app.log import log_summary, masked
 from roles.app.own_files import read_app_files
 from roles.app.spring import stop_seconds
-from roles.app.steps import install_slots
+from roles.app.steps import install_slots, mark_only_server
 from roles.engine.agent import call_of
 from roles.engine.known_secrets import known_secrets
 from roles.engine.member import Member
@@ -68,6 +68,8 @@ def prepare(run: Run, member: Member) -> None:
     mark_format(run, member)
     if member in run.cluster.app:
         install_slots(run, member)
+        if len(run.cluster.every_app) > 1:
+            mark_only_server(run, member, is_only_server=False)
 
 
 class SlotController:

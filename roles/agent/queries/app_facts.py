@@ -46,6 +46,7 @@ from roles.agent.slots.layout import Layout
 from roles.agent.slots.linger import foreseen_reason
 from roles.agent.slots.outdated import missing_java
 from roles.agent.slots.readiness import readiness_of
+from roles.agent.slots.resuming import has_sessions_to_resume
 from roles.agent.slots.revisions import (
     healthy_revision,
     is_whole,
@@ -107,6 +108,7 @@ def _slots(machine: Machine, layout: Layout, asked: AppFactsQuery) -> Facts:
     yield from (("account", line) for line in account_lines(files, layout))
     if copies := files.status(layout.copies_in_redis, follow_link=False):
         yield "age_of_copies", max(int(machine.clock.now() - copies.modified), 0)
+    yield "is_only_server", files.exists(layout.only_server_marker)
     yield "runs_side_by_side", files.exists(layout.side_by_side_marker)
     if files.exists(layout.slots) and machine.systemd.is_enabled(layout.unit):
         paths = asked.shared_paths.split()
@@ -188,7 +190,7 @@ def _running(
         "unmovable": remaining.sessions if remaining.reason else 0,
         "is_shared": is_shared(files, slot),
         "listens": listens,
-        "has_sessions_to_load": not listens and _has_sessions_to_load(files, slot, process),
+        "has_sessions_to_load": not listens and _has_sessions_to_load(machine, slot, process),
     }
     yield from ((f"{slot.name}_{name}", value) for name, value in slot_facts.items())
     if checked_environment.value("SPRING_DATA_REDIS_SSL_ENABLED") != "true":
@@ -208,9 +210,10 @@ def _redis_password_sum(environment: Environment, layout: Layout) -> str | None:
     return sum_of(environment.value("SPRING_DATA_REDIS_PASSWORD"))
 
 
-def _has_sessions_to_load(files: Files, slot: HostSlot, process: int) -> bool:
+def _has_sessions_to_load(machine: Machine, slot: HostSlot, process: int) -> bool:
     saved = (f"{slot.sessions_folder}/{name}" for name in FILES_TO_LOAD)
-    return is_heir(files, slot) or (bool(process) and any(map(files.exists, saved)))
+    is_loading = bool(process) and any(map(machine.files.exists, saved))
+    return is_loading or is_heir(machine.files, slot) or has_sessions_to_resume(machine, slot)
 
 
 def _readiness(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int) -> int:

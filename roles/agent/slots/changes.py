@@ -25,6 +25,7 @@ from roles.agent.slots.environment_file import environment_text, read_environmen
 from roles.agent.slots.installing import install_slot, install_variables
 from roles.agent.slots.migrating import await_migration
 from roles.agent.slots.readiness import Readiness, await_readiness
+from roles.agent.slots.resuming import discard_resumable
 from roles.agent.slots.saved_sessions import (
     SessionCounts,
     discard_saved,
@@ -149,6 +150,8 @@ def activate(machine: Machine, slot: HostSlot) -> HostSlot:
     if other.state != "empty":
         other = save_slot_record(files, other, other.record._replace(until=0, is_past=False))
         install_slot(files, other._replace(state="draining"))
+        # If its JVM is still starting, this slot gets its visitors meanwhile.
+        discard_resumable(files, other)
         set_oom_score(machine, other, OOM_SCORE_KILL_FIRST)
     for each in (slot, other):
         files.remove(each.path("lost"), each.path(handover.REFUSED), each.path(BYPASSED))

@@ -12,6 +12,7 @@ from roles.agent.slots.environment_file import (
     environment_text,
     read_environment,
 )
+from roles.agent.slots.resuming import resume_permit
 from roles.agent.slots.slot import HostSlot, user_in
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
@@ -64,6 +65,7 @@ def install_variables(files: Files, slot: HostSlot, must_load: int = 0) -> None:
             "SLOT_ID": record.id,
             "SLOT_REPORT": slot.runtime("/sessions"),
             "SLOT_MUST_LOAD": str(must_load),
+            "SLOT_RESUME": resume_permit(slot),
             "SLOT_HANDOVER": layout.handover_order,
             "SERVER_SERVLET_SESSION_STOREDIR": slot.sessions_folder,
         }
