@@ -25,6 +25,7 @@ from roles.engine.without_python import with_query_results
 from session_cluster.shared.cluster.cluster import Cluster, build_cluster
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.cluster.validation import refuse_own_data
 from session_cluster.verify.root import SshWithPassword
 
 
@@ -165,6 +166,7 @@ def read_target(
 
     The SSH configurations are written to `folder`. Raises RefusedError for invalid settings.
     """
+    refuse_own_data(data)
     all_hosts = read_inventory(inventory, data, environment)
     cluster = build_cluster(all_hosts)
     hosts = [host for host in all_hosts if host.name not in cluster.without]

@@ -30,6 +30,7 @@ from session_cluster.commands.check.scratch import safe_settings
 from session_cluster.commands.init.app import fixed_url_properties, is_fixed, own_profiles
 from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
 from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.cluster.validation import refuse_own_data
 
 SITE_NAME = "site.example"
 PRODUCTION = "production.py"
@@ -57,6 +58,7 @@ def _artifact(jar: str) -> Artifact:
 
 def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
     """Read the site as a deploy does; raises RefusedError."""
+    refuse_own_data(data)
     if jar:
         data = [*data, f"app_jar={_artifact(jar).path}"]
     if inventory:

@@ -49,6 +49,11 @@ def refuse_other_keys(data: Iterable[str]) -> None:
             raise RefusedError(unknown_setting_sentence(key))
 
 
+def refuse_own_data(options: Iterable[str]) -> None:
+    """Refuse the operator's own keys in --data (KEY=VALUE), where no code of theirs reads them."""
+    refuse_other_keys(filter(is_own_data, (each.partition("=")[0] for each in options)))
+
+
 @short_refusals()
 def build_settings(data: dict[str, Any]) -> Settings:
     """Validate merged inventory data.

@@ -14,8 +14,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import find_inventory
 from roles.engine.steps.failures import can_ask
 from session_cluster.shared.catalog import command_of
-from session_cluster.shared.cluster.own_data import is_own_data
-from session_cluster.shared.cluster.setting_errors import unknown_setting_sentence
+from session_cluster.shared.cluster.validation import refuse_own_data
 
 # The program name (argv[0]) with which the kit's commands `exec` and `logs` start pyinfra.
 SHELL_PROGRAM = "session-cluster exec"
@@ -158,6 +157,8 @@ def refuse_unsafe_invocation() -> None:
     """
     parameters = click.get_current_context().params
     _refuse(list(_option_errors(parameters)))
+    if None not in _commands():
+        refuse_own_data(parameters["data"])
     commands = _kit_commands()
     if any(each.hosts != "retired" for each in commands):
         find_inventory(parameters["inventory"])
@@ -186,9 +187,6 @@ def _option_errors(parameters: Mapping[str, Any]) -> Iterator[str]:
     for item in parameters["data"]:
         if "=" not in item:
             yield f"--data {item} has no value: write --data {item}=VALUE."
-        elif is_own_data(key := item.partition("=")[0]) and None not in _commands():
-            # Nothing would read the operator's own data, so the key is a mistake.
-            yield unknown_setting_sentence(key)
     for folder in parameters["group_data"]:
         if not exists(folder):
             yield f"--group-data {folder} doesn't exist: name a folder or a file with settings."
