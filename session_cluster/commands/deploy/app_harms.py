@@ -13,6 +13,7 @@ from roles.app.dependencies import (
 )
 from roles.app.schema_drops import database_url, schema_drops
 from roles.engine.errors import RefusedError
+from session_cluster.commands.deploy.forbidden_paths import forbidden_path_harms
 from session_cluster.commands.deploy.separate_folders import separate_folder_harms
 from session_cluster.shared.cluster.accepting import difference_id
 from session_cluster.shared.cluster.database import bypass_error, drop_problem, drop_remedy
@@ -54,6 +55,7 @@ def refuse_known_harm(run: Run, artifact: Artifact) -> None:
         *_wrong_database(run, configuration),
         *_denied_redis(run, artifact),
         *separate_folder_harms(run),
+        *forbidden_path_harms(run, artifact),
     ]
     if error := harms_error(harms, run.settings.accepted_differences):
         raise RefusedError(error)
