@@ -10,6 +10,7 @@ from roles.app.environment import COOKIE, configured_cookie_value
 from roles.lb.conflicts import displaced_defaults
 from roles.lb.own_routes import visitors_path
 from session_cluster.commands.deploy.app_harms import is_first_deploy, refuse_known_harm
+from session_cluster.commands.deploy.forbidden_paths import forbidden_path_warnings
 from session_cluster.commands.deploy.separate_folders import separate_folder_warnings
 from session_cluster.features.adoption.steps import nginx_warnings
 from session_cluster.features.certificates.steps import chain_warnings
@@ -62,6 +63,7 @@ def announced_app_warnings(run: Run) -> list[str]:
         *map(ToDo, to_do),
         *redis_warnings(artifact, settings),
         *separate_folder_warnings(run),
+        *forbidden_path_warnings(run, artifact),
         *_nginx_upgrade_warnings(run),
         *_tcp_timeout_warnings(run),
         *filter(None, [newer_build_warning(artifact.path)]),
