@@ -126,7 +126,9 @@ def properties_text(properties: Mapping[Any, Any]) -> str:
     # Quote all strings, because Spring would mistake some of PyYAML's unquoted strings for numbers.
     # Keep the order, because Spring binds a map in that order, and the first rule may win.
     text = yaml.dump(properties, Dumper=QuotingDumper, sort_keys=False, width=float("inf"))
-    return f"# Made by the deploy.\n{text}"
+    # Spring Boot 4 reads the document `{}` as a property without a name, on which Actuator's `env`
+    # endpoint fails.
+    return f"# Made by the deploy.\n{text if properties else ''}"
 
 
 def render_unit(

@@ -61,7 +61,7 @@ def test_java_options_and_spring_profiles_are_passed_to_app() -> None:
 )
 def test_spring_properties_are_unchanged_after_reading_yaml(properties: dict[str, Any]) -> None:
     text = render_properties(app_settings(spring_properties=properties))
-    assert yaml.safe_load(text) == properties
+    assert (yaml.safe_load(text) or {}) == properties
 
 
 def test_secrets_and_own_variables_are_passed_unchanged() -> None:
@@ -128,3 +128,7 @@ def test_maps_keep_their_order() -> None:
     written = yaml.safe_load(render_properties(settings))
     assert list(written) == ["shop.z", "shop.rules"]
     assert list(written["shop.rules"]) == list(rules)
+
+
+def test_no_properties_make_no_document() -> None:
+    assert list(yaml.safe_load_all(render_properties(app_settings()))) == []

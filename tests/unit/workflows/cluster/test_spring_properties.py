@@ -49,7 +49,7 @@ def test_key_that_is_not_a_string_is_refused_with_its_path(key: object) -> None:
 )
 def test_supported_values_are_unchanged_after_reading_yaml(properties: dict[str, Any]) -> None:
     settings = cluster(spring_properties=properties).settings
-    assert yaml.safe_load(render_properties(settings)) == properties
+    assert (yaml.safe_load(render_properties(settings)) or {}) == properties
 
 
 def test_unusable_shutdown_timeout_and_actuator_port_are_refused() -> None:
