@@ -178,3 +178,9 @@ def test_listed_request_header_is_dropped(app, kits_site, header):
 def test_listed_request_is_refused(app, kits_site, method, target, headers, status):
     responses = (send(port, target, *headers, method=method) for port in (app.port, kits_site))
     assert [each.status for each in responses] == [200, status]
+
+
+@pytest.mark.parametrize(("name", "value"), [("Server", "shop/1"), ("Date", EARLIER)])
+def test_apps_own_server_and_date_arrive(kits_site, name, value):
+    headers = send(kits_site, "/echo", f"X-Respond: {name}: {value}").headers
+    assert headers.get_all(name) == [value]

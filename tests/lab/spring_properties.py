@@ -9,13 +9,18 @@ from tests.lab.by_hand import put_jar
 from tests.lab.rig import wait_until
 
 PLAIN_PORT = 7000
+# These differ with each start, also without the kit.
+OF_ONE_START = (
+    *("PID", "spring.application.pid", "SYSTEMD_EXEC_PID", "INVOCATION_ID", "JOURNAL_STREAM"),
+    *("catalina.base", "catalina.home"),
+)
 
 
 def documented_differences():
     page = (PROJECT / "docs/apps.md").read_text(encoding="utf-8")
     section = page.partition("### What differs from `java -jar`")[2].partition("\n#")[0]
     first_cells = " ".join(re.findall(r"(?m)^\|(.*?)\|", section))
-    return [canonical(name) for name in re.findall("`(.*?)`", first_cells)]
+    return [canonical(name) for name in (*re.findall("`(.*?)`", first_cells), *OF_ONE_START)]
 
 
 def effective_properties(rig, url):
