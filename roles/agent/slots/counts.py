@@ -10,7 +10,7 @@ from typing import NamedTuple
 from roles.agent.machine.files import Files, as_text
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.description import read_description
-from roles.agent.slots.slot import HostSlot
+from roles.agent.slots.slot import HostSlot, is_refused, read_slots
 
 MOST_BYTES = 2048
 # A JVM rewrites its report every second, so this is long enough to get a new one.
@@ -80,7 +80,7 @@ def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
             live=live,
             are_hidden=True,
             visitors=found("visitors"),
-            can_share=live == 0 and found("handover") == HANDOVER_VERSION,
+            can_share=found("empty") == 1 and found("handover") == HANDOVER_VERSION,
             reason_to_stay=reason_in(report),
         )
     counts = Counts(
@@ -103,12 +103,22 @@ def _has_none_in_memory(files: Files, slot: HostSlot, is_empty: int | None) -> b
 
     A slot that uses the kit's Redis gets no count, because its sessions are counted in Redis.
     """
-    if not slot.record.profile.saves_sessions:
+    if not slot.record.profile.saves_sessions or _has_unseen_logins(files, slot):
         return False
     if is_empty is not None:
         return is_empty == 1
     # A JVM that kit 0.7.0 has started only names its store.
     return names_store_outside(files, slot)
+
+
+def _has_unseen_logins(files: Files, slot: HostSlot) -> bool:
+    """Return whether a login from a JVM with hidden sessions has failed on the server's other JVM.
+
+    Both JVMs may then have logins that the library can't see.
+    """
+    refused = (each for each in read_slots(files, slot.layout) if is_refused(files, each))
+    reports = (read_report(files, each.runtime("/sessions")) for each in refused)
+    return any(report.startswith("hidden ") for report in reports)
 
 
 def names_store_outside(files: Files, slot: HostSlot) -> bool:

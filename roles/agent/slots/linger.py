@@ -5,10 +5,10 @@ The supervisor acts on this decision, and `status` shows it beforehand.
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import handover, out_of_redis
+from roles.agent.slots import out_of_redis
 from roles.agent.slots.counts import Counts
 from roles.agent.slots.inspection import as_last_inspected
-from roles.agent.slots.slot import HostSlot
+from roles.agent.slots.slot import HostSlot, is_refused
 
 
 def reason_to_keep_release(files: Files, slot: HostSlot, counts: Counts) -> str:
@@ -17,7 +17,7 @@ def reason_to_keep_release(files: Files, slot: HostSlot, counts: Counts) -> str:
         return out_of_redis.reason_to_keep_release(files, slot)
     if not slot.record.profile.saves_sessions:
         return ""
-    if files.exists(slot.path(handover.REFUSED)):
+    if is_refused(files, slot):
         return "the active release has refused its sessions"
     if counts.reason_to_stay and counts.real != 0:
         return counts.reason_to_stay

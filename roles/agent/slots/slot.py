@@ -148,6 +148,10 @@ def is_suspended(files: Files, slot: HostSlot) -> bool:
     return files.exists(slot.path("suspended"))
 
 
+def is_refused(files: Files, slot: HostSlot) -> bool:
+    return files.exists(slot.path("refused"))
+
+
 def is_bypassed(files: Files, slot: HostSlot) -> bool:
     return slot.state == "draining" and files.exists(slot.path(BYPASSED))
 

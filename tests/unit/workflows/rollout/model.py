@@ -83,7 +83,7 @@ class Model(RunningSite):
         self.lingers, self.signs_cookies = lingers, signs_cookies
         # What the journey shows about a login from an old JVM: "works", "fails" or "nothing".
         # None means that the journey can't show anything.
-        self.test_login = "works"
+        self.test_login, self._has_failed_login = "works", False
         self.objections, self.batch, self.history = servers, batch, []
         # An event, and after how many changes it happens.
         self.fuse = None
@@ -251,6 +251,7 @@ class Model(RunningSite):
         staying = set()
         for slot in step.slots:
             if self.test_login == "fails":
+                self._has_failed_login = True
                 self._act("withdraw", slot)
             if not (self.test_login == "works" and self._act("require_no_sessions", slot)):
                 staying.add(slot.key)
@@ -535,6 +536,8 @@ class Model(RunningSite):
         losses = list(losses_on_hosts(servers, [LB], before, self._read_hosts(), observed))
         self.unknown = [each.reason for each in losses if isinstance(each, Unknown)]
         has_fault = self._has_fault or self.redis.is_lost
+        # A JVM whose test login has failed can't count its logins.
+        has_fault |= self._has_failed_login
         assert not self.unknown or has_fault, f"unknown without a fault: {self.unknown}"
         if not (self.unknown or record.other_losses or record.has_begun_to_leave_redis):
             assert sum(losses) >= len(lost), f"the last line misses {lost}"
