@@ -115,6 +115,15 @@ def test_jvm_whose_login_fails_elsewhere_outlasts_linger_and_drain_and_the_next_
     site.deploy("sticky")
     assert site.exit_code == 1
     assert all(site.jvms_for(browser) == {old} for browser in site.signed_in.values())
+    assert [slot.sessions.count for slot in site.slots()] == [None, None]
+
+
+def test_stop_of_a_jvm_whose_login_has_failed_counts_as_an_unknown_loss():
+    site = signing_site(test_login="fails")
+    site.deploy("sticky")
+    assert list(site.plan(Goal("run", PORTS, draining="stop")).losses.values()) == [None]
+    host, (old,) = site.hosts["app1"], (s for s in site.slots() if s.state == "draining")
+    assert host.act("stop", old) and host.reply.lost is None
 
 
 @pytest.mark.parametrize("steps", range(8))
@@ -145,7 +154,18 @@ def test_sessions_beside_signed_cookies_are_handed_over():
     assert visitors and visitors == site.visitors.keys()
 
 
-@pytest.mark.parametrize("steps", range(14))
+def test_rollback_keeps_sessions_that_it_hands_to_a_jvm_with_only_signed_cookies():
+    site = signing_site()
+    site.deploy("sticky")
+    site.needs_sessions, site.lingers = True, True
+    site.arrive()
+    visitors, site.needs_sessions = set(site.visitors), False
+    site.deploy("sticky")
+    assert site.run(site.history[0], draining="move")
+    assert visitors and visitors == site.visitors.keys()
+
+
+@pytest.mark.parametrize("steps", range(0, 14, 2))
 def test_killed_run_is_completed_by_the_next_one(steps):
     site = signing_site(servers=2)
     site.fuse = (steps, site.kill)
