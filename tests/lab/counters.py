@@ -37,5 +37,5 @@ def assert_all_have_moved(rig, visitors, name):
     for server in rig.members("app"):
         assert list(rig.slots(server)) == ["active"]
         assert rig.run(server, "pgrep -c java") == "1\n"
-        assert rig.run(server, f"ls -A {COPIES}") == ""
+        assert rig.run(server, f"ls -A --ignore=jobs {COPIES}") == ""
     assert (visitors.lost_sessions, visitors.lost_updates) == (0, 0), str(visitors)

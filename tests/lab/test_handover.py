@@ -12,6 +12,7 @@ import pytest
 
 from lab.counting import User, counter_data
 from session_cluster.rollout.plan.losses import ENDS_SESSIONS
+from tests.apps.job_runs import counter_with_jobs, overlaps, runs_in
 from tests.lab.counters import assert_all_have_moved, assert_unharmed, counting, edition
 from tests.lab.habit_sites import SETTINGS, browse, editions_of, habit_sites, log_out
 from tests.lab.rig import APP, Rig
@@ -26,7 +27,6 @@ OBSTACLES = {
     "product": "kit.habits.Product",
     "customer": "kit.habits.Customer.addresses",
 }
-COUNTER = counter_data("2.7")
 FIVE_MB = 5 * 2**20
 # The requests that were open at a crash fail at about the same time.
 SAME_CRASH_SECONDS = 0.5
@@ -179,24 +179,37 @@ class TestParallelRequests:
         with Rig.of("story-handover-counting", "bookworm", servers=1).running() as rig:
             yield rig
 
-    def test_site_opens(self, rig):
-        rig.deploy_well(*COUNTER)
+    @pytest.fixture(scope="class")
+    @classmethod
+    def counter(cls, tmp_path_factory):
+        jar = counter_with_jobs(tmp_path_factory.mktemp("jobs"), "2.7")
+        return *counter_data("2.7"), f"app_jar={jar}"
+
+    def test_site_opens(self, rig, counter):
+        rig.deploy_well(*counter)
         assert User(rig.address("lb1")).log_in().is_logged_in()
 
-    def test_release_loses_no_update_and_moves_a_large_session(self, rig):
+    def test_release_loses_no_update_and_moves_a_large_session(self, rig, counter):
         large = User(rig.address("lb1")).log_in()
         large.ask("GET", f"/ballast?bytes={FIVE_MB}")
         with counting(large.address, users=20) as visitors:
-            output = rig.deploy_well(*COUNTER, *edition("good"), "watch_seconds=3").output
+            output = rig.deploy_well(*counter, *edition("good"), "watch_seconds=3").output
             assert_all_have_moved(rig, visitors, "good")
         assert_unharmed(visitors)
         assert sessions_in(output).ended == 0
         assert large.ask("GET", "/ballast?bytes=1") == str(FIVE_MB)
 
-    def test_crash_of_the_next_release_fails_only_the_requests_that_it_had_open(self, rig):
+    def test_that_release_has_run_no_job_twice_and_missed_no_due_time(self, rig):
+        logs = [rig.run("app1", f"journalctl -o cat -u {APP}@{slot}") for slot in ("blue", "green")]
+        old, new = (runs_in(log, "rate") for log in logs)
+        assert new[0].start < old[-1].start and not overlaps(old, new)
+        old, new = ([run.due for run in runs_in(log, "cron")] for log in logs)
+        assert old[-1] + 1 == new[0]
+
+    def test_crash_of_the_next_release_fails_only_the_requests_that_it_had_open(self, rig, counter):
         crashing = edition("bad", CRASH_AFTER="200")
         with counting(rig.address("lb1"), users=20) as visitors:
-            outcome = rig.deploy(*COUNTER, *crashing, "watch_seconds=120")
+            outcome = rig.deploy(*counter, *crashing, "watch_seconds=120")
             assert outcome.exit_code == 1, outcome.output
             assert_all_have_moved(rig, visitors, "good")
         assert (visitors.lost_sessions, visitors.lost_updates) == (0, 0), str(visitors)
