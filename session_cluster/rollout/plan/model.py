@@ -152,6 +152,14 @@ class Slot:
         runs = self.state != "empty"
         return replace(self, is_suspended=False, runs=runs, listens=runs, answers=runs)
 
+    def receiving(self) -> "Slot":
+        """Return the slot as it is after sessions have moved into its memory.
+
+        A cookie of the app's own hides the sessions only until Tomcat has one.
+        """
+        is_revealed = self.sessions.are_hidden and self.abilities.can_share
+        return replace(self, sessions=Sessions()) if is_revealed else self
+
     def with_session_count(self, count: int) -> "Slot":
         return replace(self, sessions=replace(self.sessions, count=count))
 

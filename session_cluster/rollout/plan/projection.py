@@ -9,7 +9,7 @@ from session_cluster.rollout.plan.id_prefixes import (
     stale_slot_ids,
     valid_families,
 )
-from session_cluster.rollout.plan.model import Goal, Sessions, Site, Slot
+from session_cluster.rollout.plan.model import Goal, Site, Slot
 
 
 class Projection:
@@ -53,10 +53,7 @@ class Projection:
         worst = replace(worst, obstacle=fits[0].obstacle or fits[1].obstacle)
         for each, own in zip(pair, fits, strict=True):
             fitness = replace(worst, is_tested=own.is_tested, kilobytes=own.kilobytes)
-            joined = replace(each, is_shared=True, families=families, prefixes=prefixes)
-            if each.sessions.are_hidden and each.abilities.can_share:
-                # The library stops suspecting an unknown store once Tomcat has a session.
-                joined = replace(joined, sessions=Sessions())
+            joined = replace(each.receiving(), is_shared=True, families=families, prefixes=prefixes)
             self.note(replace(joined.with_session_count(count), redis_fitness=fitness))
 
     def note_bypass(self, slot: Slot) -> None:

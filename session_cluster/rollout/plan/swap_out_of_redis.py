@@ -61,6 +61,7 @@ def move(draft: Draft) -> None:
     draft.add(Action.MOVE_OUT, moving)
     for slot in moving:
         future.note(replace(slot, is_vacant=True))
+        future.note(future.other(slot).receiving())
 
 
 def _forwards_to_redis(future: Projection, slot: Slot) -> bool:
