@@ -104,7 +104,7 @@ def app_environment(
     """
     secrets = secrets or {}
     written = written_values(settings, artifact, secrets)
-    defaults = _defaults(settings, peers.uses_tls, written)
+    defaults, timeout = _defaults(settings, peers.uses_tls, written), written.session_timeout
     profile = _render_profile(settings, peers.redis, artifact, secrets)
     profile_variables = dict(parse_environment(profile).variables)
     # The template has merged the kit's and the operator's excluded auto-configurations into one
@@ -125,10 +125,13 @@ def app_environment(
         "SERVER_PORT": str(settings.app_port),
         "SERVER_SHUTDOWN": "graceful",
         "SERVER_SSL_ENABLED": "false",
-        **_timeouts(written.session_timeout, artifact),
+        # All session stores get the same timeout, so that a swap doesn't change it.
+        **(dict.fromkeys(("SPRING_SESSION_TIMEOUT", SESSION_TIMEOUT), timeout) if timeout else {}),
         **profile_variables,
     }
     defaults |= peers.redis_defaults
+    if timeout and artifact and _is_reactive(artifact):
+        defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = timeout
     names = configured_names(settings.given_properties) | written.left_to_app
     # Spring Boot 2's aliases must not refer to a variable that the kit leaves out.
     defaults = {
@@ -180,13 +183,8 @@ def _render_profile(
     )
 
 
-def _timeouts(timeout: str | None, artifact: Artifact | None) -> dict[str, str]:
-    """Give all session stores the same timeout, so that a swap doesn't change it."""
-    names = ["SPRING_SESSION_TIMEOUT", SESSION_TIMEOUT]
-    is_reactive = artifact and has_library(artifact, "spring-webflux")
-    if artifact and is_reactive and not has_library(artifact, "spring-webmvc"):
-        names.append("SERVER_REACTIVE_SESSION_TIMEOUT")
-    return dict.fromkeys(names, timeout) if timeout else {}
+def _is_reactive(artifact: Artifact) -> bool:
+    return has_library(artifact, "spring-webflux") and not has_library(artifact, "spring-webmvc")
 
 
 def _defaults(settings: AppSettings, uses_tls: bool, written: WrittenValues) -> dict[str, str]:
