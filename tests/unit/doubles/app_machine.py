@@ -165,7 +165,7 @@ class AppMachine:
         watched = WatchedFiles(self.files, self._count_change)
         self.machine = Machine(clock, watched, kernel, self.systemd, kernel, kernel, print)
         logging = self.machine._replace(files=self.files, say=self.journal.append)
-        self._supervisor = Supervisor(logging, CHECKS, SESSION_SECONDS, kernel.idle_seconds)
+        self._supervisor = Supervisor(logging, CHECKS, 0, kernel.idle_seconds)
         self._is_supervising = False
         self.files.make_folder(self.layout.releases)
         self._interruption, self.reply, self.boots = None, SlotReply(), 1
