@@ -8,12 +8,14 @@ and must get the same response from both. A visitor who has logged out must stay
 import signal
 from contextlib import ExitStack
 
+import httpx
 import pytest
 
 from lab.topology import Topology
 from tests.lab.counters import assert_unharmed, counting, environment
+from tests.lab.host_faults import rebooted
 from tests.lab.interrupting import started_deploy
-from tests.lab.rig import STICKY, Rig
+from tests.lab.rig import STICKY, Rig, wait_until
 from tests.lab.summaries import failed_requests_in, returning_visitors_in, sessions_in
 from tests.lab.twin_sites import CLUSTERED, assert_one_jvm_per_server, twin_sites
 
@@ -79,6 +81,13 @@ class TestOneVm:
         assert_run_reports_no_harm(outcome)
         assert sessions_in(outcome.output).moved == len(site.logged_in)
         assert_one_jvm_per_server(rig, "sticky")
+        site.assert_visitors_notice_nothing()
+
+    def test_reboot_keeps_the_logins_and_the_logouts(self, rig, site):
+        site.log_out(1)
+        with rebooted(rig, "app1", "nginx"):
+            pass
+        wait_until(lambda: httpx.get(site.urls[0], timeout=60).status_code < 500)
         site.assert_visitors_notice_nothing()
 
     def test_unplanned_logout_of_everybody_is_undone_though_losses_are_allowed(self, rig, site):

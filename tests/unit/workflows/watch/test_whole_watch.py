@@ -103,6 +103,16 @@ def test_watch_lasts_until_waiting_requests_have_ended(site, waits, is_faulty):
     assert bool(watch.verdict(0)) == is_faulty
 
 
+@pytest.mark.parametrize(("process", "is_faulty"), [(0, True), (4711, False)])
+def test_watch_lasts_until_a_jvm_has_recovered_from_a_lack_of_memory(
+    site, monkeypatch, process, is_faulty
+):
+    watch = site.watch()
+    looks = iter([SlotSnapshot(4711, is_short_of_memory=True)] * 50)
+    monkeypatch.setattr(watching, "look_at", lambda *_: next(looks, SlotSnapshot(process)))
+    assert bool(watch.verdict(0)) == is_faulty
+
+
 @pytest.mark.parametrize("old_error", ["no Redis", None])
 def test_failing_release_stays_only_if_the_previous_one_fails_too(site, old_error):
     site.journey_errors = {NEW: "no Redis", OLD: old_error}

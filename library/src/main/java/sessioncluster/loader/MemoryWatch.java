@@ -19,6 +19,8 @@ final class MemoryWatch implements Runnable {
     private static final long LOOK_MILLIS = 1000;
     // A request that fills the heap slowly needs several collections before it fails and frees the heap again.
     private static final int FAILED_TRIALS_TO_HALT = 15;
+    // In a JVM that thrashes, a single trial can take minutes.
+    private static final long SHORTAGE_MILLIS_TO_HALT = 45_000;
     // A thread may end a little after the OutOfMemoryError that has hit it.
     private static final int LOOKS_AFTER_SHORTAGE = 5;
     private static final long SHUTDOWN_MILLIS = 60_000;
@@ -32,6 +34,7 @@ final class MemoryWatch implements Runnable {
     private final Runtime jvm = Runtime.getRuntime();
     private final VitalThreads threads = new VitalThreads();
     private final MemoryGauge memory = new MemoryGauge();
+    private final Countdown countdown = new Countdown(SHORTAGE_MILLIS_TO_HALT, this::halt);
     private final RandomAccessFile report;
     private int failedTrials;
     private long looksSinceShortage = LOOKS_AFTER_SHORTAGE;
@@ -49,12 +52,18 @@ final class MemoryWatch implements Runnable {
             return;
         }
         try {
-            Thread thread = new Thread(new MemoryWatch(folder), "session-cluster: watch the memory");
-            thread.setDaemon(true);
-            thread.start();
+            MemoryWatch watch = new MemoryWatch(folder);
+            startDaemon(watch, "watch the memory");
+            startDaemon(watch.countdown, "limit a lack of memory");
         } catch (IOException | ClassNotFoundException failure) {
             System.err.println("session-cluster: cannot watch the memory: " + failure);
         }
+    }
+
+    private static void startDaemon(Runnable work, String what) {
+        Thread thread = new Thread(work, "session-cluster: ".concat(what));
+        thread.setDaemon(true);
+        thread.start();
     }
 
     @Override
@@ -74,6 +83,7 @@ final class MemoryWatch implements Runnable {
         if (failedTrials > 0 || memory.hasRunShort()) {
             report(shortLine);
             looksSinceShortage = 0;
+            countdown.begin();
             failedTrials = memory.hasRoom() ? 0 : failedTrials + 1;
         } else if (++looksSinceShortage == LOOKS_AFTER_SHORTAGE) {
             report(wellLine);
@@ -81,6 +91,7 @@ final class MemoryWatch implements Runnable {
         if (failedTrials >= FAILED_TRIALS_TO_HALT) {
             halt();
         } else if (failedTrials == 0) {
+            countdown.cancel();
             Thread ended = threads.findEnded();
             if (ended != null && (looksSinceShortage < LOOKS_AFTER_SHORTAGE || memory.hasRunShort())) {
                 shutDown(ended);
