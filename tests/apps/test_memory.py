@@ -27,7 +27,7 @@ def await_memory(slot, line):
 def provoke(client, path):
     """The app may have no memory left for a response."""
     with suppress(httpx.TransportError):
-        httpx.get(client.base_url.join(path), timeout=5)
+        httpx.get(client.base_url.join(path), timeout=0.2)
 
 
 def test_sessions_outlast_huge_requests_and_the_end_of_tomcats_acceptor(slot):
@@ -39,8 +39,14 @@ def test_sessions_outlast_huge_requests_and_the_end_of_tomcats_acceptor(slot):
             await_memory(slot, "short 0")
             assert client.get("/").text == "Note: my cart"
         slot.await_new_reports(2)
-        client.get("/acceptor")
+        client.get("/acceptor?connections=1")
         provoke(client, "/")
+        assert httpx.get(client.base_url, timeout=60).status_code == 200
+        assert "the JVM exits" not in slot.log
+
+        client.get("/acceptor?connections=100")
+        for _ in range(25):
+            provoke(client, "/")
         slot.await_line("a lack of memory has ended its thread")
     with slot.running(FAULTS, **HUNGRY) as client:
         assert client.get("/").text == "Note: my cart"

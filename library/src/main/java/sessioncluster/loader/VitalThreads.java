@@ -7,9 +7,10 @@ import java.util.regex.Pattern;
 /** The threads without which the app serves nobody, and which nothing replaces when an error ends them. */
 final class VitalThreads {
 
-    // Tomcat's acceptor and poller, Undertow's I/O threads, and the event loops of WebFlux and the Redis clients.
-    private static final Pattern NAMES = Pattern.compile("https?-.*-(Acceptor|Poller|ClientPoller)(-\\d+)?"
-            + "|XNIO-\\d+ (Accept|I/O-\\d+)|(reactor-http|lettuce-\\w+EventLoop|redisson-netty)-.*");
+    private static final Pattern OF_TOMCAT = Pattern.compile("https?-.*-(Acceptor|Poller|ClientPoller)(-\\d+)?");
+    // Undertow's I/O threads, and the event loops of WebFlux and the Redis clients. They close their connections as they end.
+    private static final Pattern OF_OTHERS =
+            Pattern.compile("XNIO-\\d+ (Accept|I/O-\\d+)|(reactor-http|lettuce-\\w+EventLoop|redisson-netty)-.*");
 
     private final Set<Thread> known = new HashSet<>();
 
@@ -17,9 +18,7 @@ final class VitalThreads {
     Thread findEnded() {
         Thread[] running = new Thread[2 * Thread.activeCount()];
         for (int index = Thread.enumerate(running) - 1; index >= 0; index--) {
-            if (NAMES.matcher(running[index].getName()).matches()) {
-                known.add(running[index]);
-            }
+            meet(running[index]);
         }
         for (Thread thread : known) {
             if (!thread.isAlive()) {
@@ -28,5 +27,13 @@ final class VitalThreads {
             }
         }
         return null;
+    }
+
+    private void meet(Thread thread) {
+        if (OF_TOMCAT.matcher(thread.getName()).matches() && known.add(thread)) {
+            thread.setUncaughtExceptionHandler(new LoopResumer());
+        } else if (OF_OTHERS.matcher(thread.getName()).matches()) {
+            known.add(thread);
+        }
     }
 }

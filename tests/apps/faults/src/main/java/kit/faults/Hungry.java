@@ -7,6 +7,7 @@ import java.lang.reflect.Method;
 import java.net.Socket;
 import java.util.LinkedList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.coyote.AbstractProtocol;
 import org.apache.tomcat.util.net.AbstractEndpoint;
 import org.apache.tomcat.util.net.SocketProperties;
@@ -56,9 +57,10 @@ class Hungry extends Notes {
         }
     }
 
-    /** Throws an OutOfMemoryError in Tomcat's acceptor, at the next connection. */
+    /** Throws an OutOfMemoryError in Tomcat's acceptor, at each of the next connections. */
     @GetMapping("/acceptor")
-    void acceptor() throws ReflectiveOperationException {
+    void acceptor(int connections) throws ReflectiveOperationException {
+        AtomicInteger left = new AtomicInteger(connections);
         TomcatWebServer server = (TomcatWebServer) context.getWebServer();
         Method getEndpoint = AbstractProtocol.class.getDeclaredMethod("getEndpoint");
         getEndpoint.setAccessible(true);
@@ -68,7 +70,9 @@ class Hungry extends Notes {
         properties.set(endpoint, new SocketProperties() {
             @Override
             public void setProperties(Socket socket) {
-                photo();
+                if (left.getAndDecrement() > 0) {
+                    photo();
+                }
             }
         });
     }
