@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from roles.agent.slots.environment import EXCLUDE
-from roles.agent.slots.environment_file import parse_environment
+from roles.agent.slots.environment_file import parse_environment, quoted
 from roles.agent.slots.jvm_limits import SESSION_TIMEOUT
 from roles.app.actuator import LOOPBACK
 from roles.app.artifact import Artifact
@@ -152,7 +152,12 @@ def app_environment(
 
 def render_redis_lines(settings: AppSettings, redis: RedisConnection) -> str:
     """Return the lines of the environment with which the app reaches this Redis."""
-    return render("app/clustered.env.j2", session_namespace=settings.session_namespace, redis=redis)
+    return render(
+        "app/clustered.env.j2",
+        quoted=quoted,
+        session_namespace=settings.session_namespace,
+        redis=redis,
+    )
 
 
 def _render_profile(
@@ -171,6 +176,7 @@ def _render_profile(
         own_exclusions = packaged_exclusions(artifact, settings)
     return render(
         f"app/{settings.session_profile}.env.j2",
+        quoted=quoted,
         session_namespace=settings.session_namespace,
         redis=redis,
         session_auto_configurations=[

@@ -6,7 +6,6 @@ from pathlib import Path
 
 from jinja2 import Environment, FileSystemBytecodeCache, FileSystemLoader, StrictUndefined
 
-from roles.agent.slots.environment_file import quoted
 from roles.engine.folders import KIT
 from roles.engine.version import VERSION
 
@@ -30,7 +29,6 @@ def _jinja() -> Environment:
     # Cache the compiled templates on disk. This saves about 5% of the time of a no-op deploy.
     if os.access(compiled := Path(__file__).with_name("__pycache__"), os.W_OK):
         jinja.bytecode_cache = FileSystemBytecodeCache(str(compiled), f"{VERSION}-%s.jinja")
-    jinja.filters["environment_value"] = quoted
     return jinja
 
 

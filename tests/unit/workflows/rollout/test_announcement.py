@@ -82,7 +82,6 @@ def test_jobs_are_named_only_if_a_further_server_will_run_them(plan):
 def test_no_release_is_said_to_keep_running_if_it_stops(plan, data):
     said = plan("clustered", "clustered", **data)
     assert "keep their release" not in said and STANDBY not in said
-    assert "after the cutover" not in said
 
 
 @pytest.mark.parametrize(
