@@ -33,6 +33,8 @@ SIZES = (
 # The kit's defaults for these properties give way to the app's values, unless upload_limit_mb is
 # set.
 UPLOAD_PROPERTIES = (*SIZES, "server.tomcat.max-swallow-size")
+# Boot 4.2 has renamed server.forward-headers-strategy, and doesn't start if both names are set.
+NEW_FORWARDING = "server.request.header.forwarded.strategy"
 # The kit's defaults for these properties always give way. Its other variables don't, because they
 # must match nginx, Redis and the health checks.
 APP_PROPERTIES = (
@@ -40,6 +42,7 @@ APP_PROPERTIES = (
     "server.max-http-request-header-size",
     "server.tomcat.max-http-response-header-size",
     "server.forward-headers-strategy",
+    NEW_FORWARDING,
     "server.servlet.session.tracking-modes",
     "spring.lifecycle.timeout-per-shutdown-phase",
 )
