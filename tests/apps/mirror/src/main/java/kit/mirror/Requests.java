@@ -8,6 +8,7 @@ import org.springframework.stereotype.Controller;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.ResponseBody;
+import org.springframework.web.servlet.support.ServletUriComponentsBuilder;
 
 /** Says how the app sees a request, directly or after a redirect. */
 @Controller
@@ -26,8 +27,9 @@ class Requests {
             request.getServerPort(), server, large);
     }
 
+    // The URL is absolute, so that it shows the scheme, host and port that the app sees.
     @GetMapping("/redirect")
     String lead() {
-        return "redirect:/seen";
+        return "redirect:" + ServletUriComponentsBuilder.fromCurrentContextPath().path("/seen").toUriString();
     }
 }
