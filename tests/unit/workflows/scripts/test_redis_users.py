@@ -10,6 +10,7 @@ import pytest
 from roles.engine.folders import KIT
 from roles.engine.scripts import script_part
 from roles.redis.files import redis_rights
+from roles.redis.own_data import OwnData
 from roles.redis.sentinel_files import sentinel_variables
 from session_cluster.commands.check.redis import local_redis
 from tests.unit.doubles.redis_group import REDIS1, redis_group
@@ -28,7 +29,7 @@ def test_every_user_must_be_accepted(tmp_path, replicates, fault):
         variables = {
             **sentinel_variables(group, REDIS1, REDIS1.address),
             "app_name": "site",
-            "rights": redis_rights(group.settings, sets_up=True)
+            "rights": redis_rights(group.settings, True, OwnData() if replicates else None)
             + (" +nonsense" if fault == "rights" else ""),
             "replicates": replicates,
             "sentinel_user": "sentinel",
