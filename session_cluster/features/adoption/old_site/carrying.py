@@ -21,7 +21,7 @@ from roles.app.spring import (
     reserved_property_error,
     stop_seconds,
 )
-from roles.app.written_values import keeps_sessions_in_redis
+from roles.app.written_values import NEW_FORWARDING, keeps_sessions_in_redis
 from roles.profile import Profile
 from session_cluster.features.adoption.old_site.front import RunningApp
 from session_cluster.features.adoption.old_site.sessions import (
@@ -259,7 +259,7 @@ def _carry_defaults(carried: Carried, configuration: Configuration, has_both_sch
     setting if visitors use both HTTP and HTTPS. If SameSite is unset, the kit's default applies,
     and the operator gets a note.
     """
-    if not configuration.value(FORWARDING):
+    if not (configuration.value(FORWARDING) or configuration.value(NEW_FORWARDING)):
         carried.properties[FORWARDING] = "none"
     if has_both_schemes:
         # With the kit's Secure cookie, visitors over plain HTTP would have no session.
