@@ -20,7 +20,7 @@ from roles.lb.inherited import BEFORE_ALL_MAPS
 from roles.lb.old_files import must_exist
 from roles.lb.other_sites import described, explicit_default_edits, other_sites
 from roles.lb.paths import LbPaths
-from roles.lb.syntax import Directive, files_in, parse, word
+from roles.lb.syntax import TOKEN, Directive, files_in, parse, word
 from session_cluster.features.adoption.old_site.as_before import as_before
 from session_cluster.features.adoption.old_site.survey import OldHost, Process
 from session_cluster.features.adoption.old_site.targets import (
@@ -257,8 +257,20 @@ class OldNginx:
             )
             edits += explicit_default_edits(self._moving_servers(file, routes), self._configuration)
             text = edited(self.texts[file], edits)[0].strip()
+            self._refuse_undecoded(file, text)
             parts.append(f"# From {file}. http://{app_name} is the app.\n{text}\n")
         return "\n".join(parts)
+
+    def _refuse_undecoded(self, file: str, text: str) -> None:
+        """The survey has replaced the bytes that aren't UTF-8, which harms only comments."""
+        for token in (each[0] for each in TOKEN.finditer(text)):
+            if "\ufffd" in token and not token.startswith("#"):
+                before = self._files[file].partition(token)[0]
+                line = before.count("\n") + 1
+                raise RefusedError(
+                    f"{self.host.name}: {file} is not valid UTF-8 in line {line}: save it as "
+                    "UTF-8, reload nginx, and run this again."
+                )
 
     def other_servers(self, routes: Sequence[ProxyRoute]) -> list[Directive]:
         """Return other sites' server blocks that are in the same files as the app's blocks."""

@@ -58,6 +58,14 @@ def test_app_in_the_nginx_site_of_another_app_is_refused_with_that_apps_name():
         nginx_site_text(host)
 
 
+def test_bytes_that_are_not_utf_8_are_refused_except_in_comments():
+    site = "# caf\ufffd\nserver {{\n{}\nlocation / {{ proxy_pass http://localhost:8080; }} }}"
+    assert "http://new" in nginx_site_text(Host(java(), nginx={SITE: site.format("")}))
+    header = site.format('add_header X-City "K\ufffdln";')
+    with pytest.raises(RefusedError, match=f"{SITE} is not valid UTF-8 in line 3"):
+        nginx_site_text(Host(java(), nginx={SITE: header}))
+
+
 def test_one_of_two_apps_is_chosen_by_its_name():
     wiki = "server { server_name wiki.example; location / { proxy_pass http://127.0.0.1:9000; } }"
     host = Host(java(), java("-jar wiki.jar", 9000), nginx={**NGINX, f"{SITE}2": wiki})
