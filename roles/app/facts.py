@@ -84,6 +84,9 @@ class SlotFacts:
     listens: bool = flag()
     # Whether sessions wait on disk for a JVM that is starting, or that systemd will start again.
     has_sessions_to_load: bool = flag()
+    # Whether sessions from before a reboot or a manual stop wait on disk. They outlast a failed
+    # start, and a restart in place takes them along.
+    has_sessions_to_resume: bool = flag()
     fingerprint: str = text("")
     # Whether the JVM was started from the files that are installed now.
     is_fresh: bool = flag()

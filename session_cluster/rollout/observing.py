@@ -230,14 +230,16 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         ),
         sessions=Sessions(
             count=0 if is_starting else found.sessions,
-            unsaveable=0 if found.profile.in_redis else found.unsaveable,
+            unsaveable=0
+            if found.profile.in_redis or found.has_sessions_to_resume
+            else found.unsaveable,
             unchecked=found.unchecked,
             reason_to_stay=found.reason_to_stay,
             staying=found.staying,
             unmovable=found.unmovable,
             are_outside=found.stores_outside,
             are_hidden=found.hides_sessions,
-            are_on_disk=found.has_sessions_to_load,
+            are_on_disk=found.has_sessions_to_load or found.has_sessions_to_resume,
         ),
         redis_fitness=RedisFitness(
             fault=found.redis_fault,

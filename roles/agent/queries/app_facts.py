@@ -190,7 +190,8 @@ def _running(
         "unmovable": remaining.sessions if remaining.reason else 0,
         "is_shared": is_shared(files, slot),
         "listens": listens,
-        "has_sessions_to_load": not listens and _has_sessions_to_load(machine, slot, process),
+        "has_sessions_to_load": not listens and _has_sessions_to_load(files, slot, process),
+        "has_sessions_to_resume": not listens and has_sessions_to_resume(machine, slot),
     }
     yield from ((f"{slot.name}_{name}", value) for name, value in slot_facts.items())
     if checked_environment.value("SPRING_DATA_REDIS_SSL_ENABLED") != "true":
@@ -210,10 +211,9 @@ def _redis_password_sum(environment: Environment, layout: Layout) -> str | None:
     return sum_of(environment.value("SPRING_DATA_REDIS_PASSWORD"))
 
 
-def _has_sessions_to_load(machine: Machine, slot: HostSlot, process: int) -> bool:
+def _has_sessions_to_load(files: Files, slot: HostSlot, process: int) -> bool:
     saved = (f"{slot.sessions_folder}/{name}" for name in FILES_TO_LOAD)
-    is_loading = bool(process) and any(map(machine.files.exists, saved))
-    return is_loading or is_heir(machine.files, slot) or has_sessions_to_resume(machine, slot)
+    return is_heir(files, slot) or (bool(process) and any(map(files.exists, saved)))
 
 
 def _readiness(machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int) -> int:

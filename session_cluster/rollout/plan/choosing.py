@@ -29,7 +29,7 @@ def target_of(future: Projection, server: Server) -> Slot | None:
     if active.key in future.paused and (active.profile == in_place.profile or in_place.takes_saved):
         return in_place
     cost_in_place = _cost(future, active, in_place)
-    prefers_one_jvm = bool(server.drawback) or not active.runs
+    prefers_one_jvm = bool(server.drawback) or not active.runs or active.sessions.are_on_disk
     if prefers_one_jvm and cost_in_place == 0:
         return in_place
     return in_place if cost_in_place < _cost(future, other, blue_green) else blue_green

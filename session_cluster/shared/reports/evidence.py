@@ -75,6 +75,8 @@ def losses_in_jvms(
     for slot in before.slots:
         if is_swapping and slot.profile.in_redis and not (slot.listens or slot.is_suspended):
             yield Unknown(f"the JVM of {server} ({slot.name}) was down")
+        if slot.has_sessions_to_resume and after.slot("active").name != slot.name:
+            yield Unknown(f"{server} ({slot.name}) has not loaded its saved sessions")
     for each in _new_accounts(before, after):
         uncounted = Unknown(f"{server} ({each.slot}) could not count its sessions")
         yield uncounted if each.lost is None else each.lost

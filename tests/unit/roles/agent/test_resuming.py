@@ -49,7 +49,7 @@ def test_file_outlasts_starts_that_fail(server):
     server.stop_by_hand()
     server.unit.start()
     server.unit.crash()
-    assert server.has_file() and server.slot("blue").has_sessions_to_load
+    assert server.has_file() and server.slot("blue").has_sessions_to_resume
 
 
 def test_release_for_a_stopped_slot_keeps_and_counts_its_sessions(server):
@@ -71,7 +71,7 @@ def test_release_for_a_stopped_slot_keeps_and_counts_its_sessions(server):
 def test_sessions_end_if_their_visitors_may_have_been_elsewhere(server, event):
     server.stop_by_hand()
     event(server)
-    assert not server.slot("blue").has_sessions_to_load
+    assert not server.slot("blue").has_sessions_to_resume
     assert server.start("blue", "new") and not server.jvm("blue").sessions
 
 
