@@ -28,7 +28,7 @@ from roles.app.spring import (
     configured_values,
     variable_name,
 )
-from roles.app.written_values import WrittenValues, written_values
+from roles.app.written_values import NEW_FORWARDING, WrittenValues, written_values
 from roles.engine.member import Member
 from roles.engine.templates import render
 from roles.site import (
@@ -133,6 +133,8 @@ def app_environment(
     if timeout and artifact and _is_reactive(artifact):
         defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = timeout
     names = configured_names(settings.given_properties) | written.left_to_app
+    if canonical(NEW_FORWARDING) in names:
+        del defaults["SERVER_FORWARDHEADERSSTRATEGY"]
     # Spring Boot 2's aliases must not refer to a variable that the kit leaves out.
     defaults = {
         name: value

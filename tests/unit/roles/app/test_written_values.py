@@ -59,6 +59,7 @@ def test_timeout_is_the_same_in_each_profile(jar, properties, libraries, setting
         ("server.tomcat.maxSwallowSize=-1", "SERVER_TOMCAT_MAXSWALLOWSIZE"),
         ("server.max-http-request-header-size=16KB", "SERVER_MAXHTTPREQUESTHEADERSIZE"),
         ("server.forward-headers-strategy=framework", "SERVER_FORWARDHEADERSSTRATEGY"),
+        ("server.request.header.forwarded.strategy=framework", "SERVER_FORWARDHEADERSSTRATEGY"),
         ("server.servlet.session.tracking-modes[0]=cookie", "SERVER_SERVLET_SESSION_TRACKINGMODES"),
     ],
 )
