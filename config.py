@@ -45,6 +45,7 @@ from session_cluster.shared.startup.invocation import (
     needs_all_hosts,
     only_reads,
     only_retires,
+    refuse_unread_data,
     refuse_unsafe_invocation,
     runs_kit_script,
     runs_own_code,
@@ -70,6 +71,7 @@ if runs_shell_command():
 elif only_reads():
     keep_unreached_hosts(state, validate=validate_cluster)
 elif only_retires():
+    refuse_unread_data()
     stop_at_failures(state, validate=retirement_of)
 else:
     stop_at_failures(state, validate=validate_cluster if runs_kit_script() else None)

@@ -35,7 +35,7 @@ from session_cluster.shared.cluster.own_data import is_own_data
 from session_cluster.shared.cluster.secrets import remember_inventory, remember_unvalidated
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.hosts import cluster_of, inventory_hosts
-from session_cluster.shared.startup.invocation import deploys_a_jar, needs_ssh
+from session_cluster.shared.startup.invocation import deploys_a_jar, needs_ssh, refuse_unread_data
 from session_cluster.shared.startup.local_files import (
     KNOWN_HOSTS,
     prepared,
@@ -85,6 +85,7 @@ def validate_cluster(inventory: Inventory) -> None:
     if needs_ssh():
         refuse_other_connectors(inventory)
     settings = cluster_of(inventory).settings
+    refuse_unread_data()
     for name, (file, value) in _stray.items():
         if getattr(settings, name) != value:
             raise RefusedError(

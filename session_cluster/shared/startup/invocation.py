@@ -149,6 +149,12 @@ def must_ask() -> bool:
     return not (parameters["yes"] or parameters["dry"])
 
 
+def refuse_unread_data() -> None:
+    """Refuse a --data key that is no setting, unless the operator's own script may read it."""
+    if None not in _commands():
+        refuse_own_data(click.get_current_context().params["data"])
+
+
 def refuse_unsafe_invocation() -> None:
     """Raise RefusedError for a command line that is invalid or would break the rollout.
 
@@ -157,8 +163,6 @@ def refuse_unsafe_invocation() -> None:
     """
     parameters = click.get_current_context().params
     _refuse(list(_option_errors(parameters)))
-    if None not in _commands():
-        refuse_own_data(parameters["data"])
     commands = _kit_commands()
     if any(each.hosts != "retired" for each in commands):
         find_inventory(parameters["inventory"])

@@ -66,5 +66,6 @@ def test_own_data_reaches_own_deploy_file_but_is_no_option_of_a_deploy(tmp_path)
     result = run_forked("pyinfra", "--dry", inventory, script, "--data", "colour=red")
     assert "dumps 7 red" in result.stdout, result.stderr
 
+    inventory.write_text('app = lb = redis = ["127.0.0.1"]\n')
     result = run_forked("pyinfra", "--dry", inventory, "deploy.py", "--data", "colour=red")
     assert result.returncode == 1 and "colour is not a setting" in result.stderr

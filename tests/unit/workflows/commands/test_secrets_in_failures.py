@@ -158,7 +158,7 @@ def test_exception_in_pyinfra(site, fault):
 @pytest.mark.parametrize(
     ("line", "expected"),
     [
-        ('app_environment = {"DB_PASSWORD": 8150815081}', "app_environment is ***"),
+        ('app_environment = {"DB_PASSWORD": 8150815081.5}', "app_environment is ***"),
         ('app_environment = {"DB_PASSWORD": "a\\nXKCD"}', "app_environment is"),
         ('spring_properties = ["db.password=hunter-XKCD"]', "spring_properties is"),
         ('spring_properties = {"db.password": "hunter-XKCD" "a": 1}', "not valid Python"),
