@@ -220,15 +220,4 @@ class Decision:
                 self.restores_revision and self.restoration.has_replaced_secrets(member, slot)
             )
         environment, properties, unit = self.revision_files(member).values()
-        # The fingerprint is a checksum of the slot's release, configuration files and systemd unit.
-        # An upgrade of the kit alone must not make a slot outdated, so accept earlier forms too:
-        # - Up to 0.7.0, the unit had one more JVM option.
-        # - A kit with state format 2 hashed the ExecStart line instead of the whole unit.
-        earlier = unit.replace(" @", " -XX:+ExitOnOutOfMemoryError @", 1)
-        command = "".join(
-            each for each in earlier.splitlines(True) if each.startswith("ExecStart=")
-        )
-        return slot.fingerprint in (
-            app_fingerprint(environment, properties, text, self.release)
-            for text in (unit, earlier, command)
-        )
+        return slot.fingerprint == app_fingerprint(environment, properties, unit, self.release)

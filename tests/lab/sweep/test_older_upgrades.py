@@ -93,17 +93,18 @@ class TestFormat2:
     def test_earlier_kit_deploys_the_site(self, site):
         site.run_earlier("deploy.py", site.release("1.jar"), STICKY)
 
-    def test_upgrade_keeps_both_instances_and_the_earlier_kit_leaves_them_alone(self, rig, site):
-        second = (site.release("2.jar"), STICKY)
+    def test_upgrade_waits_for_the_drain_and_a_rollback_keeps_both_instances(self, rig, site):
+        first, second = rig.releases(), (site.release("2.jar"), STICKY)
         with regulars(rig) as visitors:
             # The first release lingers, and neither process can save its sessions.
             site.run_earlier("deploy.py", *second)
             # This version finds the newer instance only by a cookie of its own.
             visitors.join(with_api_clients=False)
-            started = rig.started()
-            site.run("deploy.py", *second)
+            with pytest.raises(AssertionError, match="allow_session_loss"):
+                site.run("deploy.py", *second)
+            site.run("rollback.py", STICKY)
             site.assert_earlier_kit_stops(site.release("1.jar"), STICKY)
-        assert rig.started() == started and "draining" in rig.slots()
+        assert rig.releases() == first and "draining" in rig.slots()
 
 
 class TestFormat3:
@@ -168,12 +169,10 @@ class TestFormat4:
     def test_earlier_kit_deploys_the_site(self, site):
         site.run_earlier("deploy.py", site.release("1.jar"), STICKY)
 
-    def test_upgrade_restarts_nothing_and_only_the_next_release_drains(self, rig, site):
+    def test_upgrade_lets_the_earlier_jvm_drain(self, rig, site):
         started = rig.started()
         with regulars(rig):
-            site.run("deploy.py", site.release("1.jar"), STICKY)
-            assert rig.started() == started
-            site.run("deploy.py", site.release("2.jar"), STICKY, NO_WATCH)
+            site.run("deploy.py", site.release("1.jar"), STICKY, NO_WATCH)
         assert rig.slots()["draining"]["process"] == started["app1"]
 
 
@@ -243,19 +242,17 @@ class TestAdoptedSite:
         start_app(rig, "app1", light_jar(rig.topology), f"{command} -jar {HOME}/shop.jar")
         start_nginx(rig, "app1")
 
-    def test_upgrade_restarts_nothing_and_keeps_the_way_back(self, rig, move, tmp_path):
+    def test_upgrade_keeps_the_answers_and_the_way_back(self, rig, move, tmp_path):
         earlier = {"PYTHONPATH": str(export(self.commit, tmp_path / "earlier"))}
         files, answers = move.old_files(), move.answers()
         move.kit.run("init", "--adopt", *move.login(), **earlier)
         assert "adopt_folders" in (move.kit.folder / "group_data" / moving.SITE).read_text()
         move.add_settings(f"java_command = {JAVA!r}", f"journey = {JOURNEY}")
         move.kit.run("deploy", "-y", moving.SITE, "--data=restarts=in_place", **earlier)
-        slots = rig.slots("app1", moving.APP)
 
         with move.visitors():
             move.run("deploy")
-            assert rig.slots("app1", moving.APP) == slots and move.answers() == answers
-            move.run("deploy", "release_label=next")
+            assert move.answers() == answers
         self.run_as_app(rig, f"touch /var/lib/{moving.APP}/uploads/new")
         rig.run("app1", f"echo more >>{HOME}/uploads/new", user="admin")
 

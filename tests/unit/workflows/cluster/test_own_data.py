@@ -55,7 +55,7 @@ def test_hosts_may_differ_in_own_data():
     assert build_cluster(hosts).app[0].name == APP1
 
 
-def test_own_data_reaches_own_deploy_file_but_is_no_option_of_a_deploy(tmp_path):
+def test_own_data_reaches_own_deploy_file_but_is_no_option_of_the_kit(tmp_path):
     inventory, script = tmp_path / "site.py", tmp_path / "own.py"
     inventory.write_text('app = lb = redis = [("@local", {"address": "127.0.0.1", "rack": 7})]\n')
     (tmp_path / "group_data").mkdir()
@@ -66,6 +66,5 @@ def test_own_data_reaches_own_deploy_file_but_is_no_option_of_a_deploy(tmp_path)
     result = run_forked("pyinfra", "--dry", inventory, script, "--data", "colour=red")
     assert "dumps 7 red" in result.stdout, result.stderr
 
-    inventory.write_text('app = lb = redis = ["127.0.0.1"]\n')
-    result = run_forked("pyinfra", "--dry", inventory, "deploy.py", "--data", "colour=red")
+    result = run_forked("pyinfra", "--dry", inventory, "retire.py", "--data", "colour=red")
     assert result.returncode == 1 and "colour is not a setting" in result.stderr

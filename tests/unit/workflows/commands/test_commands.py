@@ -149,6 +149,12 @@ def test_inventory_for_a_newer_version_is_refused(site: Path) -> None:
 
 
 @pytest.mark.thorough
+def test_own_data_is_no_option_of_a_command(site: Path) -> None:
+    ended = run("status", site, NO_CONNECTION, "--data", "colour=red")
+    assert ended.returncode == 1 and "colour is not a setting" in ended.stderr
+
+
+@pytest.mark.thorough
 @pytest.mark.parametrize("command", ["deploy -y", "backup", "verify", "host-keys"])
 def test_connector_other_than_ssh_is_refused(site: Path, command: str) -> None:
     site.write_text('lb = app = redis = [("@local", {"address": "192.0.2.1"})]\n')

@@ -197,17 +197,3 @@ def test_sessions_are_inspected_only_on_servers_that_will_change(hosts):
     run, inspected = hosts.run(), []
     run.inspect_sessions = lambda servers, _: inspected.extend(each.name for each in servers)
     assert started(run) == ("app2",) and inspected == ["app2"]
-
-
-@pytest.mark.parametrize(
-    ("option", "expected"), [("-XX:+ExitOnOutOfMemoryError", ()), ("-Xother", ("app1",))]
-)
-def test_jvm_option_of_an_earlier_kit_restarts_nothing(hosts, option, expected):
-    run = hosts.run(without="app2")
-    facts, files = deployed(run, "app1"), run.decision.revision_files(run.cluster.member("app1"))
-    environment, properties, unit = files.values()
-    earlier = re.sub("MaxRAMPercentage=[0-9]+", rf"\g<0> {option}", unit)
-    fingerprint = app_fingerprint(environment, properties, earlier, run.decision.release)
-    sums = dict.fromkeys(("fingerprint", "healthy", "blue_fingerprint"), fingerprint)
-    set_facts(hosts, "app1", facts | sums)
-    assert started(hosts.run(without="app2")) == expected
