@@ -138,11 +138,18 @@ class LoginForm(NamedTuple):
     password: str = "password"
 
 
+def _kind_of(field: Tag) -> str:
+    """A script may set the type of a password field, so that visitors can reveal the password."""
+    if field.get("autocomplete") == "current-password":
+        return "password"
+    return str(field.get("type") or "text").lower()
+
+
 def login_form(response: httpx.Response, path: str = "") -> LoginForm | None:
     """Return the page's login form, preferring a form that posts to `path`."""
     for form in _posted_forms(response, path):
         fields = form.select("input[name]")
-        kinds = [str(field.get("type") or "text").lower() for field in fields]
+        kinds = list(map(_kind_of, fields))
         users = [f for f, kind in zip(fields, kinds, strict=True) if kind in ("text", "email")]
         # Require exactly one user field and one password field, to rule out registration forms.
         if len(users) == kinds.count("password") == 1:

@@ -133,6 +133,13 @@ def test_lost_session_is_not_called_a_refused_user():
     assert error.number == 2 and "refused" not in str(error)
 
 
+def test_password_field_whose_type_a_script_sets_is_found():
+    form = FORM.replace('type="password"', 'autocomplete="current-password"')
+    guest, _ = visitor(JOURNEY, shop({"/shop/my/page": page(form)}), PASSWORD="5e55ion")
+    guest.arrive()
+    assert guest.cookies == {"SESSION": "ada"}
+
+
 def test_login_form_on_every_page_is_no_refusal():
     greeting = ["Hello"]
     guest, _ = visitor(JOURNEY, lambda _: page(FORM + "".join(greeting)), PASSWORD="5e55ion")
