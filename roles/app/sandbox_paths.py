@@ -159,7 +159,8 @@ def _problem(path: str, use: Use, settings: AppSettings) -> str | None:
 def _remedy(path: str, use: Use, settings: AppSettings, is_secret: bool) -> str:
     paths = settings.paths
     if use is Use.READS:
-        return f"Add the file to app_files, and name it in {paths.app_files_folder}/"
+        as_file = f"Add the file to app_files, and name it in {paths.app_files_folder}/"
+        return f"{as_file}. If the path is a folder, add it to app_folders"
     move = f"a path in {paths.app_state} or {paths.app_logs}"
     is_file = use in (Use.WRITES_FILE, Use.KEEPS_FILE)
     try:
