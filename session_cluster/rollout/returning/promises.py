@@ -46,13 +46,21 @@ def may_serve_sessions(slot: Slot, site: Site) -> bool:
 
 
 def reason_to_tolerate_loss(
-    slot: Slot, site: Site, plan: Plan, done: Sequence[Step], *, is_carried: bool, may_end: bool
+    slot: Slot,
+    site: Site,
+    plan: Plan,
+    done: Sequence[Step],
+    *,
+    is_carried: bool,
+    may_end: bool,
+    is_token: bool = False,
 ) -> str:
     """Return why a test session in a slot's memory may be lost, or "" if it must survive.
 
     `done` holds the steps executed so far. `is_carried` says whether the kit's Java library in the
     app has agreed to move and save the test session like a real session. `may_end` says whether
-    the run is allowed to end sessions.
+    the run is allowed to end sessions. `is_token` says whether the test visitor has a token
+    instead of a session.
     """
     is_shared = slot.is_shared or acts_on(done, (Action.HAND_OVER,), [slot])
     # Find the slots that may have the test session. After the step "hand_over" has begun to move
@@ -65,7 +73,7 @@ def reason_to_tolerate_loss(
     has_restarted = acts_on(done, (Action.SUSPEND, Action.START, Action.REVERT), running)
     if not (is_shared or has_restarted or acts_on(done, (Action.MOVE, Action.STOP), slots)):
         return ""
-    if slot.sessions.are_outside or acts_on(done, (Action.TRY_LOGIN,), [slot]):
+    if is_token or slot.sessions.are_outside or acts_on(done, (Action.TRY_LOGIN,), [slot]):
         return ""
     if not is_carried:
         return NOT_CARRIED

@@ -95,6 +95,11 @@ class ReturningVisitor:
         if not self.slot.profile.in_redis:
             self.is_carried = bool(self._send_order(keep_session, self.slot))
 
+    @property
+    def has_only_a_token(self) -> bool:
+        """Whether the login is a token in a header, for which the JVM has no session to move."""
+        return self._visitor.walk.has_token and not self._session.has_session_cookie
+
     def _send_order(self, order: Callable[[Visitor], bool | None], slot: Slot) -> bool | None:
         """Send an order to a slot directly, as nginx may be delaying requests for a restart."""
         twin = self._routes.direct(slot).receive_copy(self._visitor, self._routes.timeout)

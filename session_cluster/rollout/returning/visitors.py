@@ -181,6 +181,7 @@ class ReturningVisitors:
                 self._done,
                 is_carried=each.is_carried,
                 may_end=self._may_end_sessions,
+                is_token=each.has_only_a_token,
             )
             # If the app server has reported that restarting this slot lost sessions, the user
             # already knows of the loss. Accept that the test session may be among the lost ones.

@@ -2,6 +2,7 @@
 
 from contextlib import nullcontext
 from dataclasses import replace
+from functools import partial
 from http.cookies import SimpleCookie
 from unittest.mock import Mock
 from uuid import uuid4
@@ -70,7 +71,7 @@ class App:
         self.sessions, self.cookie = {}, "JSESSIONID"
         self.second_login, self.pages = "allowed", {"/", "/me", "/static"}
         self.has_library, self.is_bound_to_server = True, False
-        self.status_of_nginx = None
+        self.status_of_nginx, self.has_tokens = None, False
 
     def lose_sessions(self):
         self.sessions.clear()
@@ -81,7 +82,7 @@ class App:
 
     def answer(self, request, server):
         cookies = {k: v.value for k, v in SimpleCookie(request.headers.get("Cookie", "")).items()}
-        own, path = cookies.get(self.cookie), request.url.path
+        own, path = request.headers.get("Token") or cookies.get(self.cookie), request.url.path
         if self.status_of_nginx == "unreachable" and not server:
             raise httpx.ConnectError("SSH session not active")
         if path == "/from-database":
@@ -109,6 +110,8 @@ class App:
         if self.second_login == "ends the first":
             self.sessions.clear()
         self.sessions[own := uuid4().hex] = place
+        if self.has_tokens:
+            return httpx.Response(200, text=own)
         return httpx.Response(200, headers={"Set-Cookie": f"{self.cookie}={own}; Path=/"})
 
 
@@ -224,6 +227,27 @@ def test_loss_in_the_cutover_stops_the_run_and_lets_it_go_back(rollout, old, new
     assert rollout.done[-1] == "cutover" and rollout.last_line == LOST
     assert record_of(rollout.run).other_losses
     assert record_of(rollout.run).returning.has_lost_in_redis == (old == "clustered")
+
+
+@pytest.fixture
+def with_tokens(rollout):
+    """The library has no session to count or to move."""
+    rollout.app.has_tokens, rollout.app.has_library = True, False
+    journey = [
+        {"post": "/login", "takes": {"token": "(.+)"}},
+        {"get": "/me", "headers": {"Token": "{token}"}, "shows": "Hello"},
+    ]
+    return partial(rollout.plan, journey=journey, visitors=0)
+
+
+def test_release_that_rejects_the_tokens_of_the_old_jvm_is_undone(rollout, with_tokens):
+    rollout.events["cutover"] = rollout.app.lose_sessions
+    assert not with_tokens().failure().stays
+
+
+def test_token_that_a_later_login_revokes_is_no_loss(rollout, with_tokens):
+    rollout.app.second_login = "ends the first"
+    assert with_tokens().go() == [] and rollout.last_line == KEPT
 
 
 @pytest.mark.parametrize(("new", "action"), [("sticky", "stop"), ("clustered", "move")])
