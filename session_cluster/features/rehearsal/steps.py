@@ -81,6 +81,8 @@ def _session_of(settings: Settings, cookies: Mapping[str, str]) -> tuple[str | N
         for name, session in found
         if known or (session != cookies[name] and UUID.fullmatch(session))
     ]
+    # An error page may also set Tomcat's cookie, whose value is no UUID.
+    found = [each for each in found if UUID.fullmatch(each[1])] or found
     # Take the last entry, to prefer the base64-decoded ID. `session_keys` lists a cookie's raw
     # value first, and its decoded value second.
     return found[-1] if found else (None, str(uuid4()))
