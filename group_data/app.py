@@ -1,6 +1,6 @@
 """Settings of the app servers."""
 
-# The app: an executable Spring Boot JAR or WAR (2.7 to 4.x) on this machine. A * stands for the
+# The app: an executable Spring Boot JAR or WAR (2.7 to 4.2) on this machine. A * stands for the
 # version, as in "target/shop-*.jar". Only one file may match; build by-products such as
 # shop-1.0-plain.jar don't count.
 app_jar = "sample-app/target/sample-app.jar"
