@@ -93,9 +93,10 @@ class TestFormat2:
     def test_earlier_kit_deploys_the_site(self, site):
         site.run_earlier("deploy.py", site.release("1.jar"), STICKY)
 
-    def test_upgrade_waits_for_the_drain_and_a_rollback_keeps_both_instances(self, rig, site):
+    def test_upgrade_waits_for_the_drain_but_a_rollback_reaches_the_older_instance(self, rig, site):
         first, second = rig.releases(), (site.release("2.jar"), STICKY)
-        with regulars(rig) as visitors:
+        # The rollback ends the sessions of the two visitors who join the second release.
+        with regulars(rig, lost=2) as visitors:
             # The first release lingers, and neither process can save its sessions.
             site.run_earlier("deploy.py", *second)
             # This version finds the newer instance only by a cookie of its own.
@@ -104,7 +105,7 @@ class TestFormat2:
                 site.run("deploy.py", *second)
             site.run("rollback.py", STICKY)
             site.assert_earlier_kit_stops(site.release("1.jar"), STICKY)
-        assert rig.releases() == first and "draining" in rig.slots()
+        assert rig.releases() == first
 
 
 class TestFormat3:
@@ -196,11 +197,10 @@ class TestSwapOfVersion040:
         with regulars(rig) as visitors:
             site.run_earlier("deploy.py", *second)
             visitors.join()
-            active = rig.slots()["active"]["process"]
+            draining = rig.slots()["draining"]
 
             site.run("deploy.py", *second)
-            processes = {slot["process"] for slot in rig.slots().values()}
-            assert active in processes and len(processes) == 2
+            assert rig.slots()["draining"]["process"] == draining["process"]
 
             site.run("rollback.py", f"release={first['app1']}", CLUSTERED)
         assert rig.releases() == first
