@@ -5,6 +5,7 @@ from contextlib import closing
 from functools import partial
 from time import monotonic
 
+import gevent
 import httpx
 
 from session_cluster.rollout.plan.actions import Action, Trait
@@ -18,13 +19,15 @@ from session_cluster.shared.visits.orders import keep_session, log_out
 from session_cluster.shared.visits.retrying import error_of, keep_trying, within
 from session_cluster.shared.visits.sessions import session_keys
 from session_cluster.shared.visits.visitor import Visitor
-from session_cluster.shared.visits.visits import shared_user_of
+from session_cluster.shared.visits.visits import Visits, shared_user_of
 from session_cluster.shared.visits.walk import HttpsRequiredError, StepFailedError, UserRefusedError
 
 # The steps that reroute or move sessions. The test sessions are checked before and after each.
 # A session check sends at most this many requests through each load balancer.
 # `is_explained_by_logins` uses the same limit for its repeated logins.
 MOST_REPEATS = 5
+# A JWT has its time in whole seconds, so two logins within a second can get the same token.
+DISTINCT_TOKEN_SECONDS = 1.1
 # The statuses with which nginx itself rejects a request: 401 from auth_basic, 403 from deny, 404 if
 # no location matches, and 429 from limit_req.
 NGINX_REJECTION_STATUSES = (401, 403, 404, 429)
@@ -206,11 +209,16 @@ class ReturningVisitor:
         seconds, visitors = self._run.settings.session_gate_timeout, 1 + min(logins, MOST_REPEATS)
         with self._routes.direct(self._routes.active_slot_near(self.slot)) as visits:
             try:
-                first, *_ = (visits.attempt(Visitor.arrive, seconds) for _ in range(visitors))
+                first, *_ = (self._log_in_again(visits, seconds) for _ in range(visitors))
             except StepFailedError:
                 return False
             error = error_of(within, seconds, first.look)
         return error is not None and not error.is_retryable
+
+    def _log_in_again(self, visits: Visits, seconds: int) -> Visitor:
+        if self.has_only_a_token:
+            gevent.sleep(DISTINCT_TOKEN_SECONDS)
+        return visits.attempt(Visitor.arrive, seconds)
 
     def has_outdated_journey(self) -> bool:
         """Return whether the session has moved to a release that lacks the journey's pages."""

@@ -4,6 +4,7 @@ from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
 from http.cookies import SimpleCookie
+from time import time
 from unittest.mock import Mock
 from uuid import uuid4
 
@@ -45,6 +46,7 @@ from session_cluster.shared.visits.health_checks import HealthChecks
 from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from session_cluster.shared.visits.journeys import Journeys
 from session_cluster.shared.visits.retrying import Verdict
+from session_cluster.shared.visits.visits import shared_user_of
 from tests.advice import settings_in
 from tests.phrases import SESSIONS_NOT_CHECKED
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
@@ -248,6 +250,24 @@ def test_release_that_rejects_the_tokens_of_the_old_jvm_is_undone(rollout, with_
 def test_token_that_a_later_login_revokes_is_no_loss(rollout, with_tokens):
     rollout.app.second_login = "ends the first"
     assert with_tokens().go() == [] and rollout.last_line == KEPT
+
+
+def test_app_that_issues_one_token_a_second_may_revoke_it_too(rollout, with_tokens):
+    log_in, seconds = rollout.app.log_in, set()
+
+    def log_in_unless_the_token_exists(place):
+        if (second := int(time())) in seconds:
+            return httpx.Response(403)
+        seconds.add(second)
+        return log_in(place)
+
+    def revoke():
+        shared_user_of(rollout.run).logins += 1
+        rollout.app.lose_sessions()
+        rollout.app.log_in = log_in_unless_the_token_exists
+
+    rollout.app.second_login, rollout.events["stop"] = "ends the first", revoke
+    assert with_tokens().go() == []
 
 
 @pytest.mark.parametrize(("new", "action"), [("sticky", "stop"), ("clustered", "move")])
