@@ -109,10 +109,11 @@ class TestAppThatDoesNotFit:
         assert_one_jvm_per_server(rig, "clustered")
         assert user.is_logged_in()
 
-    def test_app_with_its_own_data_in_redis_cannot_swap_back(self, rig, user, tmp_path):
+    def test_app_with_its_own_data_keeps_redis_in_the_swap_back(self, rig, user, tmp_path):
         jar = Variants(tmp_path, "4").having(*UNUSED, "Stock")
-        assert "kit.counter.Stock" in output_of_failed_deploy(rig, f"app_jar={jar}", STICKY)
-        assert rig.slots()["active"]["store"] == "clustered" and user.is_logged_in()
+        rig.deploy_well(*COUNTER, f"app_jar={jar}", STICKY)
+        assert rig.slots()["active"]["store"] == "sticky" and user.is_logged_in()
+        assert "7" in ask_redis(rig, "GET shop:stock")
 
 
 class TestCrashes:
