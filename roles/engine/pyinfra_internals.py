@@ -261,11 +261,23 @@ def accept_any_text() -> None:
 
     def encode_any(value: object) -> Any:
         try:
-            return encode(value)
+            return _with_json_keys(encode(value))
         except (TypeError, ValueError):
             return repr(value)
 
     prints.json_encode = encode_any
+
+
+def _with_json_keys(value: Any) -> Any:
+    """Replace each key that JSON can't represent, because json's `default` sees only values."""
+    if isinstance(value, list | tuple):
+        return [_with_json_keys(each) for each in value]
+    if not isinstance(value, dict):
+        return value
+    return {
+        key if isinstance(key, str | int | float | None) else repr(key): _with_json_keys(each)
+        for key, each in value.items()
+    }
 
 
 def replace_exception_output(mask: Callable[[str], str], show: Callable[..., None]) -> None:

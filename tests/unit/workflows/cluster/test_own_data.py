@@ -2,6 +2,7 @@
 
 import pytest
 
+from roles.engine.inventory_file import read_inventory
 from session_cluster.shared.cluster.cluster import build_cluster
 from session_cluster.shared.cluster.own_data import is_own_data, meant_setting
 from session_cluster.shared.cluster.settings import Settings
@@ -68,3 +69,14 @@ def test_own_data_reaches_own_deploy_file_but_is_no_option_of_the_kit(tmp_path):
 
     result = run_forked("pyinfra", "--dry", inventory, "retire.py", "--data", "colour=red")
     assert result.returncode == 1 and "colour is not a setting" in result.stderr
+
+
+def test_verify_and_check_read_an_inventory_whose_own_data_is_not_json(tmp_path):
+    inventory = tmp_path / "site.py"
+    inventory.write_text(
+        "from datetime import date\n"
+        'lb = app = redis = [("one", {"racks": [{("a", 1): date.min, date.min: 2, 3: 4}]})]\n'
+    )
+    (one,) = read_inventory(str(inventory))
+    day = "datetime.date(1, 1, 1)"
+    assert one.data["racks"] == [{"('a', 1)": day, day: 2, "3": 4}]
