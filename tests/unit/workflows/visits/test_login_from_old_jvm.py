@@ -9,7 +9,6 @@ import pytest
 
 from session_cluster.rollout.checks import NO_LOGIN
 from session_cluster.rollout.plan.model import Sessions
-from tests.unit.workflows.visits.test_own_journeys import site  # noqa: F401
 
 LOGIN = {"post": "/login", "form": {"user": "ann"}}
 PRIVATE, PUBLIC = {"get": "/me", "shows": "ann"}, {"get": "/", "shows": "ann"}
@@ -35,7 +34,7 @@ class Pages(BaseHTTPRequestHandler):
 
 
 @pytest.fixture
-def try_login(site):  # noqa: F811
+def try_login(site):
     def running(slot, cookie):
         app = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Pages))
         app.cookie = cookie
