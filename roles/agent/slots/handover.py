@@ -48,9 +48,9 @@ SHARED_PHASES = ("share", "leave")
 # After a failed handover, the old slot continues to serve its sessions with the old release. The
 # kit's supervisor service would later restart that slot with the new release, to retire the old
 # code. The marker prevents this restart, which could lose the sessions.
+REFUSED = "refused"
 # The library's folder for scheduled jobs, next to the handovers' folders.
 JOB_LOCKS = "jobs"
-REFUSED = "refused"
 
 
 class Order(NamedTuple):
