@@ -1,6 +1,6 @@
 """Finds out from the access log which app servers served the verification's requests."""
 
-from collections.abc import Collection
+from collections.abc import Sequence
 
 from tenacity import RetryError, retry, retry_if_result, stop_after_delay, wait_fixed
 
@@ -14,23 +14,24 @@ LOG_SECONDS = 5
 NEWEST_LINES = 20_000
 
 
-def served_by(target: Target, lb: Member, prefix: str, requests: Collection[str]) -> set[str]:
+def served_by(target: Target, lb: Member, prefix: str, requests: Sequence[str]) -> set[str]:
     """Return the names of the app servers that served the requests.
 
-    Their IDs begin with `prefix`. Waits until the log has as many lines with that prefix as there
-    are requests, and fails the check if it has fewer after LOG_SECONDS.
+    Their IDs begin with `prefix`. Waits until the log has the last request, and fails the check
+    after LOG_SECONDS. Earlier requests may be missing: the app may redirect to a page that
+    `nginx_site` serves itself, which the kit doesn't log.
     """
-    entries = _entries(target, lb, prefix, len(requests))
+    entries = _entries(target, lb, prefix, requests[-1])
     return {entry.server for entry in entries if entry.request in requests}
 
 
-def _entries(target: Target, lb: Member, prefix: str, count: int) -> list[LogEntry]:
+def _entries(target: Target, lb: Member, prefix: str, last: str) -> list[LogEntry]:
     host = target.host(lb)
     log = target.paths.access_log
     command = f"tail -n {NEWEST_LINES} {log} | grep -aF {prefix}"
 
     @retry(
-        retry=retry_if_result(lambda entries: len(entries) < count),
+        retry=retry_if_result(lambda entries: all(each.request != last for each in entries)),
         stop=stop_after_delay(LOG_SECONDS),
         wait=wait_fixed(0.1),
     )
@@ -43,7 +44,7 @@ def _entries(target: Target, lb: Member, prefix: str, count: int) -> list[LogEnt
         fail_check(
             lb.name,
             "the access log contains the verification's requests",
-            expected=f"{count} requests with an ID that begins with {prefix}",
-            found=f"fewer, {LOG_SECONDS} s after the last request",
+            expected=f"the request with the ID {last}",
+            found=f"no such line after {LOG_SECONDS} s",
             command=f"sudo {command}",
         )

@@ -212,6 +212,7 @@ class TestSiteWithPipelineAndRecipes:
         reader.follow("recipes#A front end with an API")
         assert "the front end" in visit(rig, "/cart/7")
         assert "<form" in visit(rig, "/api/image")
+        assert "<form" in visit(rig, "/api/", "--location")
         assert "403 Forbidden" in visit(rig, "/api/admin/")
 
     def test_www_is_redirected_to_one_name(self, rig, reader):
