@@ -1,7 +1,9 @@
 """Creates the `Run`, the state of one execution of a script such as deploy.py."""
 
 from functools import cache, partial
+from pathlib import Path
 
+from gevent import spawn
 from pyinfra import host
 from pyinfra.api import Inventory
 
@@ -14,7 +16,7 @@ from session_cluster.shared.reports.redis_history import redis_history_of
 from session_cluster.shared.reports.steps import write_report
 from session_cluster.shared.run.hosts import refuse_missing_config
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.startup.invocation import refuse_unsafe_inclusion
+from session_cluster.shared.startup.invocation import refuse_unsafe_inclusion, typed_inventory
 
 
 @cache
@@ -22,6 +24,9 @@ def run_of(hosts: Inventory, command: Command) -> Run:
     """Return the `Run` that all hosts of the inventory share, creating it on the first call."""
     stop_at_failures(hosts.state)
     run = Run(hosts, command)
+    run.project_folder = Path(typed_inventory()).absolute().parent
+    # Ask Git early: the project may change during the run, and Ctrl-C shouldn't wait for Git.
+    run.at_begin.append(partial(spawn, run.commit))
     run.at_begin.append(redis_history_of(run).follow_running_slots)
     run.at_end += [partial(write_report, run), partial(after_deploy, run)]
     return run

@@ -45,7 +45,7 @@ class Announcer:
 
     def __init__(self, run: Run) -> None:
         self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
-        self.command = run.command
+        self.command, self.versions = run.command, run.versions
 
     def sections(
         self, site: Site, goal: Goal, plan: Plan, other_losses: Sequence[str] = ()
@@ -79,7 +79,7 @@ class Announcer:
 
     def _change(self, method: Method, slots: list[Slot]) -> str:
         servers, release = ", ".join(slot.server for slot in slots), self.decision.release
-        new = with_version(release, self._versions)
+        new = with_version(release, self.versions())
         if method is Method.FIRST:
             return f"{new} starts on {servers}"
         facts = {slot: self.facts(self.cluster.member(slot.server)) for slot in slots}
@@ -90,17 +90,8 @@ class Announcer:
             return f"{new} gets a new Redis password, {how}"
         if before == [release]:
             return f"{new} gets {'earlier' if self.command.rolls_back else 'new'} settings, {how}"
-        old = _names([with_version(each, self._versions) for each in before])
+        old = _names([with_version(each, self.versions()) for each in before])
         return f"{old} → {new}{' with its settings' if self.command.rolls_back else ''}, {how}"
-
-    @property
-    def _versions(self) -> dict[str, str]:
-        versions: dict[str, str] = {}
-        for server in self.cluster.app:
-            versions |= self.facts(server).versions
-        if artifact := self.decision.artifact:
-            versions[self.decision.release] = artifact.version
-        return versions
 
     def _settings(self, plan: Plan) -> Iterator[str]:
         settings, profile = self.cluster.settings, self.decision.profile

@@ -157,7 +157,7 @@ class HeldLocks:
                 self.run.lease.lose(member.name)
 
     def _entry(self, failure: str | None) -> str:
-        details = {"began": self.lock.since, **self.run.audit()}
+        details = {"began": self.lock.since, **self.run.audit(has_succeeded=failure is None)}
         return audit_entry(self.lock, self.run.command.work, failure, **details)
 
     def _script(

@@ -12,12 +12,12 @@ from collections.abc import Iterable
 from dataclasses import asdict, dataclass
 from datetime import UTC, datetime
 from enum import StrEnum
-from getpass import getuser
 from pathlib import Path
 from secrets import token_hex
 from uuid import getnode
 
 from roles.agent.limits import LEASE_SECONDS
+from roles.engine.origin import operator
 
 # The prefixes of lock.sh's output lines. `HELD` means that another run holds the lock. `ABANDONED`
 # means that a dead run's lock was taken over. `FREED` means that the `unlock` command has removed
@@ -69,10 +69,9 @@ def new_id() -> str:
 
 
 def new_lock(what: str, lock_id: str | None = None) -> Lock:
-    holder = f"{getuser()}@{socket.gethostname()}"
     return Lock(
         id=lock_id or new_id(),
-        holder=holder,
+        holder=operator(),
         since=now(),
         what=what,
         machine=_machine(),

@@ -117,7 +117,7 @@ class LockedRun(Hosts, ABC):
         """Discard a host's cached facts, so that they are read again on the next use."""
 
     @abstractmethod
-    def audit(self) -> Mapping[str, object]:
+    def audit(self, has_succeeded: bool) -> Mapping[str, object]:
         """Return what the run changed, for the audit log."""
 
 

@@ -1,6 +1,8 @@
 """Defines `Run`, the state that all steps share during one execution of a command."""
 
 from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
 
 from gevent import Timeout
 from pyinfra.api import Inventory
@@ -12,6 +14,7 @@ from roles.app.spring import configured_values
 from roles.engine.command import Command
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
+from roles.engine.origin import project_commit
 from roles.engine.steps.lock import FoundLock
 from roles.engine.steps.run import RoleRun
 from roles.engine.version import HOST_FORMAT
@@ -42,6 +45,9 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
 
     Nothing in this object outlives the run, because all persistent state is on the hosts.
     """
+
+    # The inventory's folder, if the command line names an inventory.
+    project_folder: Path | None = None
 
     def __init__(self, inventory: Inventory, command: Command) -> None:
         """Build the cluster and, for a deploy, read the JAR; raises RefusedError."""
@@ -179,18 +185,37 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         facts = self.facts(member)
         return bool(facts.lock) or facts.moved
 
-    def audit(self) -> Mapping[str, object]:
-        """Return the release and session profile before and after the run, for the audit log."""
-        try:
-            with Timeout(AUDIT_SECONDS, RefusedError):
-                before = {server.name: self._before_run(server) for server in self.cluster.app}
-        except RefusedError:
-            # A host is unreadable, which may be why the run has failed. Log the run anyway, without
-            # the previous releases.
-            before = {}
-        after = {"release": self.decision.release, "profile": self.decision.profile}
-        return {"from": before, "to": after}
+    def commit(self) -> str | None:
+        """Return the Git commit of the operator's project or pipeline; None if unknown."""
+        return project_commit(self.project_folder) if self.project_folder else None
 
-    def _before_run(self, server: Member) -> Mapping[str, object]:
+    def versions(self) -> dict[str, str]:
+        """Return the app's version by release: of the JAR, and of those that the servers had."""
+        read = [self.first_facts[each] for each in self.cluster.app if each in self.first_facts]
+        versions = {release: version for each in read for release, version in each.versions.items()}
+        if (artifact := self.decision.artifact) and artifact.version:
+            versions[self.decision.release] = artifact.version
+        return versions
+
+    def audit(self, has_succeeded: bool) -> Mapping[str, object]:
+        """Return what ran before the run and what should run after it, for the audit log."""
+        before, revision = dict[str, Mapping[str, str | None]](), None
+        # A host may be unreadable, which may be why the run has failed. Log the run anyway.
+        with suppress(RefusedError), Timeout(AUDIT_SECONDS, RefusedError):
+            before = {server.name: self._before_run(server) for server in self.cluster.app}
+            # The name may depend on the facts of Redis, for which a failed run shouldn't wait.
+            if has_succeeded and self.command.changes_revision:
+                revision = self.decision.revision
+        after = {"release": self.decision.release, "profile": self.decision.profile}
+        releases = {each["release"] for each in (*before.values(), after)}
+        return {
+            "from": before,
+            "to": after,
+            "revision": revision,
+            "versions": {name: each for name, each in self.versions().items() if name in releases},
+            "commit": self.commit(),
+        }
+
+    def _before_run(self, server: Member) -> Mapping[str, str | None]:
         first = self.first_facts.get(server) or self.facts(server)
         return {"release": first.release, "profile": first.profile or None}

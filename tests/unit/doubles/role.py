@@ -96,5 +96,5 @@ class OneRole(RoleRun):
     def forget(self, member):
         pass
 
-    def audit(self):
+    def audit(self, has_succeeded):
         return {}
