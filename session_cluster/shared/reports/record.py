@@ -113,6 +113,8 @@ class RunRecord:
     started: bool = False
     # The outcome of each database migration, by host and migration name.
     migrations: dict[tuple[str, str], str] = field(default_factory=dict)
+    # The run's last line, about requests and sessions; "" if the run had nothing to do.
+    summary: str = ""
 
     def note_uncounted_loss(self, reason: str, is_accident: bool = False) -> None:
         self.other_losses.append(Unknown(reason, is_accident))

@@ -85,6 +85,7 @@ def write_report(run: Run, outcome: Outcome) -> None:
     measured = measure(run, outcome, began.timestamp())
     seconds, summary = int((datetime.now(UTC) - began).total_seconds()), sentence(run, measured)
     if changed_or_failed:
+        record_of(run).summary = summary
         logger.info(summary, extra={MEASURED: not outcome.is_interrupted})
     if not settings.report_folder:
         return
