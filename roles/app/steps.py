@@ -17,6 +17,7 @@ from roles.app.facts import AppFacts
 from roles.app.files import shared_files, unpacking_sandbox
 from roles.app.java import java_path
 from roles.app.ownership import SHELL
+from roles.app.revisions import has_same_jar
 from roles.app.settings import AppSettings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
 from roles.engine.agent import PYTHON_PACKAGE, call_of
@@ -88,6 +89,11 @@ def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands
     facts, incoming = run.facts(member), incoming_file(run, "jar")
     release = artifact.release(run.settings.release_label)
     if release in facts.whole:
+        return
+    if facts.release and facts.release in facts.whole and has_same_jar(facts.release, release):
+        folder_of = run.settings.paths.release
+        folders = {"release_folder": folder_of(release), "same_jar": folder_of(facts.release)}
+        yield script_step(run, "relabel", {**folders, "version": artifact.version})
         return
     # Don't upload dependency JARs that the server can copy from its running release. Copying is
     # safe only if that release's files still match their checksums (`facts.whole`).

@@ -13,7 +13,7 @@ before/          copies of `history`, `rolled-back` and `previous`, for undoing 
 moved            an empty file that reveals an interrupted deploy or rollback. A command creates the
                  file when it changes `healthy`, and deletes the file at the end.
 
-A release is completely unpacked if it has the file SHA256SUMS, which release.sh writes last.
+A release is completely unpacked if it has the file SHA256SUMS, which is written last.
 """
 
 from collections.abc import Iterable

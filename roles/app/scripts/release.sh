@@ -3,9 +3,9 @@
 # Boot's jarmode=tools. A WAR is not extracted, because that tool would omit the WAR's files outside the class path.
 . engine/scripts/parts/common.sh
 . app/scripts/parts/confinement.sh
+. app/scripts/parts/unpacking.sh
 
 wait_for_other_runs "$state" "$busy_timeout"
-unpacked=$(dirname "$release_folder")/.unpacking
 scratch=$unpacked.scratch
 
 # The upload omits the dependencies that the running release already has, so this script must reassemble the JAR.
@@ -34,11 +34,6 @@ reassemble_jar() (
 )
 
 reassemble_jar
-if [ "$(sha256sum <"$incoming" | cut -d' ' -f1)" != "$sha256" ]; then
-    say "The JAR differs from the one on the control machine: deploy again."
-    rm -f "$incoming"
-    exit 1
-fi
 layers=$unpacked.layers
 # The size limit for the extracted files, which together are normally about as large as the JAR.
 most=$((2 * $(stat -c %s "$incoming") + 1024 * 1024))
@@ -47,6 +42,9 @@ mkdir -m 0755 "$unpacked"
 mkdir -m 0700 "$layers"
 mv "$incoming" "$unpacked/$jar"
 chmod 0644 "$unpacked/$jar"
+# Compute the checksum during the extraction, which can't change the JAR.
+sha256sum <"$unpacked/$jar" >"$work/sum" &
+summing=$!
 
 # Validates the files that were extracted from the JAR into FOLDER:
 # - Only regular files and folders are allowed, because root could follow a symlink out of FOLDER.
@@ -62,27 +60,24 @@ holds_files_only() { # holds_files_only FOLDER
 # setuid and setgid bits so that no file grants root's permissions.
 #
 # If the extraction fails, the release keeps the unextracted JAR. Extraction always fails before Spring Boot 3.3.
+is_extracted=
 if [ "$jar" = app.jar ] &&
     confined_output "$java $confined_java -Djarmode=tools -jar $unpacked/app.jar extract \
     --destination $scratch/layers >/dev/null && tar -c -C $scratch/layers ." |
     tar -x --no-same-owner --no-same-permissions -C "$layers" 2>/dev/null &&
     confined_command_succeeded && holds_files_only "$layers" && [ -f "$layers/app.jar" ]; then
+    is_extracted=yes
+fi
+wait "$summing"
+if [ "$(cut -d' ' -f1 "$work/sum")" != "$sha256" ]; then
+    say "The JAR differs from the one on the control machine: deploy again."
+    rm -rf "$unpacked" "$layers" "$scratch"
+    exit 1
+fi
+if [ -n "$is_extracted" ]; then
     rm -rf "$unpacked"
     mv "$layers" "$unpacked"
 fi
 rm -rf "$layers" "$scratch"
-: >"$unpacked/java.options"
-rm -rf "$unpacked/version"
-[ -z "$version" ] || echo "$version" >"$unpacked/version"
-chmod -R u=rwX,go=rX "$unpacked"
-# Sync the files and compute their checksums in parallel, because sync is disk-bound and sha256sum is CPU-bound.
-find "$unpacked" -type f -exec sync {} + &
-(cd "$unpacked" && find . -name '*.[jw]ar' -exec sha256sum {} + >"$unpacked.sums")
-wait $!
-sync "$unpacked.sums"
-rm -rf "$release_folder"
-mv "$unpacked" "$release_folder"
-# Delete the uploads that interrupted deploys have left behind.
-rm -f "$(dirname "$release_folder")"/incoming*.jar*
-# SHA256SUMS is written last and marks the release as complete. A release without that file is unpacked again.
-mv "$unpacked.sums" "$release_folder/SHA256SUMS"
+complete_files
+publish_release

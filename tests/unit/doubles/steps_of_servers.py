@@ -10,7 +10,7 @@ from pyinfra.context import ctx_host
 from roles.agent.machine.network import ProbeResponse
 from roles.agent.steps.slot import Actions
 from roles.app import copying
-from roles.app.steps import install_slots, restore_tcp_timeout, share_old_folders
+from roles.app.steps import install_release, install_slots, restore_tcp_timeout, share_old_folders
 from roles.engine import pyinfra_internals
 from roles.engine.errors import RefusedError
 from roles.engine.steps import changes as trial
@@ -73,7 +73,19 @@ def bring(hosts: AnsweringHosts) -> None:
         receive.execute(host.state, host, {})
 
 
+def relabel(hosts: AnsweringHosts) -> None:
+    """Install the running JAR under a label."""
+    release = hosts.run().decision.release
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), f"release {release}", f"whole {release}"]
+    run = hosts.run(release_label="again")
+    server = run.cluster.app[0]
+    with ctx_host.use(run.host(server)):
+        (command,) = install_release._inner(run, server, run.decision.artifact)
+    command.function(run.inventory.state, run.host(server), *command.args)
+
+
 def start_a_slot(hosts: AnsweringHosts) -> None:
+    relabel(hosts)
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "has_short_tcp_timeout yes"]
     run = hosts.run()
     server = run.cluster.app[0]

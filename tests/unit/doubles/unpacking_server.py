@@ -110,6 +110,17 @@ class UnpackingServer:
         lines = [line for result in results for line in result.lines]
         return ScriptResult(all(result.succeeded for result in results), lines)
 
+    def relabel(self) -> ScriptResult:
+        """Install the release again under a label, and make that copy `release`."""
+        same_jar, self.release = self.release, self.releases / f"{RELEASE}-label"
+        variables = {
+            "same_jar": str(same_jar),
+            "release_folder": str(self.release),
+            "version": self.version,
+            **hold_lock(self.folder / "state"),
+        }
+        return self._run("relabel", variables)
+
     def _run(self, script: str, variables: Mapping[str, str]) -> ScriptResult:
         ended = subprocess.run(
             ["sh", "-s"],

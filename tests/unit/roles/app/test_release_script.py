@@ -8,12 +8,19 @@ from pathlib import Path
 
 import pytest
 
+from roles.agent.machine.clock import Clock
+from roles.agent.machine.commands import Commands
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import machine_of
+from roles.agent.slots.revisions import is_whole
 from roles.app.artifact import WAR
 from roles.app.files import unpacking_sandbox
 from roles.app.paths import AppPaths
+from tests.unit.doubles.loopback_nginx import wait_until
 from tests.unit.doubles.role import PROJECT
 from tests.unit.doubles.unpacking_server import EXTRACTS, UnpackingServer
 
+THIS_MACHINE = machine_of(Clock(), Files(), Commands(), print)
 LAYERS = {"app.jar": "thin\n", "lib/a.jar": "lib\n"}
 NOT_EXTRACTED = {"app.jar": "fat"}
 NO_ARCHIVE_WARNING = "no class archive: the app does not start without network and settings"
@@ -43,6 +50,25 @@ def test_release_has_extracted_layers_and_class_archive(server: UnpackingServer)
     assert_unpacked(server, LAYERS | archive(server))
     for path in (server.release, *server.release.rglob("*")):
         assert path.stat().st_mode & 0o7777 == (0o755 if path.is_dir() else 0o644), path
+
+
+def test_new_label_gets_the_files_but_not_the_class_archive(server):
+    server.version = "1.2"
+    assert server.unpack().succeeded and server.relabel().succeeded
+    assert server.files() == LAYERS | {"java.options": "", "version": "1.2\n"}
+    assert is_whole(THIS_MACHINE, str(server.release))
+
+
+def test_new_label_does_not_copy_a_file_that_has_rotted(server):
+    server.unpack()
+    damaged = server.release
+    (damaged / "lib/a.jar").write_text("rot\n")
+    # A fault of the disk leaves the file's ctime as it was.
+    wait_until(lambda: (damaged / "SHA256SUMS").touch() or is_whole(THIS_MACHINE, str(damaged)))
+    relabelled = server.relabel()
+    assert not relabelled.succeeded and "don't match their checksums" in relabelled.lines[0]
+    assert [path.name for path in server.releases.iterdir()] == [damaged.name]
+    assert not is_whole(THIS_MACHINE, str(damaged))
 
 
 def test_war_is_not_extracted_but_has_class_archive(server: UnpackingServer) -> None:
