@@ -45,6 +45,10 @@ class Systemd:
         """Read all unit files again."""
         self._commands.require("systemctl", "daemon-reload")
 
+    def needs_reload(self, unit: str) -> bool:
+        """Return whether a unit's files may be newer than what systemd has read."""
+        return self.value(unit, "NeedDaemonReload") != "no"
+
     def is_active(self, unit: str) -> bool:
         return self._commands.succeeds("systemctl", "is-active", "--quiet", unit)
 

@@ -92,6 +92,7 @@ def begin_candidate(files: Files, slot: HostSlot, folder: str, record: SlotRecor
 def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 0) -> str:
     """Start a suspended slot without retries; return an error message, or "" on success."""
     files = machine.files
+    earlier_unit = _unit_files(files, slot)
     install_slot(files, slot, must_load)
     checked = read_slot(files, slot.layout, slot.name)
     # Load the saved sessions only if nginx will send their visitors to the new JVM. nginx does so
@@ -101,7 +102,10 @@ def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 
     #   ID, so the slot's ID may change.
     are_for_new_jvm = checked.record.id == slot.record.id or checked.record.profile.in_redis
     offer_saved(machine, slot, are_for_new_jvm and not slot.record.profile.in_redis)
-    machine.systemd.reload()
+    # A reload is slow, and a rollback usually finds its unit still installed. systemd compares only
+    # modification times, which can mislead it if the clock has been set back.
+    if _unit_files(files, slot) != earlier_unit or machine.systemd.needs_reload(slot.unit):
+        machine.systemd.reload()
     files.write(slot.runtime(".unchecked"), f"{machine.clock.now()}\n")
     files.write(slot.runtime(".start"), "")
     has_started = machine.systemd.start(slot.unit, timeout=checks.start_timeout)
@@ -113,6 +117,10 @@ def start(machine: Machine, slot: HostSlot, checks: Readiness, must_load: int = 
     return (
         f"start: systemd did not start {slot.unit} within {checks.start_timeout} s (start_timeout)"
     )
+
+
+def _unit_files(files: Files, slot: HostSlot) -> tuple[str, dict[str, bytes | None]]:
+    return files.text(slot.unit_file), files.tree(f"{slot.unit_file}.d")
 
 
 def set_oom_score(machine: Machine, slot: HostSlot, score: int) -> None:

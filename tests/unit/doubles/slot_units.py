@@ -111,6 +111,7 @@ class SlotUnits:
         self.clock, self.files, self.layout = clock, files, layout
         self.apps, self.processes, self.running = {}, count(100), set()
         self.usual_app, self.busy, self.redis = App(), set(), Redis()
+        self.reloads, self.has_unread_files = 0, False
         self.slots = {name: SlotUnit(self, name) for name in SLOTS}
         self._units = {each.unit: each for each in self.slots.values()}
 
@@ -145,7 +146,11 @@ class SlotUnits:
         pass
 
     def reload(self):
-        pass
+        self.reloads += 1
+        self.has_unread_files = False
+
+    def needs_reload(self, unit):
+        return self.has_unread_files
 
     def is_enabled(self, unit):
         return True

@@ -76,6 +76,16 @@ def test_only_real_saved_sessions_can_fail_a_swap_in_place(real):
     assert into_redis.load(server.machine, slot).reason == (into_redis.CANNOT_TAKE if real else "")
 
 
+@pytest.mark.parametrize(
+    ("release", "is_edited", "reloads"), [("old", False, 0), ("old", True, 1), ("new", False, 1)]
+)
+def test_systemd_reads_its_units_again_only_if_they_have_changed(release, is_edited, reloads):
+    server = serving()
+    server.systemd.reloads, server.systemd.has_unread_files = 0, is_edited
+    assert server.start("blue", release)
+    assert server.systemd.reloads == reloads
+
+
 def test_candidate_that_has_crashed_is_neither_started_again_nor_accepted():
     server = serving()
     assert server.start("blue", "new")
