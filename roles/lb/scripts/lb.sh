@@ -20,6 +20,8 @@ workers() { pgrep -P "$master" -f 'nginx: worker process$' | sort; }
 
 has_old_workers() { pgrep -P "$master" -f 'nginx: worker process is shutting down' >/dev/null; }
 
+keep_file() { keep "$2"; } # keep_file MODE PATH
+
 go_back() {
     put_back
     # Reload the units explicitly. systemd detects changes by modification time, so it doesn't notice that older files
@@ -107,9 +109,8 @@ unload_earlier_adoption() {
 
 wait_for_other_runs "$state" "$busy_timeout"
 lock_nginx "$busy_timeout"
-printf '%s' "$file_lines" >"$work/file_lines"
 printf '%s' "$rewritten_lines" >"$work/rewritten_lines"
-while read -r _ path _; do keep "$path"; done <"$work/file_lines"
+for_each_file keep_file
 keep "$(readlink -f "$nginx_conf")" "$site_link" "$own_site_link" "$default_site_link" "$nginx_shutdown_file" "$nginx_names_file"
 trap 'go_back; rm -rf "$work"' EXIT
 routing_before=$(routing_id "$upstream_file")

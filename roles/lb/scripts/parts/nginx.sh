@@ -43,15 +43,30 @@ is_installed() { # is_installed PATH MODE BASE64_TEXT
     [ -f "$1" ] && [ "$(stat -c '0%a %u:%g' "$1")" = "$2 0:0" ] && [ "$(base64 -w 0 "$1")" = "$3" ]
 }
 
+# Calls FUNCTION with the words of each line in `file_lines`: MODE PATH [BASE64_TEXT]. `read` would delay each cutover,
+# because it takes a system call for every byte.
+for_each_file() ( # for_each_file FUNCTION
+    set -f
+    IFS='
+'
+    for line in $file_lines; do
+        unset IFS
+        # shellcheck disable=SC2086
+        "$1" $line
+    done
+)
+
+install_file() { # install_file MODE PATH [BASE64_TEXT]: removes the file if there is no text
+    if [ -n "${3:-}" ]; then
+        is_installed "$2" "$1" "$3" || place_decoded "$2" "$1" "$3"
+    else
+        rm -f "$2"
+    fi
+}
+
 # Writes the files in `file_lines`, enables the site, and adapts the files that all sites share.
 install_site() {
-    printf '%s' "$file_lines" | while read -r mode path text; do
-        if [ -n "$text" ]; then
-            is_installed "$path" "$mode" "$text" || place_decoded "$path" "$mode" "$text"
-        else
-            rm -f "$path"
-        fi
-    done
+    for_each_file install_file
     mkdir -p "${site_link%/*}"
     ln -sfn "$site_file" "$site_link"
     if [ -e "$own_site_file" ]; then ln -sfn "$own_site_file" "$own_site_link"; else rm -f "$own_site_link"; fi
