@@ -9,6 +9,7 @@ from contextlib import nullcontext
 from functools import cache, partial
 from posixpath import dirname
 
+from gevent import spawn
 from pyinfra import logger
 from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
@@ -41,6 +42,7 @@ from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.outside_losses import losses_by_replacement
 from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.model import Goal, StepError
+from session_cluster.rollout.preloading import preload_visitors
 from session_cluster.rollout.proof.start_pages import start_pages_of
 from session_cluster.rollout.recovery import Recovery
 from session_cluster.rollout.runner import Runner
@@ -260,6 +262,8 @@ def roll_out(run: Run, member: Member) -> Commands:
 
 def apply(run: Run, member: Member) -> None:
     roll_out(run, member)
+    if member == run.members[0]:
+        run.at_begin.append(partial(spawn, preload_visitors))
     # If the preflight checks will refuse the run, a printed plan would only mislead the user.
     if member == run.members[0] and not preflight_refusal(run):
         announce(run)

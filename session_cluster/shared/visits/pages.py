@@ -148,7 +148,7 @@ def _kind_of(field: Tag) -> str:
 def login_form(response: httpx.Response, path: str = "") -> LoginForm | None:
     """Return the page's login form, preferring a form that posts to `path`."""
     for form in _posted_forms(response, path):
-        fields = form.select("input[name]")
+        fields = form.find_all("input", attrs={"name": True})
         kinds = list(map(_kind_of, fields))
         users = [f for f, kind in zip(fields, kinds, strict=True) if kind in ("text", "email")]
         # Require exactly one user field and one password field, to rule out registration forms.
@@ -161,7 +161,7 @@ def login_form(response: httpx.Response, path: str = "") -> LoginForm | None:
 def links(response: httpx.Response) -> list[tuple[str, str]]:
     """Return the target and the text of each link."""
     page = _read(response)
-    found = page.select("a[href]") if page else []
+    found = page.find_all("a", href=True) if page else []
     return [(str(link["href"]), _one_line(link.get_text())) for link in found]
 
 
@@ -173,7 +173,8 @@ def form_paths(response: httpx.Response) -> list[str]:
 def _posted_forms(response: httpx.Response, path: str) -> list[Tag]:
     """Return the POST forms; a form that posts to `path` comes first."""
     page = _read(response)
-    forms = page.select('form[method="post" i]') if page else []
+    # The first CSS selector of a process takes 0.15 s to compile, which would delay each release.
+    forms = page.find_all("form", method=re.compile(r"(?i)^post$")) if page else []
     return sorted(forms, key=lambda form: _action(form, response) != urlsplit(path).path)
 
 
