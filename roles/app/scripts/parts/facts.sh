@@ -41,8 +41,11 @@ print_app_facts() {
     for process in $(pgrep -f "^[^ ]*java .*-XX:ArchiveClassesAtExit=$releases/"); do
         awk '/^RssAnon:/ { print "archiving_mb", int($2 / 1024) }' "/proc/$process/status" 2>/dev/null
     done
+}
+
+print_slots_and_releases() {
     for record in "$slots" "$healthy" "$state/revisions" "$releases"/*/SHA256SUMS; do
-        [ ! -e "$record" ] || { ask_agent queries.app_facts || exit; return; }
+        [ ! -e "$record" ] || { ask_agent queries.app_facts; return; }
     done
 }
 

@@ -85,16 +85,23 @@ print_system() {
 # lookups. A socket probably belongs to a service if it is still open when print_sockets runs below.
 earlier=$(ss -Hlunp)
 export earlier
-print_system
-print_addresses
 print_holder
-print_entries
-print_neighbours
-print_app_facts
-print_redis_facts
-print_sentinel_facts
-[ ! -e "$redis_damaged_file" ] || echo "warning repaired $redis_damaged_file"
-print_nginx
+# The agent is the slowest part, so it runs alongside the others. Those are printed afterwards, or the lines would mix.
+print_slots_and_releases &
+agent_process=$!
+other_facts=$(
+    print_system
+    print_addresses
+    print_entries
+    print_neighbours
+    print_app_facts
+    print_redis_facts
+    print_sentinel_facts
+    [ ! -e "$redis_damaged_file" ] || echo "warning repaired $redis_damaged_file"
+    print_nginx
+)
+wait "$agent_process" || exit
+printf '%s\n' "$other_facts"
 print_line adoption "$adopted/state"
 [ ! -e "$needrestart_file" ] || print_sum needrestart "$needrestart_file"
 [ ! -e "$state/backups" ] || cat "$state/backups"
