@@ -24,6 +24,7 @@ from roles.engine.known_secrets import masked_failure
 from roles.engine.masked_output import mask_failures, print_exception
 from roles.engine.pyinfra_internals import (
     accept_any_text,
+    after_connecting,
     before_connecting,
     cache_calculations,
     replace_exception_output,
@@ -45,6 +46,7 @@ from session_cluster.shared.startup.invocation import (
     needs_all_hosts,
     only_reads,
     only_retires,
+    opening_rollout,
     refuse_unread_data,
     refuse_unsafe_invocation,
     runs_kit_script,
@@ -81,6 +83,11 @@ if is_quiet() and only_reads():
     logger.addFilter(is_shown_to_user)
 elif is_quiet():
     replace_output(state, kit_command())
+if rollout := opening_rollout():
+    # Other commands needn't wait for this import.
+    from session_cluster.early_facts import request_facts
+
+    after_connecting(state, partial(request_facts, state, rollout))
 # Inventories and group_data may import the operator's modules.
 show_own_modules()
 admit_own_roles()

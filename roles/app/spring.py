@@ -3,6 +3,7 @@
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Set
+from functools import cache
 from math import ceil
 from typing import Any
 
@@ -73,6 +74,7 @@ SPARE_SECONDS = 10
 SPRING_TIME = re.compile(r"(?i)[0-9]+([num]?s|[mhd])|P([0-9]+D)?(T[0-9.HMS]+)?")
 
 
+@cache
 def canonical(name: str) -> str:
     """Return the same text for all spellings of a property: dotted, kebab, camel, or upper case.
 

@@ -64,6 +64,17 @@ def before_connecting(state: State, act: Callable[[], None]) -> None:
     replace_stages(state, lambda set_stage: partial(begin, set_stage))
 
 
+def after_connecting(state: State, act: Callable[[], None]) -> None:
+    """Call `act` at the start of the stage Prepare, before pyinfra loads the command's script."""
+
+    def begin(set_stage: Stage, stage: StateStage) -> None:
+        set_stage(stage)
+        if stage == StateStage.Prepare:
+            act()
+
+    replace_stages(state, lambda set_stage: partial(begin, set_stage))
+
+
 def before_disconnecting(act: Callable[[], None]) -> None:
     """Call `act` just before pyinfra disconnects, even after a failure or an interruption.
 

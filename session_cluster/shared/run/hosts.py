@@ -101,14 +101,18 @@ class ClusterHosts(Hosts):
             raise RefusedError(f"{member.name}: {reason}")
 
     def facts_or_error(self, member: Member) -> HostFacts | UnreadableError:
+        if member.name not in self._facts.get(self.stage, {}):
+            self.start_reading()
+        return self._facts[self.stage][member.name].get()
+
+    def start_reading(self) -> None:
+        """Request the facts of each host that has none in this stage, without waiting for them."""
         if self.stage not in self._facts:
             self.first_facts.clear()
         jobs = self._facts.setdefault(self.stage, {})
-        if member.name not in jobs:
-            for each in self.members:
-                if each.name not in jobs:
-                    jobs[each.name] = spawn(self._try_to_read, each)
-        return jobs[member.name].get()
+        for each in self.members:
+            if each.name not in jobs:
+                jobs[each.name] = spawn(self._try_to_read, each)
 
     def forget(self, member: Member) -> None:
         """Discard a host's facts, because the host has changed."""

@@ -86,6 +86,12 @@ def runs_own_code() -> bool:
     return None in _commands() and not is_exec
 
 
+def opening_rollout() -> Command | None:
+    """Return the command line's first script if it is the kit's deploy or rollback."""
+    first = _commands()[0]
+    return first if first and first.changes_revision else None
+
+
 def deploys_a_jar() -> bool:
     return any(each.installs_jar for each in _kit_commands())
 

@@ -28,6 +28,14 @@ def test_new_host_reports_its_system_and_no_deploy(host: FolderHost) -> None:
     assert not found.active and not found.reported["fresh"] and not found.site_enabled
 
 
+def test_failure_of_the_agent_fails_the_whole_script(host: FolderHost) -> None:
+    host.write("state/slots/blue/checked/record", "slot_port=1\nslot_store=sticky\n")
+    (host.folder / "state/history").mkdir()
+    with pytest.raises(subprocess.CalledProcessError) as failure:
+        host.facts()
+    assert "state/history" in failure.value.stdout.splitlines()[-1]
+
+
 def test_host_has_ipv6_if_it_can_open_ipv6_socket(host: FolderHost) -> None:
     try:
         socket.socket(socket.AF_INET6).close()
