@@ -1,6 +1,6 @@
 """Restore the previous release and settings on every app server, keeping visitors' sessions.
 
-pyinfra -y INVENTORY rollback.py [--data release=ID]
+pyinfra -y INVENTORY rollback.py [--data release=VERSION]   # or a name that `history` lists
 pyinfra -y INVENTORY rollback.py --data release=original   # restore the hand-made site
 """
 

@@ -72,10 +72,10 @@ release_label = ""
 # always kept.
 keep_releases = 5
 
-# Only for `session-cluster rollback`: the release or revision (a release plus specific settings) to
-# roll back to. If you name a release, the rollback also restores the settings that the release last
-# ran with. "" selects the previous revision. If the kit has taken over a hand-made site, "original"
-# restores that site.
+# Only for `session-cluster rollback`: the app's version, release or revision (a release plus
+# specific settings) to roll back to, as `session-cluster history` lists them. If you name a
+# release, the rollback also restores the settings that the release last ran with. "" selects the
+# previous revision. If the kit has taken over a hand-made site, "original" restores that site.
 release = ""
 
 # What is rolled back when a server fails a health check. "fleet": all servers that were already

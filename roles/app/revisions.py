@@ -11,20 +11,26 @@ from roles.profile import Profile
 ORIGINAL = "original"
 
 
+class UnclearTargetError(RefusedError):
+    """The setting `release` selects no revision, or several. The operator has these `choices`."""
+
+    def __init__(self, message: str, choices: Sequence[Revision]) -> None:
+        super().__init__(message)
+        self.choices = choices
+
+
 def rollback_target_revision(all_facts: Mapping[str, AppFacts], named: str) -> Revision:
     """Return the target revision of a rollback; raises RefusedError if there is none.
 
-    The target is the `named` release or revision. If `named` is empty, the target is the
+    `named` is a revision, a release or the app's version. If `named` is empty, the target is the
     predecessor of the newest running revision. Predecessors that an earlier rollback has undone are
     skipped. Repeating an interrupted rollback selects the same target again.
 
     `all_facts` has the facts of each app server. New and reinstalled servers don't affect the
     choice.
     """
-    kept = {revision.name: revision for facts in all_facts.values() for revision in facts.revisions}
-    order = [name for name in _history(all_facts.values()) if name in kept]
-    found = _named(kept, order, named) if named else _before(kept, order, all_facts.values())
-    if not any(has_stored_revision(facts, found.name) for facts in all_facts.values()):
+    found = _named(all_facts, named) if named else _before(_kept(all_facts), all_facts.values())
+    if found not in reachable_revisions(all_facts):
         raise RefusedError(
             f"The rollback would restore {found.name}, which is no longer complete on any app "
             "server. Deploy its JAR instead (--data app_jar=…)."
@@ -72,6 +78,7 @@ def _history(all_facts: Collection[AppFacts]) -> Sequence[str]:
     return max(
         (facts.history for facts in all_facts),
         key=lambda history: (sum(name in history for name in running), len(history)),
+        default=(),
     )
 
 
@@ -93,19 +100,42 @@ def has_stored_revision(facts: AppFacts, name: str) -> bool:
     return kept.get(name) in facts.installed
 
 
-def _named(kept: Mapping[str, Revision], order: Sequence[str], named: str) -> Revision:
-    matching = [name for name in order if named in (name, kept[name].release)]
-    if not matching:
-        raise RefusedError(
-            f"release is {named!r}, but no app server has it. Available, oldest first: "
-            f"{', '.join(order) or 'none'}."
-        )
-    return kept[matching[-1]]
+def version_of(all_facts: Collection[AppFacts], release: str) -> str | None:
+    return next(filter(None, (facts.versions.get(release) for facts in all_facts)), None)
 
 
-def _before(
-    kept: Mapping[str, Revision], order: Sequence[str], all_facts: Collection[AppFacts]
-) -> Revision:
+def _kept(all_facts: Mapping[str, AppFacts]) -> dict[str, Revision]:
+    """Return the servers' revisions by name, oldest first."""
+    kept = {revision.name: revision for facts in all_facts.values() for revision in facts.revisions}
+    return {name: kept[name] for name in _history(all_facts.values()) if name in kept}
+
+
+def reachable_revisions(all_facts: Mapping[str, AppFacts]) -> list[Revision]:
+    """Return the revisions that are complete on at least one server, oldest first."""
+    return [
+        revision
+        for revision in _kept(all_facts).values()
+        if any(has_stored_revision(facts, revision.name) for facts in all_facts.values())
+    ]
+
+
+def _named(all_facts: Mapping[str, AppFacts], named: str) -> Revision:
+    if by_name := [
+        each for each in _kept(all_facts).values() if named in (each.name, each.release)
+    ]:
+        return by_name[-1]
+    reachable, servers = reachable_revisions(all_facts), all_facts.values()
+    by_version = [each for each in reachable if version_of(servers, each.release) == named]
+    if not by_version:
+        raise UnclearTargetError(f"release is {named!r}, but no app server has it.", reachable)
+    if len(by_version) > 1:
+        message = f"release is {named!r}, but {len(by_version)} revisions have that version."
+        raise UnclearTargetError(message, by_version)
+    return by_version[0]
+
+
+def _before(kept: Mapping[str, Revision], all_facts: Collection[AppFacts]) -> Revision:
+    order = list(kept)
     running = {facts.revision for facts in all_facts if facts.revision in order}
     rolled_back = {name for facts in all_facts for name in facts.rolled_back}
     draining = [facts.slot("draining") for facts in all_facts]

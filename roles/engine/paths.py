@@ -38,6 +38,8 @@ class EnginePaths:
     # The agent's compiled modules, without any variable. Compiling them takes 40% of a call.
     agent_cache = AppPath("/run/session-cluster-{app}.bytecode")
     audit_log = AppPath("/var/log/session-cluster/{app}.log")
+    # The effect of each recent run on visitors, which is known only after its audit log entry.
+    effects_file = AppPath("/var/lib/session-cluster/{app}/effects")
     # The logrotate file of the audit log.
     rotation_file = AppPath("/etc/logrotate.d/session-cluster-{app}")
 

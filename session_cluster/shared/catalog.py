@@ -16,6 +16,13 @@ COMMANDS = (
         hosts="all",
         needs_ssh=False,
     ),
+    HISTORY := Command(
+        "history",
+        "Show past runs, and the releases for a rollback.",
+        changes_hosts=False,
+        hosts="all",
+        needs_ssh=False,
+    ),
     ROLLBACK := Command(
         "rollback", "Return to the previous release and settings.", revision="earlier"
     ),

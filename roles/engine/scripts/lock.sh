@@ -6,6 +6,7 @@
 #   action=renew    prints a message and exits 3 if the lock was lost
 #   action=release  releases the lock if this run holds it
 #   action=free     releases the lock whichever run holds it, and prints `freed JSON`
+#   action=note     appends `entry` to effects_file, which keeps its latest lines; needs no lock
 # JSON is the content of the lock file, which describes the run that took the lock.
 # With release and free, `entry` is appended to the audit log unless it is empty.
 set -eu
@@ -49,5 +50,10 @@ free)
     echo "freed $(cat "$lock_file")"
     rm -f "$lock_file"
     write_audit "$entry"
+    ;;
+note)
+    umask 027
+    { [ ! -e "$effects_file" ] || tail -n 4999 "$effects_file"; printf '%s\n' "$entry"; } >"$effects_file.new"
+    mv "$effects_file.new" "$effects_file"
     ;;
 esac

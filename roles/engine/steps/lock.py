@@ -34,6 +34,7 @@ class LockAction(StrEnum):
     RENEW = "renew"
     RELEASE = "release"
     FREE = "free"
+    NOTE = "note"
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -98,6 +98,9 @@ class StatusRow:
     remedy: str | None = None
     # Maps each installed release to the app version in its JAR, if the JAR declares a version.
     versions: Mapping[str, str] = field(default_factory=dict)
+    # When and by whom a deploy or rollback brought an app server to `release`.
+    deployed_at: str | None = None
+    deployed_by: str | None = None
 
 
 def status_rows(cluster: Cluster, found: Found) -> list[StatusRow]:

@@ -2,12 +2,12 @@
 
 import json
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, replace
-from functools import cache
 from typing import Any, NoReturn
 
 import click
+from gevent import spawn
 from gevent.pool import Group
 from pyinfra.api.exceptions import PyinfraError
 from pyinfra_cli.exceptions import CliError
@@ -15,6 +15,7 @@ from rich.console import Console
 
 from roles.engine.errors import RefusedError
 from roles.engine.steps.lock import read_lock
+from roles.engine.steps.once import once
 from roles.engine.version import VERSION
 from session_cluster.commands.backups.backing_up import back_up, plan
 from session_cluster.commands.backups.stored import BackupHosts
@@ -29,11 +30,16 @@ from session_cluster.commands.status.states import (
 )
 from session_cluster.commands.status.table import status_table
 from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.history.entries import Entry, installing_run, with_versions
+from session_cluster.shared.history.reading import read_history
+from session_cluster.shared.history.wording import installation_sentence
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.startup.invocation import typed_inventory
 
 # The output width when stdout isn't a terminal. It is large so that the table's cells don't wrap.
 NON_TERMINAL_WIDTH = 180
+# How far back `status` looks for the run that has installed a release.
+LATEST_ROLLOUTS = 100
 
 
 class NothingToExecuteError(CliError, PyinfraError):  # type: ignore[misc]
@@ -58,19 +64,25 @@ class NothingToExecuteError(CliError, PyinfraError):  # type: ignore[misc]
 
 def show_status(run: Run) -> NoReturn:
     """Print the status and exit. The exit code is 1 if a host can't be read."""
-    for member in run.cluster.members:
-        run.facts_or_error(member)
     # pyinfra calls this function once per host, but prints only the first exception that it gets.
     # So the status appears only once.
     raise _result(run)
 
 
-@cache
+@once
 def _result(run: Run) -> NothingToExecuteError:
+    reading = spawn(read_history, run, run.cluster.app, LATEST_ROLLOUTS)
     found = {member.name: run.facts_or_error(member) for member in run.cluster.members}
     backup = backup_warning(run.cluster, found, has_scheduled_backup(typed_inventory()))
     rows = with_states(run.cluster, status_rows(run.cluster, found), found, backup)
     rows = Group().map(lambda row: _with_reachability(run, row, found), rows)
+    entries = reading.get().entries
+    installing = {
+        row.host: with_versions(entry, row.versions)
+        for row in rows
+        if row.release and (entry := installing_run(entries, row.host, row.release))
+    }
+    rows = [_with_installation(row, installing) for row in rows]
     advice = [str(error) for error in found.values() if isinstance(error, RefusedError)]
     # Read sys.argv: click's options exist only in the main greenlet, and pyinfra runs deploy files
     # in other greenlets.
@@ -79,8 +91,14 @@ def _result(run: Run) -> NothingToExecuteError:
         return NothingToExecuteError(output, advice, is_for_machines=True)
     all_facts = (facts for facts in found.values() if isinstance(facts, HostFacts))
     locks = {facts.lock for facts in all_facts if facts.lock}
-    output = _page(run, rows, found, backup, locks)
+    output = _page(run, rows, found, backup, locks, installing.values())
     return NothingToExecuteError(output, advice, is_for_machines=False)
+
+
+def _with_installation(row: StatusRow, installing: Mapping[str, Entry]) -> StatusRow:
+    if row.role != "app" or not (entry := installing.get(row.host)):
+        return row
+    return replace(row, deployed_at=entry.began.isoformat(), deployed_by=entry.who)
 
 
 def _with_reachability(run: Run, row: StatusRow, found: Found) -> StatusRow:
@@ -106,12 +124,19 @@ def show_backup(stored: BackupHosts) -> NoReturn:
 
 
 def _page(
-    run: Run, rows: Sequence[StatusRow], found: Found, backup: str | None, locks: Iterable[str]
+    run: Run,
+    rows: Sequence[StatusRow],
+    found: Found,
+    backup: str | None,
+    locks: Iterable[str],
+    installing: Iterable[Entry],
 ) -> str:
     is_terminal = sys.stdout.isatty()
     console = Console(width=None if is_terminal else NON_TERMINAL_WIDTH, force_terminal=is_terminal)
     with console.capture() as capture:
         console.print(status_table(rows))
+        for sentence in dict.fromkeys(map(installation_sentence, installing)):
+            console.print(sentence, markup=False, emoji=False, highlight=False, soft_wrap=True)
         for line, colour in problem_lines(run.cluster, rows, found, backup).items():
             console.print(line, markup=False, style=colour)
         for remedy in dict.fromkeys(row.remedy for row in rows if row.remedy):
@@ -121,7 +146,7 @@ def _page(
         console.print(_versions(rows))
         for text in sorted(locks):
             if lock := read_lock(text):
-                console.print(f"The deploy lock is held by {lock.sentence()}")
+                console.print(f"The deploy lock is held by {lock.sentence()}", markup=False)
     return capture.get()
 
 

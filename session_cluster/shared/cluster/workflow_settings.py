@@ -33,9 +33,9 @@ def _page(path: str) -> str:
 class RolloutSettings(SiteSettings):
     """Settings of the rollout: the release, the batch size, the health checks and the hooks."""
 
-    release: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9._-]*$")] = setting(
+    release: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9._+-]*$")] = setting(
         example="original",
-        accepts="the identifier of an installed release, quoted if it looks like a number",
+        accepts="the version or ID of an installed release, quoted if it looks like a number",
     )
     keep_releases: Annotated[int, Field(ge=2, le=100)] = setting(example=10)
     rollback_on_failure: Literal["fleet", "host"] = setting(example="host")

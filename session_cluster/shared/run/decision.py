@@ -11,12 +11,18 @@ from pyinfra.api.state import StateStage
 
 from roles.agent.slots.fingerprint import app_fingerprint
 from roles.app.artifact import Artifact
-from roles.app.facts import Revision, SlotFacts
+from roles.app.facts import AppFacts, Revision, SlotFacts
 from roles.app.files import render_environment, render_properties, render_unit, revision_name
 from roles.app.java import java_path
 from roles.app.packaged_actuator import actuator_url
-from roles.app.revisions import ORIGINAL, require_running_revision, rollback_target_revision
+from roles.app.revisions import (
+    ORIGINAL,
+    UnclearTargetError,
+    require_running_revision,
+    rollback_target_revision,
+)
 from roles.app.written_values import WrittenValues, written_values
+from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.lb.static_files import StaticFolder, read_static_folder
 from roles.profile import Profile
@@ -24,6 +30,9 @@ from roles.redis.run import RedisRun
 from roles.redis.tls_plan import trusted_ca
 from roles.site import UPLOAD_MB
 from session_cluster.shared.cluster.peers import app_peers
+from session_cluster.shared.history.reading import read_history
+from session_cluster.shared.history.targets import rollback_targets
+from session_cluster.shared.history.wording import target_lines
 from session_cluster.shared.run.hosts import ClusterHosts
 from session_cluster.shared.run.restoration import Restoration
 
@@ -71,9 +80,20 @@ class Decision:
             self._targets[stage] = (
                 require_running_revision(all_facts, settings.session_profile, needs_clustered)
                 if self.stays
-                else rollback_target_revision(all_facts, cluster.settings.release)
+                else self._rollback_target(all_facts)
             )
         return self._targets[stage]
+
+    def _rollback_target(self, all_facts: Mapping[str, AppFacts]) -> Revision:
+        try:
+            return rollback_target_revision(all_facts, self.hosts.settings.release)
+        except UnclearTargetError as error:
+            if not error.choices:
+                raise
+            entries = read_history(self.hosts, self.hosts.cluster.app).entries
+            lines = target_lines(rollback_targets(error.choices, all_facts, entries))
+            advice = f"{error} Name one of these with --data release=NAME:"
+            raise RefusedError("\n".join([advice, *lines])) from None
 
     @property
     def restores_revision(self) -> bool:

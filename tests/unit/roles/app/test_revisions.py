@@ -6,6 +6,7 @@ import pytest
 
 from roles.app.facts import AppFacts, Revision
 from roles.app.revisions import (
+    UnclearTargetError,
     has_stored_revision,
     require_running_revision,
     rollback_target_revision,
@@ -130,11 +131,19 @@ def test_rollback_is_refused_if_no_server_has_the_release() -> None:
     )
 
 
-def test_unknown_release_is_refused_with_the_available_revisions() -> None:
-    assert refusal([server(), server()], "r9") == (
-        "release is 'r9', but no app server has it. Available, oldest first: "
-        "r1.1, r2.1, r2.2, r3.2."
-    )
+VERSIONED = replace(server(), versions={"r1": "1.10", "r2": "1.1", "r3": "r1"})
+
+
+@pytest.mark.parametrize("named", ["1.10", "r1"])
+def test_version_selects_its_revision_unless_it_is_also_a_name(named: str) -> None:
+    assert target_of_rollback([NEW, VERSIONED], named) == "r1.1"
+
+
+@pytest.mark.parametrize(("named", "choices"), [("r9", ALL), ("1.1", ("r2.1", "r2.2"))])
+def test_unclear_target_is_refused_with_the_choices(named: str, choices: tuple[str, ...]) -> None:
+    with pytest.raises(UnclearTargetError) as refused:
+        target_of_rollback([VERSIONED], named)
+    assert tuple(each.name for each in refused.value.choices) == choices
 
 
 @pytest.mark.parametrize(

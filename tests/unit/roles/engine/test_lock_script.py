@@ -38,6 +38,7 @@ class LockedHost:
             "ended": ended,
             "lease_seconds": str(LEASE_SECONDS),
             "audit_log": str(self.folder / "log/audit.log"),
+            "effects_file": str(self.folder / "state/effects"),
             "entry": entry,
             "rotation_file": str(self.folder / "rotation"),
             "rotation": "# rotates it\n",
@@ -117,6 +118,15 @@ def test_release_frees_the_lock_and_writes_an_audit_entry(host: LockedHost) -> N
     assert host.audit() == [json.loads(entry)]
     assert (host.folder / "rotation").read_text() == "# rotates it\n"
     assert (host.folder / "log/audit.log").stat().st_mode & 0o777 == 0o640
+
+
+def test_note_keeps_the_latest_effects_and_leaves_the_lock_alone(host: LockedHost) -> None:
+    host.run("take", OTHER)
+    effects = host.folder / "state/effects"
+    effects.write_text("oldest\n" + "earlier\n" * 4999)
+    assert host.run("note", MINE, entry="latest") == (0, [])
+    assert effects.read_text() == "earlier\n" * 4999 + "latest\n"
+    assert host.holder() == OTHER.text() + "\n" and host.audit() == []
 
 
 def test_release_without_an_entry_leaves_the_audit_log_unchanged(host: LockedHost) -> None:

@@ -34,6 +34,7 @@ READ_ONLY = {
     "list_migrations",
     "lock_holder",
     "packet_filter",
+    "past_runs",
     "redis_ca",
     "redis_list_external",
     "redis_list_here",
