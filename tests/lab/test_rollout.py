@@ -5,6 +5,7 @@ is rolled back by its operator, others by the health checks and the watch, and r
 other's way or die. In the end, its servers restart in place. Visitors keep their sessions.
 """
 
+import json
 import signal
 
 import pytest
@@ -12,6 +13,7 @@ import pytest
 from tests.lab import releases
 from tests.lab.browsers import browsing
 from tests.lab.interrupting import converge, deploying, killed_at, started_deploy
+from tests.lab.operating import session_cluster, status_rows
 from tests.lab.regulars import regulars
 from tests.lab.rig import APP, STICKY, Rig, wait_until
 from tests.lab.rollouts import (
@@ -117,6 +119,17 @@ def test_rollback_restores_the_previous_release_unnoticed(rig, traffic):
         rig.deploy_well(script="rollback.py")
     assert traffic.totals.clean, str(traffic.totals)
     assert rig.deploy_well().changed == {}, "the hosts differ from before the release"
+
+
+def test_history_tells_what_was_deployed_and_rolled_back(rig):
+    history = json.loads(session_cluster(rig, "history", "--json").stdout)
+    rollback, deploy = history["runs"][:2]
+    assert (rollback["what"], deploy["what"]) == ("rollback", "deploy")
+    assert rollback["before"]["app1"] == deploy["after"] and "0 failed" in rollback["effect"]
+    targets = {each["revision"]: each for each in history["rollback_targets"]}
+    assert targets[rollback["revision"]]["is_running"]
+    assert targets[deploy["revision"]]["was_rolled_back"]
+    assert status_rows(rig)["app1"]["deployed_at"] == rollback["began"]
 
 
 def test_systemctl_with_the_name_of_the_app_acts_on_the_active_slot(rig):

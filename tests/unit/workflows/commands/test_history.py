@@ -170,6 +170,6 @@ def test_status_says_who_deployed_the_running_release(tmp_path):
 @pytest.mark.thorough
 def test_rollback_to_an_ambiguous_version_lists_its_revisions(tmp_path):
     hosts = dict.fromkeys(("lb1", "app1", "app2", "redis1"), SERVER)
-    result = Site(tmp_path).run("--dry", "--data", "release=1.10", "rollback.py", **hosts)
+    result = Site(tmp_path).run("--dry", "--data=release=1.10", "rollback.py", **hosts)
     assert result.returncode == 1 and REVISIONS_OF_B in result.stderr, result.stderr
     assert "a.1" not in result.stderr
