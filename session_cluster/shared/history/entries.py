@@ -162,10 +162,10 @@ def installing_run(entries: Sequence[Entry], server: str, release: str) -> Entry
 
 
 def deploying_run(entries: Sequence[Entry], revision: str, release: str) -> Entry | None:
-    """Return the latest deploy of a revision, or else of its release if that names no revision."""
+    """Return the first deploy of a revision, or else of its release if that names no revision."""
     deploys = [
         each
-        for each in entries
+        for each in reversed(entries)
         if each.what == DEPLOY.work and each.after and each.after.release == release
         if each.revision in (revision, None)
     ]

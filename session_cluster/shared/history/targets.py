@@ -1,4 +1,4 @@
-"""Lists the revisions that a rollback can reach, each with the run that deployed it."""
+"""Lists the revisions that a rollback can reach, each with the run that first deployed it."""
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

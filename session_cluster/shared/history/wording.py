@@ -61,7 +61,7 @@ def target_lines(targets: Iterable[Target]) -> Iterator[str]:
         yield f"  {target.revision}  {shown}"
         if target.deployed_at:
             by = _by(target.deployed_by, target.commit)
-            yield f"    deployed {_when(target.deployed_at)} {by}"
+            yield f"    first deployed {_when(target.deployed_at)} {by}"
 
 
 def installation_sentence(entry: Entry) -> str:

@@ -138,13 +138,14 @@ STORED = [
     f"run {line(1, None, 'a')}",
     f"run {line(2, 'a', 'b', revision='b.1', who='bo@pc')}",
     f"run {line(3, 'b', 'b', revision='b.2')}",
+    f"run {line(4, 'b', 'b', revision='b.2')}",
 ]
 SERVER = partial(Shell, "\n".join([FRESH_HOST, *STORED, ""]))
 REVISIONS_OF_B = """\
   b.2  version 1.10, clustered, running
-    deployed 2026-03-03 10:00:00 UTC by ann@laptop
+    first deployed 2026-03-03 10:00:00 UTC by ann@laptop
   b.1  version 1.10, clustered, a plain rollback restores this one
-    deployed 2026-03-02 10:00:00 UTC by bo@pc
+    first deployed 2026-03-02 10:00:00 UTC by bo@pc
 """
 
 
@@ -155,7 +156,7 @@ def test_history_names_an_unreachable_host_and_shows_the_others(tmp_path):
     assert result.returncode == 1 and f"lb1 {site.advice}" in result.stdout
     assert REVISIONS_OF_B in result.stdout and "1.9 (a) → 1.10 (b)" in result.stdout
     found = json.loads(site.run("--json", "history.py", app1=SERVER).stdout)
-    assert [each["who"] for each in found["runs"]] == ["ann@laptop", "bo@pc", "ann@laptop"]
+    assert [each["who"] for each in found["runs"]] == [*["ann@laptop"] * 2, "bo@pc", "ann@laptop"]
     assert [each["revision"] for each in found["rollback_targets"]] == ["b.2", "b.1", "a.1"]
     assert sorted(found["unread_hosts"]) == ["app2", "lb1", "redis1"]
 
