@@ -36,6 +36,7 @@ from session_cluster.features.migrations.stored import read_list
 from session_cluster.rollout.watch.witness import Watched, look_at
 from session_cluster.shared.cluster.connections import opening_advice
 from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.history.reading import read_history
 from session_cluster.shared.visits import in_redis
 from session_cluster.shared.visits.journeys import journeys_of
 from tests.unit.doubles.answering_hosts import AnsweringHosts
@@ -122,6 +123,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         apply_rules.execute(host.state, host, {})
     waiting.current_holder(run, server)
     holding.lock_script(host, run.paths, new_lock("deploy"), LockAction.TAKE)
+    read_history(run, [server])
     with ctx_host.use(host):
         *_, unpack = app.install_release._inner(run, server, artifact)
         unpack.execute(host.state, host, {})
