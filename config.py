@@ -38,6 +38,7 @@ from roles.engine.steps.interruption import handle_interruptions
 from session_cluster.commands.retire.steps import retirement_of
 from session_cluster.shared.output.quiet_run import is_shown_to_user, replace_output
 from session_cluster.shared.output.shell_run import report_failures
+from session_cluster.shared.output.transcribing import Transcriber
 from session_cluster.shared.startup.inputs import replace_pyinfra_readers, validate_cluster
 from session_cluster.shared.startup.invocation import (
     is_quiet,
@@ -79,6 +80,7 @@ else:
     stop_at_failures(state, validate=validate_cluster if runs_kit_script() else None)
 before_connecting(state, partial(select_hosts, state, limit(), needs_all_hosts()))
 handle_interruptions(state, RUN_AGAIN if runs_kit_script() else "")
+logger.addFilter(Transcriber(state))
 if is_quiet() and only_reads():
     logger.addFilter(is_shown_to_user)
 elif is_quiet():

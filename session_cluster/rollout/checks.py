@@ -140,7 +140,11 @@ class Checks:
             self._verdict = rehearse(
                 self.run, self._instance(new), self._instance(old) if old else None
             )
-            self.progress.record.note_check(new.server, "rehearsal", began, not self._verdict.error)
+            record = self.progress.record
+            if reason := self._verdict.reason_to_skip:
+                record.note_skipped_check(new.server, "rehearsal", reason)
+            else:
+                record.note_check(new.server, "rehearsal", began, not self._verdict.error)
             self.progress.say(new.server, self._verdict.lines)
         if self._verdict.error:
             reason = f"{self._verdict.error} {self._verdict.advice}".rstrip()

@@ -14,7 +14,7 @@ from session_cluster.rollout.migration_log import outcomes, summary
 from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Plan, Slot, Step, listed
-from session_cluster.shared.reports.record import HealthCheckResult, RunRecord, record_of
+from session_cluster.shared.reports.record import HealthCheckResult, RunRecord, Serving, record_of
 from session_cluster.shared.run.run import Run
 
 # A method of `Actions`, which runs on the app server.
@@ -176,5 +176,6 @@ class Progress:
             self.record.cookies[slot.id] = reply.cookie
         count_moved_sessions(self.record, action, slot, reply)
 
-    def serves(self, address: str, revision: str) -> None:
-        self.record.releases.append((time(), address, revision.rpartition(".")[0]))
+    def serves(self, address: str, slot: Slot) -> None:
+        release = slot.revision.rpartition(".")[0]
+        self.record.releases.append(Serving(time(), address, release, slot.revision, slot.profile))

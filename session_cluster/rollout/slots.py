@@ -117,7 +117,7 @@ class SlotController:
             self.progress.warn(slot.server, hooks)
         if action is Actions.accept:
             address = self.cluster.member(slot.server).url_address
-            self.progress.serves(f"{address}:{slot.port}", slot.revision)
+            self.progress.serves(f"{address}:{slot.port}", slot)
         return None
 
     def log(self, slot: Slot, seconds: int) -> tuple[str, ...]:

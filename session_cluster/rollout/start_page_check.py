@@ -73,6 +73,7 @@ def _on_each(
         except RefusedError as error:
             reason = str(error).removeprefix(f"{site.lb.name}: ")
             progress.warn(site.lb.name, [f"the start page is not checked: {reason}"])
+            progress.record.note_skipped_check(site.lb.name, "start page", reason)
 
     Group().map(on, sites)
 

@@ -15,6 +15,7 @@ from lab.topology import Topology
 from tests.lab.counters import assert_unharmed, counting, environment
 from tests.lab.host_faults import rebooted
 from tests.lab.interrupting import started_deploy
+from tests.lab.reports import report_in
 from tests.lab.rig import STICKY, Rig, wait_until
 from tests.lab.summaries import failed_requests_in, returning_visitors_in, sessions_in
 from tests.lab.twin_sites import CLUSTERED, assert_one_jvm_per_server, twin_sites
@@ -153,6 +154,7 @@ class TestTwoServers:
         with site.busy_shoppers():
             outcome = site.deploy_well(STICKY, script="rollback.py")
         assert_run_reports_no_harm(outcome)
+        assert "from sticky to clustered" in report_in(outcome.output)["changes"][0]
         # The count includes the test sessions that the killed runs have left behind.
         assert sessions_in(outcome.output).moved >= len(site.logged_in) + 2 * COUNTERS
         assert_one_jvm_per_server(rig, "clustered")

@@ -73,5 +73,7 @@ def apply(run: Run, member: Member) -> None:
         if member == run.members[0]:
             skipped = f": skipped, {exercise.skipped}" if exercise.skipped else ""
             logger.info(f"    {exercise.name}{skipped}.", extra={PLAN: True})
+            if exercise.skipped:
+                record_of(run).note_skipped_check("", exercise.name, exercise.skipped)
         if not exercise.skipped:
             practise(name=exercise.name, run=run, member=member, exercise=exercise)

@@ -33,6 +33,11 @@ class RehearsalVerdict:
     advice: str = ""
     tolerates: bool = False
     breaks_old_release: bool = False
+    reason_to_skip: str = ""
+
+
+def skipped(reason: str, *notes: str) -> RehearsalVerdict:
+    return RehearsalVerdict((f"No rehearsal: {reason}", *notes), reason_to_skip=reason)
 
 
 @dataclass(frozen=True)
@@ -127,7 +132,7 @@ def verdict(reading: ReadabilityResult, tolerated: int, notes: tuple[str, ...]) 
             "no response showed whether the release can read the copied sessions. Set "
             "rehearsal_path"
         )
-        return RehearsalVerdict((f"No rehearsal: {reason}.", *notes))
+        return skipped(f"{reason}.", *notes)
     lines = [f"Rehearsal: {reading.sentence}."]
     if reading.unreadable:
         lines.append("The run continues, and visitors with such sessions will notice it.")

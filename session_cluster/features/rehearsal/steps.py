@@ -18,6 +18,7 @@ from session_cluster.features.rehearsal.plan import (
     AppAddress,
     ReadabilityResult,
     RehearsalVerdict,
+    skipped,
     verdict,
     without_veto,
 )
@@ -100,7 +101,7 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVe
         # On an external Redis, the app's account may lack permission for the commands that copy
         # sessions. So if the copying has failed, skip the rehearsal instead of failing the deploy.
         if run.settings.redis_address and not copies:
-            return RehearsalVerdict((f"No rehearsal: {error}. {Limit.REHEARSAL}",))
+            return skipped(f"{error}. {Limit.REHEARSAL}")
         return RehearsalVerdict(
             error=f"{error}.", advice="To skip it, set rehearsal_sessions to 0."
         )
@@ -112,10 +113,9 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVe
     if not copies:
         no_room = f"too little free memory for copies. {Limit.REHEARSAL}"
         reason = no_room if live else "no live sessions."
-        return RehearsalVerdict((f"No rehearsal: Redis has {reason}",))
+        return skipped(f"Redis has {reason}")
     if used == 0 and not forward.unreadable:
-        reason = "the page doesn't use the session. Set rehearsal_path, or session_cookie"
-        return RehearsalVerdict((f"No rehearsal: {reason}.",))
+        return skipped("the page doesn't use the session. Set rehearsal_path, or session_cookie.")
     if partial_copies := sum(copy.is_partial for copy in copies):
         notes.append(
             f"Not rehearsed: attributes with a refresh token, in {partial_copies} of the copies. "

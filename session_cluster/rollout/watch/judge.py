@@ -102,16 +102,16 @@ class Judge:
             for page, count in shown.most_common(SHOWN_PAGES)
         ]
 
+    @property
+    def reason_not_to_compare(self) -> str:
+        if (requests := self.new.requests.total()) >= MIN_REQUESTS:
+            return ""
+        return f"Too little traffic to compare errors ({requests} requests): the journey decides."
+
     def summary(self) -> list[str]:
         """Return the summary of a watch that has found no fault."""
-        requests = self.new.requests.total()
-        if requests < MIN_REQUESTS:
-            line = (
-                f"Too little traffic to compare errors ({requests} requests): the journey decides."
-            )
-        else:
-            line = f"In the watch, {_rate(self.new)} failed; before the release, {_rate(self.old)}."
-        return [line, *self._failed_pages()]
+        rates = f"In the watch, {_rate(self.new)} failed; before the release, {_rate(self.old)}."
+        return [self.reason_not_to_compare or rates, *self._failed_pages()]
 
 
 def _rate(tally: Tally) -> str:

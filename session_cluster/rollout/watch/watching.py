@@ -328,6 +328,8 @@ class Watch:
             return WatchVerdict(f"{subject} can't be read: {reason}", stays="no fault was found")
         if harm := self._harm or self._as_harm(self._old_errors.last_verdict()):
             return harm
+        if reason := self.judge.reason_not_to_compare:
+            record_of(self.run).note_skipped_check("", "error rates in the watch", reason)
         log = logger.warning if self.judge.new.errors else logger.info
         for line in self.judge.summary():
             log(line)

@@ -1,7 +1,7 @@
 """Prints one line for each finished phase of a command, and a spinner if on a terminal."""
 
 import sys
-from time import monotonic
+from time import monotonic, time
 from typing import TYPE_CHECKING
 
 import click
@@ -10,12 +10,15 @@ from pyinfra.api import Host, State
 
 from roles.engine.pyinfra_internals import RunCallbacks
 from roles.engine.steps.run import FAILED
+from session_cluster.shared.reports.transcript import FinishedStep
 
 if TYPE_CHECKING:
     from rich.progress import Progress
 
 # A phase's duration is printed only if it exceeds this many seconds.
 SHOW_DURATION_AFTER_SECONDS = 2
+# The attribute of a log record that holds a `FinishedStep`.
+FINISHED = "finished"
 
 
 def step_name(state: State, op_hash: str) -> str:
@@ -73,7 +76,8 @@ class Phases(RunCallbacks):
         seconds, self._began = monotonic() - self._began, monotonic()
         mark = click.style("✓", "green") if succeeded else click.style("✗", "red")
         duration = f" ({seconds:.0f} s)" if seconds > SHOW_DURATION_AFTER_SECONDS else ""
-        logger.info(f"{mark} {title}{duration}")
+        step = FinishedStep(title, time() - seconds, seconds, succeeded)
+        logger.info(f"{mark} {title}{duration}", extra={FINISHED: step})
 
     def announce(self, phase: str, activity: str) -> None:
         """Show `activity` next to the spinner, and track the parts of the current step.

@@ -43,6 +43,14 @@ def plan_lines(sections: Iterable[Section]) -> Iterator[str]:
             yield f"{'' if number else topic:{WIDTH}}{line}"
 
 
+def split_topic(line: str, previous_topic: str) -> tuple[str, str]:
+    """Return the topic and the text of a printed line; the topic is "" if the plan has none."""
+    column = line[:WIDTH].rstrip()
+    if column in tuple(Topic) or (previous_topic and not column):
+        return column or previous_topic, line[WIDTH:]
+    return "", line
+
+
 class Named(Protocol):
     """Something that the plan lists, such as a migration or a job."""
 

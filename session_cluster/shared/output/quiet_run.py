@@ -30,6 +30,8 @@ PREPARED = ("--> Detected changes:", "--> Skipping change detection")
 # STEP_ERROR matches the line after each failed step, and LAST_ERROR the last line of the output.
 STEP_ERROR = re.compile(r"Error: .*executed \d+ commands")
 LAST_ERROR = re.compile(r"for the reason above\.$")
+# The attribute of a log record that prints an error which was held back.
+REPEATED = "repeated"
 
 
 def is_shown_to_user(record: logging.LogRecord) -> bool:
@@ -108,7 +110,8 @@ class QuietRun(logging.Filter):
     def flush(self) -> None:
         self.phases.stop()
         while self.errors:
-            logger.warning(click.style(self.errors.pop(0).strip().replace("\n", "\n    "), "red"))
+            error = self.errors.pop(0).strip().replace("\n", "\n    ")
+            logger.warning(click.style(error, "red"), extra={REPEATED: True})
 
     def _fail(self, message: str) -> bool:
         """Print the buffered errors; return whether to print pyinfra's final message too."""

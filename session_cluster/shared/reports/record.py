@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from functools import cache
 from time import monotonic, time
 
+from roles.profile import Profile
 from session_cluster.shared.reports.evidence import Unknown
 from session_cluster.shared.run.run import Run
 
@@ -17,6 +18,26 @@ class HealthCheckResult:
     check: str
     seconds: float
     passed: bool
+
+
+@dataclass(frozen=True)
+class SkippedCheck:
+    """A check that has not run, or only in part. `host` is "" for the whole site."""
+
+    host: str
+    check: str
+    reason: str
+
+
+@dataclass(frozen=True)
+class Serving:
+    """From the Unix time `since`, an upstream address of nginx serves a revision."""
+
+    since: float
+    address: str
+    release: str
+    revision: str
+    profile: Profile
 
 
 @dataclass
@@ -60,11 +81,11 @@ class RunRecord:
     """
 
     checks: list[HealthCheckResult] = field(default_factory=list)
+    skipped_checks: list[SkippedCheck] = field(default_factory=list)
     phases: list[Phase] = field(default_factory=list)
     exercises: list[dict[str, object]] = field(default_factory=list)
-    # An entry is added whenever an nginx upstream address begins to serve a release: (Unix time,
-    # address, release).
-    releases: list[tuple[float, str, str]] = field(default_factory=list)
+    # An entry is added whenever an nginx upstream address begins to serve a release.
+    releases: list[Serving] = field(default_factory=list)
     # The losses that no host can report, such as those on a removed server.
     other_losses: list[Unknown] = field(default_factory=list)
     # The number of sessions that each candidate failed to take over from the old JVM in a restart;
@@ -123,6 +144,9 @@ class RunRecord:
     def note_check(self, host: str, check: str, began: float, passed: bool) -> None:
         """Record a health check that has just ended; `began` is from the monotonic clock."""
         self.checks.append(HealthCheckResult(host, check, round(monotonic() - began, 2), passed))
+
+    def note_skipped_check(self, host: str, check: str, reason: str) -> None:
+        self.skipped_checks.append(SkippedCheck(host, check, reason))
 
     def begin_phase(self, title: str) -> None:
         if title and [title] != [each.title for each in self.phases[-1:] if each.passed]:

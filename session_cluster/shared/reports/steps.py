@@ -1,6 +1,7 @@
 """Writes a command's report to the control machine, as JSON and as an HTML page."""
 
 import json
+from collections.abc import Mapping
 from dataclasses import asdict
 from datetime import UTC, datetime
 from pathlib import Path
@@ -12,6 +13,9 @@ from roles.engine.steps.run import MEASURED, Outcome
 from roles.engine.templates import render
 from roles.engine.version import VERSION
 from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.reports.changes import changes
+from session_cluster.shared.reports.chart import requests_over_time, steps_over_time
+from session_cluster.shared.reports.folder import store_report
 from session_cluster.shared.reports.measuring import (
     Measured,
     in_memory,
@@ -20,7 +24,9 @@ from session_cluster.shared.reports.measuring import (
     sentence,
 )
 from session_cluster.shared.reports.record import record_of
-from session_cluster.shared.reports.requests import counts_of, failed_pages, timeline
+from session_cluster.shared.reports.requests import counts_of, failed_pages
+from session_cluster.shared.reports.skipped import skipped_checks
+from session_cluster.shared.reports.transcript import transcript_of
 from session_cluster.shared.run.run import Run
 
 Row = dict[str, object]
@@ -67,15 +73,25 @@ def _tables(run: Run, measured: Measured, began: float) -> dict[str, list[Row]]:
     }
 
 
-def _releases(run: Run, measured: Measured) -> list[tuple[float, str, str]]:
-    at_first = [
-        (0.0, f"{server.url_address}:{slot.port}", slot.release)
-        for server in run.cluster.app
-        if isinstance(facts := measured.before[server], HostFacts)
-        for slot in facts.slots
-        if slot.release
-    ]
-    return [*at_first, *record_of(run).releases]
+def _story(run: Run, outcome: Outcome, measured: Measured, began: float) -> dict[str, object]:
+    printed, phases = transcript_of(run.inventory.state), record_of(run).phases
+    return {
+        "interrupted": outcome.is_interrupted,
+        # Asking Git would slow down a run that has nothing to do.
+        "commit": run.commit() if outcome.changed_or_failed else None,
+        "changes": changes(run.cluster.app, measured.before, measured.after),
+        "plan": list(map(asdict, printed.plan)),
+        "new_plan": list(map(asdict, printed.new_plan)),
+        "steps": steps_over_time(printed.steps, phases, began, outcome.is_interrupted),
+        "warnings": list(dict.fromkeys(printed.warnings)),
+        "errors": list(dict.fromkeys(printed.errors)),
+        "skipped_checks": list(map(asdict, skipped_checks(run))),
+    }
+
+
+def render_page(report: Mapping[str, object]) -> str:
+    """Render the HTML page, which needs nothing but the content of the JSON file."""
+    return render("reports/report.html.j2", report=report)
 
 
 def write_report(run: Run, outcome: Outcome) -> None:
@@ -98,30 +114,15 @@ def write_report(run: Run, outcome: Outcome) -> None:
         "measured": summary if changed_or_failed else None,
         "nothing_to_do": not changed_or_failed,
         "kit_version": VERSION,
+        **_story(run, outcome, measured, began.timestamp()),
+        **_tables(run, measured, began.timestamp()),
+        "timeline": requests_over_time(run, measured, began.timestamp(), seconds),
     }
-    tables = _tables(run, measured, began.timestamp())
-    bars = timeline(measured.visited, _releases(run, measured), began.timestamp(), seconds)
     name = f"{settings.app_name}-{began:%Y%m%dT%H%M%SZ}-{run.command.work}"
     folder = Path(settings.report_folder)
     try:
-        folder.mkdir(parents=True, exist_ok=True)
-        page = _create_page(folder, name)
-        html = render("reports/report.html.j2", report=report, tables=tables, timeline=bars)
-        page.write_text(html, "utf-8")
-        page.with_suffix(".json").write_text(
-            json.dumps({**report, **tables, "timeline": bars}, indent=2) + "\n"
-        )
+        page = store_report(folder, name, render_page(report), json.dumps(report, indent=2) + "\n")
     except OSError as error:
         logger.warning(f"No report in {folder}: {error.strerror}. Set another report_folder.")
     else:
         logger.info(f"Report: {page}")
-
-
-def _create_page(folder: Path, name: str, number: int = 1) -> Path:
-    """Create an empty page. A run on another site of the same app may have taken the name."""
-    page = folder / (f"{name}.html" if number == 1 else f"{name}-{number}.html")
-    try:
-        page.touch(exist_ok=False)
-    except FileExistsError:
-        return _create_page(folder, name, number + 1)
-    return page

@@ -61,7 +61,9 @@ class HealthChecks:
         try:
             visitor = visits.complete_journey(visits.journeys[0], Visitor.arrive, seconds, port)
         except StepFailedError as error:
-            visits.said.append(f"no test session from the running release: {error}")
+            reason = f"no test session from the running release: {error}"
+            visits.said.append(reason)
+            record_of(self._run).note_skipped_check(visits.member.name, SESSIONS, reason)
             return
         # Close the connection, because the server is drained next, and draining waits for open
         # connections.

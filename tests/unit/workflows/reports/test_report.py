@@ -2,17 +2,19 @@
 
 import json
 import logging
-from dataclasses import replace
+from dataclasses import asdict, replace
 from datetime import UTC, datetime
 from time import time
 
 import pytest
+from markupsafe import Markup
 
 from roles.agent.queries.open_requests import OpenRequests
 from roles.agent.queries.read_log import LoggedGroup, LogPart
 from roles.engine.errors import UnreadableError
 from roles.engine.steps.interruption import INTERRUPTED
 from roles.engine.steps.run import Outcome
+from session_cluster.commands.drill.visitors import VisitorImpact
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.reports.measuring import Measured, sentence
 from session_cluster.shared.reports.record import HealthCheckResult, record_of
@@ -57,14 +59,14 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     write_report(
         run, Outcome(replace(HELD, since=now), "the page <script>", changed_or_failed=True)
     )
-    page, data = sorted(tmp_path.iterdir())
+    page, data = sorted(tmp_path.glob("*-deploy.*"))
     report = json.loads(data.read_text())
     assert report["sessions"][0] == {"store": "Redis", "before": 7, "after": 8}
     assert [(each["seconds"], each["passed"]) for each in report["health_checks"]] == [(2.5, False)]
     assert (report["who"], report["requests"][0]["failed"]) == (HELD.holder, 1)
-    assert "failed: the page &lt;script&gt;" in page.read_text()
+    assert "the page &lt;script&gt;" in page.read_text()
     assert "<script" not in page.read_text() and "GET /&lt;script&gt;" in page.read_text()
-    assert "r1: 9 served, 1 failed" in page.read_text() and 'class="failed"' in page.read_text()
+    assert "r1, clustered 9 served, 1 failed" in Markup(page.read_text()).striptags()
     assert [(each["phase"], each["passed"]) for each in report["phases"]] == [("Start", False)]
     assert (
         "Requests: 9 served, 1 failed, longest wait 1.2 s. Sessions: 8 in Redis, at least 2 ended."
@@ -85,10 +87,12 @@ def test_last_line_of_a_drill_says_that_it_leaves_out_the_drills_visitors(hosts,
     run = hosts.run(report_folder=str(tmp_path))
     hosts.all_facts["app1"], hosts.answers["open_requests"] = SERVER, []
     caplog.set_level(logging.INFO, "pyinfra")
-    record_of(run).exercises.append({"exercise": "Kill an app server", "failed": 605})
+    exercise = {"exercise": "Kill a JVM", "passed": True, "result": "It is back.", "seconds": 9}
+    record_of(run).exercises.append(exercise | asdict(VisitorImpact(700, 605)))
     read_hosts(run)
     write_report(run, Outcome(HELD, None, changed_or_failed=True))
     assert "ended. That leaves out the drill's own visitors." in caplog.text
+    assert "It is back. 605 of 700 requests failed" in next(tmp_path.glob("*.html")).read_text()
 
 
 @pytest.mark.parametrize(

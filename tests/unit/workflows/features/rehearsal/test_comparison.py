@@ -141,7 +141,7 @@ def test_rehearsal_that_proves_nothing_says_so(site):
     static = site.release(fine, loads=False)
     assert site.rehearse(static, static).lines == ("No rehearsal: Redis has no live sessions.",)
     site.add(2)
-    assert "doesn't use the session" in site.rehearse(static, static).lines[0]
+    assert "doesn't use the session" in site.rehearse(static, static).reason_to_skip
 
 
 @pytest.mark.parametrize(("path", "method"), [("", "OPTIONS"), ("/cart", "GET")])
