@@ -13,9 +13,10 @@ from roles.engine.command import Command
 from roles.engine.folders import KIT
 from roles.engine.masked_output import mask_failures
 from session_cluster.check_command import check
+from session_cluster.commands.logs.command import logs
 from session_cluster.commands.manual import docs, settings
 from session_cluster.commands.monitoring import prometheus, show_status
-from session_cluster.commands.pyinfra_runs import logs, run_command, run_pyinfra, run_script
+from session_cluster.commands.pyinfra_runs import run_command, run_pyinfra, run_script
 from session_cluster.init_command import init
 from session_cluster.shared.catalog import COMMANDS, STATUS
 from session_cluster.shared.startup.refusals import showing_refusals

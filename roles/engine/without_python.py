@@ -16,7 +16,7 @@ from roles.agent.entry import call
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.commands import Commands, ProgramResult
 from roles.agent.machine.files import Files, Status, as_text
-from roles.agent.machine.machine import machine_of
+from roles.agent.machine.machine import Machine, machine_of
 
 # On a host without Python, scripts/parts/agent.sh prints this prefix and the query's name.
 UNANSWERED = "without_python "
@@ -35,14 +35,21 @@ def with_query_results(
         if not line.startswith(UNANSWERED):
             yield line
             continue
-        commands, answer = _Commands(shell), list[str]()
-        machine = machine_of(_Clock(commands), _Files(commands), commands, answer.append)
+        answer = list[str]()
+        machine = remote_machine(RemoteCommands(shell), answer.append)
         if call(line.removeprefix(UNANSWERED), machine, variables):
             raise ConnectionError(answer[-1])
         yield from answer
 
 
-class _Commands(Commands):
+def remote_machine(commands: Commands, say: Callable[[str], None]) -> Machine:
+    """Return a Machine that reads a host only through `commands`."""
+    return machine_of(_Clock(commands), _Files(commands), commands, say)
+
+
+class RemoteCommands(Commands):
+    """Runs each program on a host through `shell`."""
+
     def __init__(self, shell: Shell) -> None:
         self._shell = shell
 

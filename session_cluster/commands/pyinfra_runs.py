@@ -1,7 +1,6 @@
 """Loads and runs pyinfra with the kit's defaults and safety checks."""
 
 import gc
-import shlex
 import sys
 from collections.abc import Mapping, Sequence
 from functools import cache
@@ -56,11 +55,13 @@ def run_pyinfra(arguments: Sequence[str], program: str = "pyinfra") -> None:
 
 def run_script(command: Command, arguments: Sequence[str]) -> None:
     """Run one of the kit's scripts; the arguments are an inventory and pyinfra's options."""
-    checked = _checked(command.name, arguments, needs_inventory=command.hosts != "retired")
+    checked = checked_arguments(command.name, arguments, needs_inventory=command.hosts != "retired")
     run_pyinfra([*checked, str(command.script)])
 
 
-def _checked(command: str, arguments: Sequence[str], needs_inventory: bool = True) -> list[str]:
+def checked_arguments(
+    command: str, arguments: Sequence[str], needs_inventory: bool = True
+) -> list[str]:
     """Validate a command's arguments, and return them with ~ expanded in the inventory's path."""
     found = _parsed(arguments)
     typed, folder = found.get("inventory"), found.get("chdir", "")
@@ -109,65 +110,10 @@ def run_command(arguments: Sequence[str]) -> None:
             "Name an inventory, and the command after --: "
             "session-cluster exec production.py --limit app -- uptime"
         )
-    _run_shell(_checked("exec", before), command)
+    run_shell(checked_arguments("exec", before), command)
 
 
-@click.command(short_help="Show the app's log from all app servers.")
-@click.argument("inventory")
-@click.option("--data", multiple=True, metavar="KEY=VALUE", help="Override a setting.")
-@click.option("--follow", "-f", is_flag=True, help="Show new lines until you press Ctrl-C.")
-@click.option(
-    "--lines",
-    "-n",
-    type=click.IntRange(0, 10**9),
-    help="How many of the latest lines to show per server.",
-)
-@click.option("--since", help="Show the lines logged since this time, such as '10 minutes ago'.")
-def logs(
-    inventory: str, data: Sequence[str], follow: bool, lines: int | None, since: str | None
-) -> None:
-    """Show the app's log from all app servers, by default the last 100 lines of each server."""
-    arguments = _checked("logs", ["--limit=app", *(f"--data={item}" for item in data), inventory])
-    with showing_refusals():
-        from roles.engine.inventory_file import read_inventory
-
-        hosts = read_inventory(inventory, data)
-    app_name = next((host.data["app_name"] for host in hosts if "app" in host.groups), None)
-    if app_name is None:
-        raise click.ClickException(f"{inventory} has no hosts in the group app: add one.")
-    _run_shell(arguments, [journal_command(app_name, follow, lines, since)])
-
-
-def journal_command(app_name: str, follows: bool, lines: int | None, since: str | None) -> str:
-    """Return the shell command that prints the last `lines` lines of an app's journal.
-
-    `lines` defaults to all lines if `since` is given, and to 100 otherwise.
-    """
-    # Select the app's journal entries; "+" means OR. The app runs in two systemd units (slots),
-    # blue and green. _SYSTEMD_UNIT matches a unit's output, and UNIT matches systemd's messages
-    # about the unit. Java's output in <app_name>.service is included because previous kit versions
-    # ran the JVM in that unit.
-    slots = [f"{app_name}@{slot}.service" for slot in ("blue", "green")]
-    matches = [
-        *(f"_SYSTEMD_UNIT={unit}" for unit in slots),
-        *("+", *(f"UNIT={unit}" for unit in slots)),
-        *("+", f"_SYSTEMD_UNIT={app_name}.service", "_COMM=java"),
-        # Include the messages that other services log about the app, as `journalctl -u` does.
-        *("+", f"OBJECT_SYSTEMD_UNIT={app_name}.service", "_UID=0"),
-    ]
-    options = [*([f"--since={since}"] if since else []), *(["--follow"] if follows else [])]
-    journal = shlex.join(["journalctl", "--no-pager", *options, *matches])
-    if lines is None:
-        return f"{journal} --lines={'all' if since else 100}"
-    if follows or not since:
-        return f"{journal} --lines={lines}"
-    # Before systemd 254, --lines combined with --since prints the first lines instead of the last,
-    # so use tail. The pipe hides journalctl's exit code. An extra call with --lines=0 therefore
-    # checks for errors first.
-    return f"{journal} --lines=0 --quiet && {journal} | tail -n {lines}"
-
-
-def _run_shell(arguments: Sequence[str], command: Sequence[str]) -> None:
+def run_shell(arguments: Sequence[str], command: Sequence[str]) -> None:
     from pyinfra import logger
 
     from session_cluster.shared.output.shell_run import is_problem

@@ -57,6 +57,16 @@ def requests_after(since: float, lines: Iterable[bytes]) -> Iterator[LoggedReque
             yield request
 
 
+def time_of(line: bytes) -> float | None:
+    """Return the Unix time of a line, in any kit version's format; None if it has no valid one."""
+    # After a power cut, a line may begin with null bytes.
+    found = TIME.search(line)
+    try:
+        return datetime.fromisoformat(found[1].decode()).timestamp() if found else None
+    except ValueError:
+        return None
+
+
 def _parse(line: bytes) -> LoggedRequest | None:
     time = TIME.match(line)
     fields = {name: text or number for name, text, number in FIELD.findall(line)}

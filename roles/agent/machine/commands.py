@@ -1,6 +1,7 @@
 """Runs programs."""
 
 import subprocess
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from roles.agent.machine.errors import FailedError
@@ -31,6 +32,16 @@ class Commands:
             return ProgramResult(NOT_FOUND, errors=str(error).encode())
         return ProgramResult(process.returncode, process.stdout, process.stderr)
 
+    def lines(self, *command: str) -> Iterator[bytes]:
+        """Yield a program's output as it comes; raises FailedError if the program fails."""
+        with subprocess.Popen(
+            command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE
+        ) as process:
+            yield from process.stdout or ()
+            errors = process.communicate()[1]
+        if process.returncode:
+            raise failure_of(command[0], ProgramResult(process.returncode, errors=errors))
+
     def succeeds(self, *command: str, timeout: float | None = None) -> bool:
         return self.run(*command, timeout=timeout).code == 0
 
@@ -46,5 +57,9 @@ class Commands:
         """Run a program; raises FailedError if it fails."""
         process = self.run(*command)
         if process.code:
-            reason = process.errors.decode(errors="replace").strip() or f"exit code {process.code}"
-            raise FailedError(f"`{' '.join(command)}` failed: {reason}")
+            raise failure_of(" ".join(command), process)
+
+
+def failure_of(command: str, result: ProgramResult) -> FailedError:
+    reason = result.errors.decode(errors="replace").strip() or f"exit code {result.code}"
+    return FailedError(f"`{command}` failed: {reason}")

@@ -1,9 +1,9 @@
 """Aggregates a part of the access log on the host, so that a large log gives a small reply."""
 
-from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from roles.agent.access_log.reading import LOOKAHEAD_BYTES, Reader, lines_between, offset_of
 from roles.agent.access_log.requests import (
     ABANDONED,
     NOTHING,
@@ -16,7 +16,6 @@ from roles.agent.access_log.requests import (
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
-CHUNK, LOOKAHEAD_BYTES = 1024 * 1024, 16 * 1024
 # Limits the distinct URL paths in the output, because scanners request thousands.
 MOST_PATHS = 500
 FULL_DISK_BYTES = 1024 * 1024
@@ -61,59 +60,21 @@ class LogPart(NamedTuple):
     is_disk_full: bool = False
 
 
-class Reader:
-    """Reads whole lines from the log and its rotated copy. `position` is where to continue."""
-
-    def __init__(self, files: Files, part: Part) -> None:
-        self._files, self._part, self.position = files, part, part.position
-
-    def lines(self) -> Iterator[bytes]:
-        log, back = self._part.access_log, self._part.back
-        inode, offset = map(int, self._part.position.split())
-        for path in (f"{log}.1", log):
-            status = self._files.status(path)
-            if status is None or (status.inode != inode and (back or path != log)):
-                continue
-            # After a rotation, read the new file from the beginning.
-            at = offset if status.inode == inode and offset <= status.size else 0
-            start, end = (max(0, at - back), at) if back else (at, status.size)
-            for line in self._between(path, start, end):
-                start += len(line) + 1
-                yield line
-            self.position = f"{status.inode} {start}"
-
-    def lines_until(self, time: int) -> Iterator[bytes]:
-        for path in (self._part.access_log, f"{self._part.access_log}.1"):
-            if end := self._offset_of(path, time):
-                yield from self._between(path, max(0, end - self._part.back), end + LOOKAHEAD_BYTES)
-                return
-
-    def _offset_of(self, path: str, time: int) -> int:
-        def is_later(offset: int) -> bool:
-            first = next(
-                requests_after(0, self._between(path, offset, offset + LOOKAHEAD_BYTES)), None
-            )
-            return not first or first.time.timestamp() >= time
-
-        status = self._files.status(path)
-        return bisect_left(range(status.size if status else 0), True, key=is_later)
-
-    def _between(self, path: str, start: int, end: int) -> Iterator[bytes]:
-        rest = b""
-        while start < end and (chunk := self._files.read(path, start, min(CHUNK, end - start))):
-            start += len(chunk)
-            *lines, rest = (rest + chunk).split(b"\n")
-            yield from lines
-
-
 def main(machine: Machine, part: Part) -> LogPart:
-    reader = Reader(machine.files, part)
-    lines = reader.lines_until(part.until) if part.until else reader.lines()
+    files, log = machine.files, part.access_log
+    reader = Reader(files, log, part.position)
+    lines = _lines_until(files, part) if part.until else reader.lines(part.back)
     requests = requests_after(part.since, lines)
     groups = _aggregate(r for r in requests if not 0 < part.until <= r.time.timestamp())
-    files, log = machine.files, part.access_log
     is_disk_full = files.exists(log) and files.free_bytes(log) < FULL_DISK_BYTES
     return LogPart(groups, reader.position, int(machine.clock.now()), is_disk_full)
+
+
+def _lines_until(files: Files, part: Part) -> Iterator[bytes]:
+    for path in (part.access_log, f"{part.access_log}.1"):
+        if end := offset_of(files, path, part.until):
+            return lines_between(files, path, max(0, end - part.back), end + LOOKAHEAD_BYTES)
+    return iter(())
 
 
 def _aggregate(requests: Iterable[LoggedRequest]) -> list[LoggedGroup]:

@@ -41,7 +41,8 @@ def is_problem(record: logging.LogRecord) -> bool:
     return record.levelno >= logging.WARNING and not STEP_ERROR.search(record.getMessage())
 
 
-def _print(message: Any = None, **_: Any) -> None:
+def print_output(message: Any = None, **_: Any) -> None:
+    """Print a line, or end the process quietly if nobody reads the output any more."""
     try:
         click.echo(message)
     except BrokenPipeError:
@@ -97,7 +98,7 @@ def report_failures(state: State) -> None:
         if stage == StateStage.Disconnect and state.failed_hosts:
             raise RefusedError(_failures(state))
 
-    set_echo(_print)
+    set_echo(print_output)
     # pyinfra's spinner would get mixed into the command's output.
     os.environ["PYINFRA_PROGRESS"] = "off"
     replace_execution(_execute)

@@ -6,8 +6,9 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.access_log.reading import CHUNK
 from roles.agent.machine.files import Files
-from roles.agent.queries.read_log import CHUNK, FULL_DISK_BYTES, LogPart, Part, main
+from roles.agent.queries.read_log import FULL_DISK_BYTES, LogPart, Part, main
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult, script_text
 from roles.lb.access_log import AccessLog, requests_in

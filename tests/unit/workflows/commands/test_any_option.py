@@ -48,7 +48,7 @@ CALLS = [
     *(["exec", "production.py", f"--{name}={{}}", "--", "true"] for name in PYINFRA),
     *([name, "{}"] for name in ("status", "logs", "verify", "host-keys", "check", "docs")),
     *([name, "production.py", "--data={}"] for name in ("status", "logs", "verify")),
-    *(["logs", "production.py", f"--{name}={{}}"] for name in ("lines", "since")),
+    *(["logs", "production.py", f"--{name}={{}}"] for name in ("lines", "since", "until", "grep")),
     *(["check", f"--{name}={{}}"] for name in ("inventory", "previous", "data")),
     ["status", "--check", "{}"],
     ["schedule", "{}", "02:17"],

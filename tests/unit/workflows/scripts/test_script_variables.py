@@ -12,9 +12,11 @@ import pytest
 from pyinfra.context import ctx_host
 
 from roles.agent.entry import filled, inputs_of
+from roles.agent.queries.search_log import Log, Search
 from roles.app import steps as app
 from roles.engine.folders import PACKAGES
 from roles.engine.scripts import AGENT_CALL, ENTRY_WRAPPERS, FULL_DISK_CHECK, PART, script_text
+from roles.engine.ssh import streaming
 from roles.engine.steps import changes, holding, waiting
 from roles.engine.steps.lock import LockAction, new_lock
 from roles.lb import steps as lb
@@ -27,6 +29,7 @@ from roles.system import steps as package_lists
 from session_cluster.commands.deploy import differences
 from session_cluster.commands.deploy.app_user import app_user_error
 from session_cluster.commands.deploy.separate_folders import separate_folder_harms
+from session_cluster.commands.logs.streams import Stream
 from session_cluster.commands.retire import steps as retiring
 from session_cluster.commands.retire.settings import RetireSettings
 from session_cluster.features.baseline import steps as baseline
@@ -133,6 +136,8 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     look_at(run, Watched(server, "blue", 8080))
     journeys_of(run).read(server, "0ld.1")
     AccessLog(run, lb1, "0 0").read()
+    monkeypatch.setattr(streaming, "streaming_script", hosts.streaming_script)
+    Stream(host, pytest.fail).run(Log("site", ""), Search())
     opening_advice(lambda *asked: run.ask(*asked).lines, lb1, [80], None)
     read_list(
         run,

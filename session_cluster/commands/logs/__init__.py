@@ -1,0 +1,1 @@
+"""Implements `session-cluster logs`."""
