@@ -188,6 +188,14 @@ def test_logs_and_exec_reach_the_hosts(rig):
     newest = session_cluster(rig, "logs", since, "--lines=2").stdout
     assert newest.count("event-") == 2 and "event-150." in newest
 
+    rotated = f"{Paths(APP).access_log}.9.gz"
+    request = """{"time":"%s","uri":"/event-0.","status":502}"""
+    write = f"printf '{request}\\n' $(date -Iseconds -d '25 hours ago') | gzip >{rotated}"
+    with meanwhile(rig, "lb1", write, f"rm {rotated}"):
+        search = "--access", "--app", "--since=2 days ago", r"--grep=event-(0|7)\."
+        found = session_cluster(rig, "logs", *search).stdout
+    assert [line.split()[0] for line in found.splitlines()] == ["[lb1]", "[app1]"], found
+
     assert session_cluster(rig, "exec", "--limit=app", "--", "touch /root/seen").returncode == 0
     hosts = [host.name for host in rig.topology.hosts]
     assert [host for host in hosts if existing(rig, host, "/root/seen")] == ["app1", "app2"]
