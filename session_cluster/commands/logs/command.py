@@ -27,7 +27,8 @@ from session_cluster.commands.pyinfra_runs import checked_arguments, load_pyinfr
     "--lines",
     "-n",
     type=click.IntRange(0, 10**9),
-    help="How many of the latest matching lines to show per server. A stack trace isn't counted.",
+    help="How many of the latest matching lines to show per server, not counting stack traces. "
+    "Defaults to 100, or with --since to all.",
 )
 @click.option("--follow", "-f", is_flag=True, help="Show new lines until you press Ctrl-C.")
 def logs(
@@ -43,9 +44,8 @@ def logs(
 ) -> None:
     """Show the app's log or nginx's access log from all servers, in the order of time.
 
-    Without --since, the default is the last 100 lines of each server. Times are in this machine's
-    time zone, unless you add one, as in '14:00 UTC'. To find yesterday's failed requests, and the
-    app's errors:
+    Times are in this machine's time zone, unless you add one, as in '14:00 UTC'. To find
+    yesterday's failed requests, and the app's errors:
 
     \b
     session-cluster logs production.py --access --app \\
