@@ -158,7 +158,7 @@ lab-up: machine set-up engine ## Start bare hosts
 lab-down: python ## Remove the lab's hosts
 	@$(PYTHON) -m lab down
 
-bench: machine set-up engine sample-app $(COUNTER_JARS) ## Run the benchmarks; BENCH="growth batches" selects parts
+bench: machine set-up engine sample-app $(COUNTER_JARS) ## Run the benchmarks; BENCH="release commands" selects parts
 	@setup/packages.sh bench
 	@setup/venv.sh $(ANSIBLE) setup/requirements/ansible.txt
 	@$(PYTHON) -m bench $(BENCH)

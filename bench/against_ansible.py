@@ -6,7 +6,6 @@ rollback. The kit's advantage is that it builds the class archive after the firs
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
 
 from bench.figures import Aim, Figure, Round
 from bench.floors import wait_for_archives
@@ -21,8 +20,6 @@ from roles.profile import Profile
 FOUR = Topology(
     "session-bench-ansible", SUITES[0], {"lb": 1, "app": 2, "redis": 1}, python=True, bare=ALL
 )
-# One Redis host: the playbook doesn't support Sentinel.
-TWELVE = replace(FOUR, counts={"lb": 2, "app": 9, "redis": 1}, light=True)
 NO_OPS = 4
 ANSIBLE = "ansible-core, tuned"
 # Like the playbook, which has no second slot.
@@ -32,20 +29,10 @@ Models = dict[Profile, Model]
 Swap = Callable[[Profile], Measured]
 
 
-def four_hosts_figures(phases: Phases) -> list[Figure]:
-    """Measure on four hosts."""
-    return _figures(phases, FOUR, "4 hosts")
-
-
-def twelve_hosts_figures(phases: Phases) -> list[Figure]:
-    """Measure on twelve hosts with light app servers."""
-    return _figures(phases, TWELVE, "12 hosts, light app servers")
-
-
-def _figures(phases: Phases, topology: Topology, hosts: str) -> list[Figure]:
+def ansible_figures(phases: Phases) -> list[Figure]:
     models = Models()
-    with removed_afterwards(topology.name):
-        with fresh_hosts(topology) as site:
+    with removed_afterwards(FOUR.name):
+        with fresh_hosts(FOUR) as site:
             with phases.phase("First deploy by the kit"):
                 deploys = [site.deploy()[0].seconds]
                 wait_for_archives(site)
@@ -56,7 +43,7 @@ def _figures(phases: Phases, topology: Topology, hosts: str) -> list[Figure]:
             ("Ansible", _by_ansible),
             ("the kit", _by_kit),
         ):
-            with phases.phase(f"First deploy by {tool}"), fresh_hosts(topology) as site:
+            with phases.phase(f"First deploy by {tool}"), fresh_hosts(FOUR) as site:
                 deploys.append(deploy(site, models))
     measured = {
         "First deploy": (_rounds(deploys), 0.8),
@@ -64,8 +51,7 @@ def _figures(phases: Phases, topology: Topology, hosts: str) -> list[Figure]:
         **{f"Swap to {profile}": (_rounds(swaps[profile]), 0.6) for profile in swaps},
     }
     return [
-        Figure(f"{name}, {hosts}", "s", ANSIBLE, rounds, Aim(limit, "ratio"))
-        for name, (rounds, limit) in measured.items()
+        Figure(name, "s", ANSIBLE, rounds, Aim(limit)) for name, (rounds, limit) in measured.items()
     ]
 
 
@@ -86,7 +72,7 @@ def _by_ansible(site: Site, models: Models) -> float:
     with playbook(site, models) as ansible:
         seconds = ansible.play(Profile.CLUSTERED).seconds
     # Equal files don't prove that the site works.
-    site.verify()
+    site.run("verify")
     return seconds
 
 

@@ -53,7 +53,7 @@ def bad_release_figures(phases: Phases) -> list[Figure]:
                 "s",
                 "the same without a swap",
                 _rounds(kit, phases, running, other),
-                Aim(1.5, "ratio"),
+                Aim(1.5),
             )
             for running, other in swaps
         ]

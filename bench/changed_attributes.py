@@ -110,6 +110,6 @@ def _pair() -> list[Round]:
 def changed_attribute_figures(phases: Phases) -> list[Figure]:
     pairs = repeat(phases, "Pages with and without the library", PAIRS, _pair)
     return [
-        Figure(f"Page with {name}", "ms", "plain Spring Session", rounds, Aim(1.15, "ratio"))
+        Figure(f"Page with {name}", "ms", "plain Spring Session", rounds, Aim(1.15))
         for name, rounds in zip([*CASES, *PARALLEL_CASES], zip(*pairs, strict=True), strict=True)
     ]

@@ -4,7 +4,7 @@ from bench.edge_sites import Edge, additional_sites
 from bench.figures import Aim, Figure
 from bench.load import load
 from bench.pictures import cookie_with_picture
-from bench.repeating import alternating, alternating_each, repeat
+from bench.repeating import alternating, repeat
 from bench.site import Site
 from lab.phases import Phases
 
@@ -22,7 +22,7 @@ def edge_figures(site: Site, phases: Phases) -> list[Figure]:
         with phases.phase("Warm up the app"):
             load(f"{edge.tutorials}/image", small, MANY_CONNECTIONS, WARM_UP_SECONDS)
         return [
-            *_latency_figures(edge, small, phases),
+            _latency_figure(edge, small, phases),
             _throughput_figure(
                 "Through the kit's nginx",
                 edge.kit,
@@ -36,44 +36,14 @@ def edge_figures(site: Site, phases: Phases) -> list[Figure]:
         ]
 
 
-def second_hop_figures(site: Site, phases: Phases) -> list[Figure]:
-    """Measure what the operator's own server block costs in front of the kit's."""
-    with additional_sites(site) as edge:
-        cookies = {size: cookie_with_picture(edge.kit, size) for size in (SMALL_PICTURE, PICTURE)}
-        with phases.phase("Warm up the app"):
-            load(
-                f"{edge.kit}/image/raw",
-                cookies[SMALL_PICTURE],
-                MANY_CONNECTIONS,
-                4 * WARM_UP_SECONDS,
-            )
-        return [
-            _throughput_figure(
-                f"With nginx_site, {size // 1000} KB",
-                edge.own_site,
-                "without",
-                edge.kit,
-                0.9,
-                cookie,
-                phases,
-            )
-            for size, cookie in cookies.items()
-        ]
+def _latency_figure(edge: Edge, cookie: str, phases: Phases) -> Figure:
+    def milliseconds(base: str) -> float:
+        return load(f"{base}/image/raw", cookie, ONE_CONNECTION, SECONDS).median_ms
 
-
-def _latency_figures(edge: Edge, cookie: str, phases: Phases) -> tuple[Figure, Figure]:
-    def milliseconds(base: str) -> tuple[float, float]:
-        loaded = load(f"{base}/image/raw", cookie, ONE_CONNECTION, SECONDS)
-        return loaded.median_ms, loaded.p99_ms
-
-    title = "Through the kit's nginx, and to the app directly"
-    measure = alternating_each(lambda: milliseconds(edge.alone), lambda: milliseconds(edge.direct))
-    medians, slowest = zip(*repeat(phases, title, ROUNDS, measure), strict=True)
-    floor, path = "the app, asked directly", "through the kit's nginx"
-    return (
-        Figure(f"Half the answers within, {path}", "ms", floor, medians, Aim(1.15, "ratio")),
-        Figure(f"99 of 100 within, {path}", "ms", floor, slowest),
-    )
+    measure = alternating(lambda: milliseconds(edge.alone), lambda: milliseconds(edge.direct))
+    rounds = repeat(phases, "Through the kit's nginx, and to the app directly", ROUNDS, measure)
+    name = "Median response time through the kit's nginx"
+    return Figure(name, "ms", "the app, asked directly", rounds, Aim(1.15))
 
 
 def _throughput_figure(
@@ -84,4 +54,4 @@ def _throughput_figure(
 
     measure = alternating(lambda: per_second(base), lambda: per_second(floor))
     rounds = repeat(phases, f"{name}, and {floor_name}", ROUNDS, measure)
-    return Figure(name, "answers/s", floor_name, rounds, Aim(least, "ratio", at_least=True))
+    return Figure(name, "answers/s", floor_name, rounds, Aim(least, at_least=True))

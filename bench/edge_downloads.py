@@ -57,7 +57,7 @@ def slow_download_figures(phases: Phases) -> list[Figure]:
         title = "Slow readers, with the kit and with nginx's defaults"
         rounds = repeat(phases, title, ROUNDS, lambda: _round(sites))
     name = f"A page next to {READERS} slow readers"
-    return [Figure(name, "ms", "nginx's defaults", rounds, Aim(2, "ratio"))]
+    return [Figure(name, "ms", "nginx's defaults", rounds, Aim(2))]
 
 
 def _round(sites: list[str]) -> Round:

@@ -5,7 +5,6 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from shlex import quote
-from tempfile import NamedTemporaryFile
 from typing import Any
 
 from bench.floors import as_root
@@ -14,14 +13,13 @@ from bench.site import Site
 from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.nginx_features import HTTP2_DIRECTIVE_SINCE, SAFE_BUFFERING_SINCE, HostNginx
-from roles.lb.site import SiteState, render_own_site, render_site
+from roles.lb.site import SiteState, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
 from roles.profile import Profile
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
 
 TUTORIALS_PORT, TLS_PORT, UNUSED_PORT, ALONE_PORT = 8081, 8443, 8083, 8084
-OWN_SITE_PORT = 8085
 TUTORIALS = "bench-tutorials"
 
 
@@ -29,8 +27,7 @@ TUTORIALS = "bench-tutorials"
 class Edge:
     """The URLs of the sites on a load balancer.
 
-    `direct` is an app server, and `alone` the kit's site with only that server. `own_site` is the
-    kit's site behind a server block of the operator's.
+    `direct` is an app server, and `alone` the kit's site with only that server.
     """
 
     kit: str
@@ -38,7 +35,6 @@ class Edge:
     alone: str
     tutorials: str
     tls: str
-    own_site: str
 
 
 @contextmanager
@@ -67,7 +63,6 @@ def additional_sites(site: Site) -> Iterator[Edge]:
         f"/etc/nginx/conf.d/{TUTORIALS}.conf": _tutorial_configuration(cluster),
         **_kit_files(cluster, lb, nginx, alone, cluster.app[:1]),
         **_kit_files(cluster, lb, nginx, tls),
-        **_own_site_files(cluster, lb, nginx),
     }
     certificate = Paths("bench-tls").certificate_file
     try:
@@ -87,7 +82,6 @@ def additional_sites(site: Site) -> Iterator[Edge]:
             alone=f"http://{host}:{ALONE_PORT}",
             tutorials=f"http://{host}:{TUTORIALS_PORT}",
             tls=f"https://{host}:{TLS_PORT}",
-            own_site=f"http://{host}:{OWN_SITE_PORT}",
         )
     finally:
         _run(site, lb, f"rm -f {' '.join(files)} {certificate}", RELOAD)
@@ -107,13 +101,6 @@ def _tutorial_configuration(cluster: Cluster) -> str:
     )
 
 
-def _own_site_files(cluster: Cluster, lb: Member, nginx: HostNginx) -> dict[str, str]:
-    with NamedTemporaryFile("w") as file:
-        file.write(f"server {{ listen {OWN_SITE_PORT}; location / {{ proxy_pass http://own; }} }}")
-        file.flush()
-        return _kit_files(cluster, lb, nginx, {"app_name": "own", "nginx_site": file.name})
-
-
 def _kit_files(
     cluster: Cluster,
     lb: Member,
@@ -129,9 +116,7 @@ def _kit_files(
         Backend(f"{number:010}", f"{server.url_address}:{settings.app_port}", Profile.CLUSTERED)
         for number, server in enumerate(servers or cluster.app)
     ]
-    own = render_own_site(settings, (), nginx, state)
     return {
-        **({paths.own_site_link: own.text} if own else {}),
         paths.upstream_file: render_upstream(
             settings, backends, ProxiedApp(settings.actuator.site)
         ),

@@ -16,10 +16,9 @@ class Round:
 
 @dataclass(frozen=True)
 class Aim:
-    """The goal for a figure's value or ratio: a maximum, or a minimum if `at_least` is set."""
+    """The goal for a figure's ratio: a maximum, or a minimum if `at_least` is set."""
 
     limit: float
-    of: Literal["value", "ratio"]
     at_least: bool = False
 
 
@@ -32,7 +31,7 @@ class Figure:
     """
 
     name: str
-    unit: Literal["s", "ms", "MB", "answers/s", "requests", "% of a core"]
+    unit: Literal["s", "ms", "answers/s"]
     floor_name: str
     rounds: Sequence[Round]
     aim: Aim | None = None
@@ -57,5 +56,4 @@ class Figure:
         """Return whether the goal is met, or None if there is no goal."""
         if self.aim is None:
             return None
-        measured = self.value if self.aim.of == "value" else self.ratio
-        return measured >= self.aim.limit if self.aim.at_least else measured <= self.aim.limit
+        return self.ratio >= self.aim.limit if self.aim.at_least else self.ratio <= self.aim.limit

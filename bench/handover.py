@@ -75,7 +75,7 @@ def handover_figures(phases: Phases) -> list[Figure]:
             moves.append(repeat(phases, "Release", ROUNDS, partial(_release, kit, total)))
     growth = [Round(more.value, few.value) for few, more in zip(*moves, strict=True)]
     return [
-        Figure("Longest wait during a release", "s", START, waits, Aim(0.1, "ratio")),
-        Figure(f"Handover of {MANY:,} sessions", "s", START, moves[0], Aim(1, "ratio")),
-        Figure("The same with ten times as many", "s", f"{MANY:,}", growth, Aim(12, "ratio")),
+        Figure("Longest wait during a release", "s", START, waits, Aim(0.1)),
+        Figure(f"Handover of {MANY:,} sessions", "s", START, moves[0], Aim(1)),
+        Figure("The same with ten times as many", "s", f"{MANY:,}", growth, Aim(12)),
     ]

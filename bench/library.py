@@ -2,7 +2,6 @@
 
 import os
 import subprocess
-import time
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager
@@ -22,7 +21,6 @@ from lab.phases import Phases
 PAIRS, SECONDS, WARM_UP_SECONDS = 16, 8, 5
 SESSIONS, CONNECTIONS = 200, 8
 PAGE = "/ballast?bytes=10240"
-IDLE_PAIRS, IDLE_SECONDS, ROWS = 3, 30, 100_000
 IN_MEMORY = (
     "org.springframework.boot.session.data.redis.autoconfigure.SessionDataRedisAutoConfiguration"
 )
@@ -75,22 +73,6 @@ def _slot(folder: str) -> dict[str, str]:
     }
 
 
-def _idle_percent(variables: Mapping[str, str]) -> float:
-    """Return how much of a core the whole JVM uses, with one large session and no request."""
-    with _started(variables) as (process, address):
-        User(address).log_in().ask("GET", f"/rows?count={ROWS}")
-        time.sleep(WARM_UP_SECONDS)
-        before = _processor_seconds(process)
-        time.sleep(IDLE_SECONDS)
-        return 100 * (_processor_seconds(process) - before) / IDLE_SECONDS
-
-
-def _idle_pair() -> Round:
-    with TemporaryDirectory() as folder, ThreadPoolExecutor() as pool:
-        with_library, without = pool.map(_idle_percent, (_slot(folder), {}))
-    return Round(with_library - without, without)
-
-
 def _pair(is_library_first: bool) -> Round:
     with TemporaryDirectory() as folder:
         order = 1 if is_library_first else -1
@@ -104,9 +86,5 @@ def library_figures(phases: Phases) -> list[Figure]:
     # The JVM that starts first rests before the load, so they take turns.
     turns = cycle((True, False))
     rounds = repeat(phases, "Compare two JVMs", PAIRS, lambda: _pair(next(turns)))
-    aim = Aim(0.98, "ratio", at_least=True)
-    idle = repeat(phases, "Compare two idle JVMs", IDLE_PAIRS, _idle_pair)
-    return [
-        Figure("Responses with the library", "answers/s", "without it", rounds, aim),
-        Figure("The library in an idle JVM", "% of a core", "the JVM", idle, Aim(0.5, "value")),
-    ]
+    aim = Aim(0.98, at_least=True)
+    return [Figure("Responses with the library", "answers/s", "without it", rounds, aim)]

@@ -3,20 +3,17 @@
 import os
 import signal
 import subprocess
-import sys
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
-from pathlib import Path
-from tempfile import NamedTemporaryFile, TemporaryFile
+from tempfile import TemporaryFile
 from typing import IO
 
 from lab.topology import PROJECT
 from roles.engine.errors import RefusedError
 
 LAST_LINES = 25
-PEAK = Path(__file__).with_name("peak.py")
 
 
 class MeasurementError(RefusedError):
@@ -25,11 +22,10 @@ class MeasurementError(RefusedError):
 
 @dataclass(frozen=True)
 class Measured:
-    """The output, duration and peak resident memory (MB) of a successful command."""
+    """The output and duration of a successful command."""
 
     output: str
     seconds: float
-    peak_mb: float
 
 
 @dataclass(frozen=True)
@@ -45,14 +41,8 @@ def measure(command: Sequence[str], environment: Mapping[str, str]) -> Measured:
 
     Raises MeasurementError if it fails.
     """
-    with NamedTemporaryFile("r", encoding="utf-8") as result:
-        # -I and -S reduce the parent's memory, which would count towards the peak.
-        wrapper = [sys.executable, "-I", "-S", str(PEAK), result.name]
-        (output,) = measure_together([[*wrapper, *command]], environment).outputs
-        seconds, peak_kib, exit_code = result.read().split()
-    if int(exit_code):
-        raise _failure(command, int(exit_code), output)
-    return Measured(output, float(seconds), int(peak_kib) * 1024 / 1e6)
+    together = measure_together([command], environment)
+    return Measured(together.outputs[0], together.seconds)
 
 
 def listen(command: Sequence[str], environment: Mapping[str, str]) -> list[tuple[float, str]]:

@@ -3,13 +3,13 @@
 from bench.figures import Figure
 from bench.load import load
 from bench.pictures import cookie_with_picture
-from bench.repeating import alternating_each, repeat
+from bench.repeating import alternating, repeat
 from bench.site import Site
 from lab.phases import Phases
 
 ROUNDS = 4
 WARM_UP_SECONDS, SECONDS = 8, 5
-ONE_CONNECTION, MANY_CONNECTIONS = 1, 64
+MANY_CONNECTIONS = 64
 PICTURE = 12_000
 # The same app is deployed twice to the same hosts, so that both profiles run at the same time.
 HTTP_PORT = 8090
@@ -28,23 +28,12 @@ def profile_figures(site: Site, phases: Phases) -> list[Figure]:
     sticky = f"http://{host}:{HTTP_PORT}"
     cookies = {base: cookie_with_picture(base, PICTURE) for base in (clustered, sticky)}
 
-    def measured(base: str) -> tuple[float, float, float]:
-        url, cookie = f"{base}/image/raw", cookies[base]
-        alone = load(url, cookie, ONE_CONNECTION, SECONDS)
-        return (
-            alone.median_ms,
-            alone.p99_ms,
-            load(url, cookie, MANY_CONNECTIONS, SECONDS).per_second,
-        )
+    def measured(base: str) -> float:
+        return load(f"{base}/image/raw", cookies[base], MANY_CONNECTIONS, SECONDS).per_second
 
     with phases.phase("Warm up both apps"):
         for base, cookie in cookies.items():
             load(f"{base}/image/raw", cookie, MANY_CONNECTIONS, WARM_UP_SECONDS)
-    measure = alternating_each(lambda: measured(clustered), lambda: measured(sticky))
+    measure = alternating(lambda: measured(clustered), lambda: measured(sticky))
     rounds = repeat(phases, "Sessions in Redis, and in memory", ROUNDS, measure)
-    medians, slowest, speeds = zip(*rounds, strict=True)
-    return [
-        Figure("Half the answers within, clustered", "ms", "sticky", medians),
-        Figure("99 of 100 within, clustered", "ms", "sticky", slowest),
-        Figure("Clustered", "answers/s", "sticky", speeds),
-    ]
+    return [Figure("Clustered", "answers/s", "sticky", rounds)]

@@ -14,31 +14,17 @@ def repeat(phases: Phases, title: str, count: int, measure: Callable[[], Result]
     """Measure `count` times and return the results."""
     results = []
     for number in range(count):
-        with phases.phase(round_title(title, number, count)):
+        with phases.phase(f"{title}, round {number + 1} of {count}"):
             results.append(measure())
     return results
 
 
-def round_title(title: str, number: int, count: int) -> str:
-    """Return a round's title; `number` starts at 0."""
-    return f"{title}, round {number + 1} of {count}"
-
-
 def alternating(value: Callable[[], float], floor: Callable[[], float]) -> Callable[[], Round]:
     """Return a function that measures a value and its floor, in alternating order."""
-    measure = alternating_each(lambda: (value(),), lambda: (floor(),))
-    return lambda: measure()[0]
-
-
-def alternating_each(
-    values: Callable[[], tuple[float, ...]], floors: Callable[[], tuple[float, ...]]
-) -> Callable[[], tuple[Round, ...]]:
-    """Do the same for several values that are measured together, each with its own floor."""
     numbers = counting()
 
-    def measure() -> tuple[Round, ...]:
-        before = floors() if next(numbers) % 2 else None
-        measured = values()
-        return tuple(map(Round, measured, floors() if before is None else before))
+    def measure() -> Round:
+        before = floor() if next(numbers) % 2 else None
+        return Round(value(), floor() if before is None else before)
 
     return measure

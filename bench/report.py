@@ -40,8 +40,7 @@ def table(figures: Sequence[Figure], machine: Mapping[str, object]) -> Table:
 def _aim(figure: Figure) -> str:
     if figure.aim is None:
         return "none"
-    unit = figure.unit if figure.aim.of == "value" else "floors"
-    text = f"{'≥' if figure.aim.at_least else '≤'} {figure.aim.limit:g} {unit}"
+    text = f"{'≥' if figure.aim.at_least else '≤'} {figure.aim.limit:g}"
     return f"[green]{text}, met[/]" if figure.met else f"[red]{text}, missed[/]"
 
 

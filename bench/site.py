@@ -1,18 +1,19 @@
 """The benchmarks' labs, and the kit's commands as users run them."""
 
+import shlex
+import sys
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
-from itertools import pairwise
 from pathlib import Path
-from time import monotonic
 
+from bench import slow_link
 from bench.measure import Measured, MeasurementError, listen, measure
 from lab.commands import BIN, LAB_INVENTORY, has_changed, lab_environment
 from lab.hosts import remove_hosts
 from lab.inventory import lab_groups
 from lab.lifecycle import bring_down, bring_up
-from lab.topology import ALL, SUITES, Topology, read_topology
+from lab.topology import ALL, DEFAULT_TOPOLOGY, SUITES, Topology, read_topology
 from roles.profile import Profile
 from session_cluster.verify.target import Target, open_target
 
@@ -24,15 +25,41 @@ class Kit:
     topology: Topology
     # The folder of another version of the kit.
     folder: Path | None = None
+    # The delay of SSH. Requests to the site have none.
+    round_trip_ms: int = 0
+
+    @property
+    def inventory(self) -> Path:
+        # The file name selects the lab's group_data.
+        return self.topology.state / f"round-trip-{self.round_trip_ms}" / LAB_INVENTORY.name
+
+    def write_inventory(self) -> None:
+        """Write a static inventory, because the lab's own one queries Docker first."""
+        self.inventory.parent.mkdir(exist_ok=True)
+        route = {}
+        if self.round_trip_ms:
+            config = self.inventory.with_name("ssh_config")
+            relay = shlex.join([sys.executable, "-I", "-S", slow_link.__file__])
+            config.write_text(f"ProxyCommand {relay} %h %p {self.round_trip_ms / 1000}\n")
+            route["ssh_config_file"] = str(config)
+        lines = [
+            f"{group} = {[(name, data | route) for name, data in hosts]!r}\n"
+            for group, hosts in lab_groups(self.topology).items()
+        ]
+        self.inventory.write_text("".join(lines), encoding="utf-8")
+
+    def run(self, command: str, *arguments: str) -> Measured:
+        """Run a command of `session-cluster` on the lab's inventory."""
+        return measure(self._command(command, *arguments), lab_environment(self.topology))
 
     def deploy(self, *arguments: str) -> tuple[Measured, bool]:
         """Deploy; return the measurement and whether a host has changed."""
-        measured = self.pyinfra("deploy.py", *arguments)
+        measured = self.run("deploy", "-y", *arguments)
         return measured, has_changed(measured.output)
 
-    def deploy_again(self) -> Measured:
+    def deploy_again(self, *arguments: str) -> Measured:
         """Deploy again; raises MeasurementError if that changes something."""
-        measured, changed = self.deploy()
+        measured, changed = self.deploy(*arguments)
         if changed:
             raise MeasurementError(f"A repeated deploy changed a host:\n{measured.output}")
         return measured
@@ -44,42 +71,17 @@ class Kit:
             raise MeasurementError(f"The swap to {profile} changed nothing.")
         return measured
 
-    def timed_lines(self, *arguments: str, script: str = "deploy.py") -> list[tuple[float, str]]:
-        """Run a script, and return each line of its output with its time."""
-        return listen(self._command("-v", script, *arguments), lab_environment(self.topology))
+    def timed_lines(self, *arguments: str) -> list[tuple[float, str]]:
+        """Deploy, and return each line of the output with its time."""
+        command = self._command("deploy", "-y", "-v", *arguments)
+        return listen(command, lab_environment(self.topology))
 
-    def step_times(self, *arguments: str, script: str = "deploy.py") -> dict[str, float]:
-        """Return the seconds from the command to the first "start", the "cutover" and the "end"."""
-        began = monotonic()
-        lines = self.timed_lines(*arguments, script=script)
-        times = {"end": monotonic() - began}
-        for (moment, line), (following, _) in pairwise(lines):
-            name = line.strip().partition(":")[0]
-            if name == "- Start":
-                times.setdefault("start", moment - began)
-            elif name == "- Cut over":
-                times.setdefault("cutover", following - began)
-        if "start" not in times and script == "deploy.py":
-            raise MeasurementError("The deploy started no slot, so there is nothing to measure.")
-        return times
+    def _command(self, name: str, *arguments: str) -> list[str]:
+        return self.command_line("session-cluster", name, str(self.inventory), *arguments)
 
-    def roll_seconds(self, *arguments: str) -> float:
-        """Deploy; return the seconds from the first start until all visitors have moved."""
-        times = self.step_times(*arguments)
-        return times["cutover"] - times["start"]
-
-    def verify(self) -> Measured:
-        """Run the verification."""
-        inventory = str(_inventory(self.topology))
-        command = [str(BIN / "pytest"), "-q", "tests/verify", "--inventory", inventory]
-        return measure(command, lab_environment(self.topology))
-
-    def pyinfra(self, *arguments: str) -> Measured:
-        """Run pyinfra on the lab's inventory."""
-        return measure(self._command(*arguments), lab_environment(self.topology))
-
-    def _command(self, *arguments: str) -> list[str]:
-        command = [str(BIN / "pyinfra"), "-y", str(_inventory(self.topology)), *arguments]
+    def command_line(self, program: str, *arguments: str) -> list[str]:
+        """Return the command line that runs a program with this version of the kit."""
+        command = [str(BIN / program), *arguments]
         if self.folder:
             return ["env", f"--chdir={self.folder}", f"PYTHONPATH={self.folder}", *command]
         return command
@@ -105,9 +107,9 @@ def removed_afterwards(name: str) -> Iterator[None]:
 
 
 @contextmanager
-def bare_site(name: str) -> Iterator[Site]:
-    """Return bare hosts in the lab's default topology, and remove them at the end."""
-    topology = read_topology({"LAB_NAME": name})
+def bare_site(name: str, hosts: str = DEFAULT_TOPOLOGY) -> Iterator[Site]:
+    """Return bare hosts as in the lab's variable TOPOLOGY, and remove them at the end."""
+    topology = read_topology({"LAB_NAME": name, "TOPOLOGY": hosts})
     with removed_afterwards(name):
         _start(topology)
         with _target(topology) as target:
@@ -132,37 +134,19 @@ def bare_kit(name: str, counts: Mapping[str, int]) -> Iterator[Kit]:
         yield Kit(topology)
 
 
-def light_kit(name: str, counts: Mapping[str, int]) -> Kit:
-    """Start the missing hosts of a lab with light app servers, and deploy."""
-    topology = Topology(name, SUITES[0], counts, light=True, bare=ALL)
-    _start(topology)
-    kit = Kit(topology)
-    # Without visitors, all servers can be updated at once.
-    kit.deploy("--data", f"rolling_batch={counts['app']}")
-    return kit
-
-
 @contextmanager
-def light_site(name: str, counts: Mapping[str, int]) -> Iterator[Site]:
-    """Return a deployed site with light app servers, and remove it at the end."""
+def light_kit(name: str, counts: Mapping[str, int]) -> Iterator[Kit]:
+    """Return hosts with their packages and light app servers, and remove them at the end."""
+    topology = Topology(name, SUITES[0], counts, light=True)
     with removed_afterwards(name):
-        kit = light_kit(name, counts)
-        with _target(kit.topology) as target:
-            yield Site(kit.topology, target=target)
+        _start(topology)
+        yield Kit(topology)
 
 
 def _target(topology: Topology) -> AbstractContextManager[Target]:
-    return open_target(str(_inventory(topology)), environment=lab_environment(topology))
-
-
-def _inventory(topology: Topology) -> Path:
-    # The file name selects the lab's group_data.
-    return topology.state / LAB_INVENTORY.name
+    return open_target(str(Kit(topology).inventory), environment=lab_environment(topology))
 
 
 def _start(topology: Topology) -> None:
-    """Start hosts and write a static inventory, because the lab's own one queries Docker first."""
     bring_up(topology)
-    groups = lab_groups(topology).items()
-    text = "".join(f"{group} = {hosts!r}\n" for group, hosts in groups)
-    _inventory(topology).write_text(text, encoding="utf-8")
+    Kit(topology).write_inventory()

@@ -49,7 +49,7 @@ def _there_and_back(kit: Kit, sessions: int) -> dict[Profile, Times]:
     lab = Lab(kit.topology)
     # Each round begins with one empty JVM. Without a handover, the old one keeps its sessions.
     kit.deploy(*DATA, "--data=handover=false", "--data=release_label=empty")
-    kit.pyinfra("drain.py", *DATA, "--data=handover=false", "--data=allow_session_loss=true")
+    kit.run("drain", "-y", *DATA, "--data=handover=false", "--data=allow_session_loss=true")
     add_sessions(lab.address("lb1"), sessions)
     return {profile: _swap(kit, profile, sessions) for profile in DIRECTIONS}
 
@@ -60,9 +60,9 @@ def _figures(profile: Profile, few: Sequence[Times], many: Sequence[Times]) -> l
     growth = [Round(more.move, fewer.move) for fewer, more in zip(few, many, strict=True)]
     direction = DIRECTIONS[profile]
     return [
-        Figure(f"Longest wait in the swap to {profile}", "s", START, waits, Aim(0.25, "ratio")),
+        Figure(f"Longest wait in the swap to {profile}", "s", START, waits, Aim(0.25)),
         Figure(f"Move of {SESSIONS:,} sessions {direction}", "s", START, moves),
-        Figure(f"Ten times as many {direction}", "s", f"{SESSIONS:,}", growth, Aim(12, "ratio")),
+        Figure(f"Ten times as many {direction}", "s", f"{SESSIONS:,}", growth, Aim(12)),
     ]
 
 

@@ -1,4 +1,4 @@
-"""Provides released versions of the kit, for tests of upgrades and for benchmarks."""
+"""Provides released versions of the kit, for tests of upgrades."""
 
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Test the parser for wrk's output, and minimum goals."""
 
-from typing import Literal
-
 import pytest
 
 from bench.figures import Aim, Figure, Round
@@ -39,10 +37,9 @@ def test_failed_requests_raise_measurement_error(failures: str) -> None:
         read_wrk(OUTPUT.format(median="7.25ms", failures=failures))
 
 
-@pytest.mark.parametrize(("of", "limit"), [("ratio", 1.3), ("value", 120)])
-def test_goal_can_be_a_minimum(of: Literal["ratio", "value"], limit: float) -> None:
+def test_goal_can_be_a_minimum() -> None:
     def met(value: float) -> bool | None:
-        aim = Aim(limit, of, at_least=True)
+        aim = Aim(1.3, at_least=True)
         return Figure("Kit", "answers/s", "other", [Round(value, 100)], aim).met
 
     assert met(131) is True
