@@ -3,7 +3,7 @@
 import pytest
 
 from tests.unit.doubles.examples import cluster
-from tests.verify.expectations import bindings, parse_binding
+from tests.verify.expectations import bindings, parse_bindings
 
 
 @pytest.mark.parametrize(
@@ -31,14 +31,15 @@ def test_actuator_port_is_on_loopback_unless_address_is_set() -> None:
 
 
 @pytest.mark.parametrize(
-    ("socket", "binding"),
+    ("socket", "expected"),
     [
-        ("tcp://0.0.0.0:80", (80, "0.0.0.0")),
-        ("tcp://:::80", (80, "::")),
-        ("tcp://[::]:80", (80, "::")),
-        ("tcp://::ffff:192.0.2.11:8080", (8080, "192.0.2.11")),
-        ("tcp://127.0.0.53%lo:53", (53, "127.0.0.53")),
+        ("0.0.0.0:80", [(80, "0.0.0.0")]),
+        ("[::]:80", [(80, "::")]),
+        ("*:80", [(80, "::"), (80, "0.0.0.0")]),
+        ("[::ffff:192.0.2.11]:8080", [(8080, "192.0.2.11")]),
+        ("127.0.0.53%lo:53", [(53, "127.0.0.53")]),
+        ("[fe80::1]%eth0:53", [(53, "fe80::1")]),
     ],
 )
-def test_parse_binding_returns_port_and_address(socket: str, binding: tuple[int, str]) -> None:
-    assert parse_binding(socket) == binding
+def test_ports_and_addresses_are_read_from_ss(socket, expected):
+    assert parse_bindings(f"LISTEN 0      511   {socket}    *:*\n") == expected

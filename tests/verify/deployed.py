@@ -1,7 +1,6 @@
 """Reads which session profile the app servers run, and compares it with the settings."""
 
 from collections.abc import Mapping
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from roles.engine.member import Member
@@ -10,6 +9,7 @@ from session_cluster.shared.cluster.facts import HostFacts, parse_facts
 from session_cluster.shared.run.gathering import fact_variables
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, fail_check
+from tests.verify.in_parallel import read_each
 
 
 @dataclass(frozen=True)
@@ -57,7 +57,6 @@ def read_facts(target: Target, member: Member) -> HostFacts:
 
 
 def read_deployed(target: Target) -> Deployed:
-    cluster = target.cluster
-    with ThreadPoolExecutor(len(cluster.app)) as pool:
-        servers = pool.map(lambda server: (server.name, read_facts(target, server)), cluster.app)
-        return Deployed(cluster.settings.session_profile, dict(servers))
+    reads = read_each(target, target.cluster.app, read_facts)
+    servers = {name: read.result() for name, read in reads.items()}
+    return Deployed(target.cluster.settings.session_profile, servers)

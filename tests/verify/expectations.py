@@ -61,12 +61,17 @@ def bindings(cluster: Cluster, member: Member, ipv6: bool) -> dict[int, set[str]
     return found
 
 
-def parse_binding(socket: str) -> tuple[int, str]:
-    """Parse testinfra's tcp://ADDRESS:PORT; return IPv4-mapped IPv6 addresses as IPv4."""
-    address, _, port = socket.removeprefix("tcp://").rpartition(":")
-    parsed = ip_address(address.strip("[]").partition("%")[0])
-    mapped = parsed.ipv4_mapped if isinstance(parsed, IPv6Address) else None
-    return int(port), str(mapped or parsed)
+def parse_bindings(listening: str) -> list[tuple[int, str]]:
+    """Parse the output of `ss -Hltn`; return IPv4-mapped IPv6 addresses as IPv4."""
+    found = []
+    for line in listening.splitlines():
+        address, _, port = line.split()[3].rpartition(":")
+        address = address.partition("%")[0].strip("[]")
+        # An IPv6 socket that accepts IPv4 too is shown as *.
+        for parsed in map(ip_address, ("::", "0.0.0.0") if address == "*" else (address,)):
+            mapped = parsed.ipv4_mapped if isinstance(parsed, IPv6Address) else None
+            found.append((int(port), str(mapped or parsed)))
+    return found
 
 
 def files(cluster: Cluster, member: Member) -> list[FileRule]:

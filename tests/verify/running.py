@@ -1,4 +1,4 @@
-"""Reads which release and JARs the JVM of an app server has open."""
+"""Reads which JVMs an app server runs, and which release and JARs the active one has open."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -69,3 +69,24 @@ def parse_running(text: str, releases: str) -> RunningRelease:
                 running = release
             opened[name] = checksum
     return RunningRelease(installed, running, listed, opened)
+
+
+@dataclass(frozen=True)
+class Jvms:
+    """The process IDs of the app's JVMs and of its units, and the folders of unchecked slots."""
+
+    running: list[str]
+    supervised: list[str]
+    unfinished: list[str]
+
+
+def read_jvms(target: Target, server: Member) -> Jvms:
+    host, paths = target.host(server), target.paths
+    units = " ".join(paths.app_units)
+    supervised = host.check_output(f"systemctl show -p MainPID --value {units}").split()
+    # Hosts in format 2, the layout of a previous kit version, run a second JVM in the app's unit.
+    supervised += host.run(f"sed -n s/^old_process=//p {paths.state}/old-instance").stdout.split()
+    # Find the JVMs by command line, because the app's user may run other apps too.
+    running = host.run(f"pgrep -f -- '[-]Dsession-cluster.port=.* @{paths.home}/'").stdout.split()
+    unfinished = host.run(f"ls -d {paths.slots}/*/candidate").stdout.split()
+    return Jvms(running, supervised, unfinished)

@@ -1,6 +1,9 @@
 """Each host's firewall has the configured rules, also after a reboot."""
 
+from concurrent.futures import Future
 from dataclasses import replace
+
+import pytest
 
 from roles.engine.member import Member
 from roles.profile import Profile
@@ -17,14 +20,24 @@ from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.verify.target import Target
 from tests.verify.deployed import read_facts
 from tests.verify.evidence import Evidence, check
+from tests.verify.in_parallel import read_each
 
 SHOW_RULES = "sudo nft list table inet session_cluster"
 
 
+@pytest.fixture(scope="session")
+def all_facts(target: Target, cluster: Cluster) -> dict[str, Future[HostFacts]]:
+    return read_each(target, cluster.members, read_facts)
+
+
 def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
-    target: Target, cluster: Cluster, member: Member, evidence: Evidence
+    target: Target,
+    cluster: Cluster,
+    member: Member,
+    all_facts: dict[str, Future[HostFacts]],
+    evidence: Evidence,
 ) -> None:
-    facts = read_facts(target, member)
+    facts = all_facts[member.name].result()
     found = facts.firewall
     if found.files is None:
         _check_port_filter(cluster, member, facts, evidence)

@@ -1,47 +1,38 @@
 """Each host has the packages, clock, units, ports and files that its roles need."""
 
 import shlex
-import time
+from concurrent.futures import Future
 
 import pytest
 
 from roles.agent.slots.names import second_port_of
-from roles.app.java import DEFAULT_PACKAGE
 from roles.engine.member import Member
 from roles.engine.scripts import script_part
-from roles.system.steps import TIME_PACKAGES
-from session_cluster.commands.deploy.hosts import missing_packages
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
-from session_cluster.shared.run.gathering import OPENS_IPV6_SOCKET
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
-from tests.verify.expectations import (
-    MAX_CLOCK_DIFFERENCE,
-    NO_SERVICES,
-    bindings,
-    files,
-    parse_binding,
-    units,
-)
+from tests.verify.expectations import MAX_CLOCK_DIFFERENCE, NO_SERVICES, bindings, files
+from tests.verify.host_state import HostState, read_host_state
+from tests.verify.in_parallel import read_each
 
 NGINX_FUNCTIONS = "".join(
     map(script_part, ("engine/scripts/parts/basics.sh", "lb/scripts/parts/nginx.sh"))
 )
 
 
-def test_packages_are_installed(target: Target, cluster: Cluster, member: Member) -> None:
-    # Don't require the default Java package, because the deploy may have installed a newer one. The
-    # check that the app's unit is running covers Java.
-    needed = missing_packages(cluster, member, {*TIME_PACKAGES, DEFAULT_PACKAGE})
-    query = (
-        f"dpkg-query -W -f '${{Package}} ${{Status}}\\n' {shlex.join([*needed, *TIME_PACKAGES])}"
-    )
-    output = target.host(member).run(query).stdout.splitlines()
-    installed = {line.split()[0] for line in output if line.endswith(" ok installed")}
-    missing = [name for name in needed if name not in installed]
-    if installed.isdisjoint(TIME_PACKAGES):
-        missing.append(TIME_PACKAGES[0])
+@pytest.fixture(scope="session")
+def states(target: Target, cluster: Cluster) -> dict[str, Future[HostState]]:
+    return read_each(target, cluster.members, read_host_state)
+
+
+@pytest.fixture
+def state(states: dict[str, Future[HostState]], member: Member) -> HostState:
+    return states[member.name].result()
+
+
+def test_packages_are_installed(member: Member, state: HostState) -> None:
+    missing = state.missing_packages
     check(
         member.name,
         "all packages for its roles are installed",
@@ -51,27 +42,21 @@ def test_packages_are_installed(target: Target, cluster: Cluster, member: Member
     )
 
 
-def test_clock_is_right(target: Target, member: Member) -> None:
-    clock = int(target.host(member).check_output("date +%s"))
+def test_clock_is_right(member: Member, state: HostState) -> None:
+    ahead = state.clock_ahead_seconds
     check(
         member.name,
         f"its clock is within {MAX_CLOCK_DIFFERENCE} s of this machine's",
         expected=True,
-        found=abs(clock - time.time()) <= MAX_CLOCK_DIFFERENCE or f"{clock - time.time():+.0f} s",
+        found=abs(ahead) <= MAX_CLOCK_DIFFERENCE or f"{ahead:+.0f} s",
         command="date; timedatectl",
     )
 
 
-def test_units_run_and_are_enabled(
-    target: Target, cluster: Cluster, member: Member, evidence: Evidence
-) -> None:
-    expected = units(cluster, member)
-    if not expected:
+def test_units_run_and_are_enabled(member: Member, state: HostState, evidence: Evidence) -> None:
+    if not state.units:
         pytest.skip(NO_SERVICES)
-    for unit in expected:
-        service = target.host(member).service(unit)
-        running = "running" if service.is_running else "not running"
-        enabled = "enabled" if service.is_enabled else "not enabled"
+    for unit, (running, enabled) in state.units.items():
         check(
             member.name,
             f"{unit} is running and enabled at boot",
@@ -83,14 +68,12 @@ def test_units_run_and_are_enabled(
 
 
 def test_ports_are_bound_only_where_they_should_be(
-    target: Target, cluster: Cluster, member: Member, evidence: Evidence
+    cluster: Cluster, member: Member, state: HostState, evidence: Evidence
 ) -> None:
-    ipv6 = target.host(member).run(OPENS_IPV6_SOCKET).succeeded
-    expected = bindings(cluster, member, ipv6)
+    expected = bindings(cluster, member, state.has_ipv6)
     if not expected:
         pytest.skip("the kit has chosen no port on this host")
-    sockets = target.host(member).socket.get_listening_sockets()
-    found = [parse_binding(socket) for socket in sockets if socket.startswith("tcp://")]
+    found = state.bindings
     for expected_port, addresses in expected.items():
         port = _port_in_use(cluster, expected_port, {bound for bound, _ in found})
         check(
@@ -111,19 +94,16 @@ def _port_in_use(cluster: Cluster, port: int, bound: set[int]) -> int:
 
 
 def test_files_have_their_owners_and_modes(
-    target: Target, cluster: Cluster, member: Member
+    cluster: Cluster, member: Member, state: HostState
 ) -> None:
     rules = files(cluster, member)
     if not rules:
         pytest.skip(NO_SERVICES)
-    query = f"stat -Lc '%a %U:%G %n' {shlex.join(rule.path for rule in rules)}"
-    output = (line.split(" ", 2) for line in target.host(member).run(query).stdout.splitlines())
-    found = {path: (int(mode, 8), owner) for mode, owner, path in output}
     for rule in rules:
         command = f"sudo stat {rule.path}"
-        exists = rule.path in found
+        exists = rule.path in state.files
         check(member.name, f"{rule.path} exists", expected=True, found=exists, command=command)
-        mode, owner = found[rule.path]
+        mode, owner = state.files[rule.path]
         check(
             member.name,
             f"{rule.path} is owned by {rule.owner}",

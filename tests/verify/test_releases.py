@@ -1,5 +1,7 @@
 """Every app server runs the installed release, and all run the same one."""
 
+from concurrent.futures import Future
+
 import pytest
 
 from roles.app.artifact import JAR, WAR
@@ -7,13 +9,20 @@ from roles.engine.member import Member
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check, fail_check
-from tests.verify.running import RunningRelease, read_running
+from tests.verify.in_parallel import read_each
+from tests.verify.running import Jvms, RunningRelease, read_jvms, read_running
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def running(target: Target, cluster: Cluster) -> dict[str, RunningRelease]:
     """Return the release that each app server runs, by the server's name."""
-    return {server.name: read_running(target, server) for server in cluster.app}
+    reads = read_each(target, cluster.app, read_running)
+    return {name: read.result() for name, read in reads.items()}
+
+
+@pytest.fixture(scope="session")
+def jvms(target: Target, cluster: Cluster) -> dict[str, Future[Jvms]]:
+    return read_each(target, cluster.app, read_jvms)
 
 
 def test_running_release_is_the_installed_one(
@@ -65,22 +74,15 @@ def test_every_server_runs_the_same_release(
 
 
 def test_other_releases_run_only_for_their_visitors(
-    target: Target, server: Member, evidence: Evidence
+    target: Target, server: Member, jvms: dict[str, Future[Jvms]], evidence: Evidence
 ) -> None:
-    host, paths = target.host(server), target.paths
-    units = " ".join(paths.app_units)
-    supervised = host.check_output(f"systemctl show -p MainPID --value {units}").split()
-    # Hosts in format 2, the layout of a previous kit version, run a second JVM in the app's unit.
-    supervised += host.run(f"sed -n s/^old_process=//p {paths.state}/old-instance").stdout.split()
-    # Find the JVMs by command line, because the app's user may run other apps too.
-    running = host.run(f"pgrep -f -- '[-]Dsession-cluster.port=.* @{paths.home}/'").stdout.split()
-    unfinished = host.run(f"ls -d {paths.slots}/*/candidate").stdout.split()
+    found = jvms[server.name].result()
     check(
         server.name,
         "no other release runs, except for its visitors",
         expected=[],
-        found=sorted({*running} - {*supervised}) + unfinished,
-        command=f"systemctl status {units}",
+        found=sorted({*found.running} - {*found.supervised}) + found.unfinished,
+        command=f"systemctl status {' '.join(target.paths.app_units)}",
     )
-    if len(running) > 1:
+    if len(found.running) > 1:
         evidence.saw(server.name, "its other slot is draining")
