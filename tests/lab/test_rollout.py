@@ -125,7 +125,7 @@ def test_history_tells_what_was_deployed_and_rolled_back(rig):
     history = json.loads(session_cluster(rig, "history", "--json").stdout)
     rollback, deploy = history["runs"][:2]
     assert (rollback["what"], deploy["what"]) == ("rollback", "deploy")
-    assert rollback["before"]["app1"] == deploy["after"] and "0 failed" in rollback["effect"]
+    assert rollback["before"]["app1"] == deploy["after"] and ", 0 failed" in rollback["effect"]
     targets = {each["revision"]: each for each in history["rollback_targets"]}
     assert targets[rollback["revision"]]["is_running"]
     assert targets[deploy["revision"]]["was_rolled_back"]

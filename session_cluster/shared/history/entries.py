@@ -10,14 +10,16 @@ from typing import Any
 
 from pydantic_core import from_json
 
+from roles.app.facts import Revision
 from roles.engine.short_messages import LONGEST_MESSAGE, shortened
 from session_cluster.shared.catalog import DEPLOY, ROLLBACK
 
 SUCCEEDED, FAILED, ABANDONED, UNKNOWN = "succeeded", "failed", "abandoned", "unknown"
 # If a full disk has cut an entry off, the next entry follows in the same line.
 ENTRY_START = re.compile(r'(?=\{"time": "|\{"outcome": "abandoned")')
-# `unlock` writes each host's entry with that host's own time.
-SAME_UNLOCK = timedelta(seconds=20)
+# These commands write an entry for each host when that host is done. Equal entries that follow each
+# other within SAME_RUN count as one run.
+LOGGED_BY_HOST, SAME_RUN = ("unlock", "restore"), timedelta(minutes=1)
 
 
 @dataclass(frozen=True)
@@ -69,13 +71,13 @@ def parse_entries(lines: Iterable[str], effects: Iterable[str] = ()) -> tuple[li
         if began and (key := (began, _text(fields.get("who")))) in runs:
             runs[key] = replace(runs[key], effect=_text(fields.get("effect")))
     newest_first = sorted(runs.values(), key=lambda each: each.began, reverse=True)
-    return _without_repeated_unlocks(newest_first), parsed.count(None)
+    return _without_repetitions(newest_first), parsed.count(None)
 
 
-def _without_repeated_unlocks(entries: Sequence[Entry]) -> list[Entry]:
+def _without_repetitions(entries: Sequence[Entry]) -> list[Entry]:
     def repeats(entry: Entry, newer: Entry) -> bool:
-        is_same = entry.what == newer.what == "unlock" and entry.who == newer.who
-        return is_same and newer.began - entry.began <= SAME_UNLOCK
+        is_equal = replace(entry, began=newer.began, ended=newer.ended) == newer
+        return entry.what in LOGGED_BY_HOST and is_equal and newer.began - entry.began <= SAME_RUN
 
     pairs = zip(entries[1:], entries, strict=False)
     return [*entries[:1], *(entry for entry, newer in pairs if not repeats(entry, newer))]
@@ -161,13 +163,14 @@ def installing_run(entries: Sequence[Entry], server: str, release: str) -> Entry
     return None
 
 
-def deploying_run(entries: Sequence[Entry], revision: str, release: str) -> Entry | None:
-    """Return the first deploy of a revision, or else of its release if that names no revision."""
+def deploying_run(entries: Sequence[Entry], revision: Revision) -> Entry | None:
+    """Return the first deploy of a revision, or else one of its release that names no revision."""
     deploys = [
         each
         for each in reversed(entries)
-        if each.what == DEPLOY.work and each.after and each.after.release == release
-        if each.revision in (revision, None)
+        if each.what == DEPLOY.work and each.revision in (revision.name, None)
+        if each.after and each.after.release == revision.release
+        if each.after.profile == revision.profile
     ]
     return max(
         deploys, key=lambda each: (bool(each.revision), each.outcome == SUCCEEDED), default=None

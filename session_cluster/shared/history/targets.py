@@ -36,7 +36,7 @@ def rollback_targets(
         default = rollback_target_revision(all_facts, "")
 
     def target(revision: Revision) -> Target:
-        deploy = deploying_run(entries, revision.name, revision.release)
+        deploy = deploying_run(entries, revision)
         return Target(
             revision=revision.name,
             release=revision.release,

@@ -83,6 +83,15 @@ def test_line_that_names_no_run_is_counted(text):
     assert (len(entries), skipped) == (1, 1)
 
 
+def test_restore_on_several_hosts_is_one_run_but_hides_no_failure():
+    outcomes = {1: "failed: no room", 20: "succeeded", 50: "succeeded"}
+    lines = [
+        json.dumps({"time": at(1, second), "what": "restore", "outcome": outcome})
+        for second, outcome in outcomes.items()
+    ]
+    assert [each.outcome for each in parse_entries(lines)[0]] == ["succeeded", "failed"]
+
+
 def test_text_from_a_host_cannot_control_the_terminal():
     lines = shown([line(1, "\x1b[2J", "b", who="\x1b]0;x\a", outcome="failed: a\nb\udce9")])
     assert len(lines) == 3 and all(map(str.isprintable, lines))
