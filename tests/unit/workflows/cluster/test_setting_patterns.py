@@ -84,7 +84,7 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
         ["1st", "A B", "A-B", "$A", "A\n"],
     ),
     "release": (
-        "the identifier of an installed release, quoted if it looks like a number",
+        "the version or ID of an installed release, quoted if it looks like a number",
         ["", "0123456789ab", "0123456789ab-v2_3.1"],
         ["a b", "../a", "a/b", "a\n"],
     ),
