@@ -329,7 +329,8 @@ class Watch:
         if harm := self._harm or self._as_harm(self._old_errors.last_verdict()):
             return harm
         if reason := self.judge.reason_not_to_compare:
-            record_of(self.run).note_skipped_check("", "error rates in the watch", reason)
+            watched = "moved sessions" if self._emptied else "release"
+            record_of(self.run).note_skipped_check("", f"error rates of the {watched}", reason)
         log = logger.warning if self.judge.new.errors else logger.info
         for line in self.judge.summary():
             log(line)

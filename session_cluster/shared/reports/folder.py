@@ -17,7 +17,8 @@ def store_report(folder: Path, name: str, html: str, data: str) -> Path:
     folder.mkdir(parents=True, exist_ok=True)
     _hide_from_git(folder)
     page = _create_page(folder, name)
-    page.write_text(html, "utf-8")
+    # A quoted file name or log line may have bytes that aren't UTF-8.
+    page.write_text(html, "utf-8", errors="replace")
     page.with_suffix(".json").write_text(data, "utf-8")
     return page
 

@@ -202,6 +202,10 @@ def test_chart_tells_apart_revisions_that_differ_only_in_their_settings():
     assert list(labels.values()) == ["r1, sticky, settings a", "r1, sticky, settings b"]
 
 
+def test_text_that_is_no_unicode_fails_no_run(tmp_path):
+    assert store_report(tmp_path, NAME, "caf\udce9", "").read_text() == "caf?"
+
+
 def untracked(project):
     subprocess.run(["git", "init", "-q", project], check=True)
     command = ["git", "-C", project, "ls-files", "--others", "--exclude-standard"]
