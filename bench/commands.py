@@ -26,9 +26,9 @@ def command_figures(phases: Phases) -> list[Figure]:
     figures = list[Figure]()
     for hosts, counts in SITES.items():
         with light_kit("session-bench-commands", counts) as kit:
-            with phases.phase(f"Deploy to {hosts}"):
-                kit.deploy(f"--data=rolling_batch={counts['app']}")
             for milliseconds in ROUND_TRIPS_MS:
+                with phases.phase(f"Deploy to {hosts}"):
+                    kit.deploy(f"--data=rolling_batch={counts['app']}")
                 distant = replace(kit, round_trip_ms=milliseconds)
                 distant.write_inventory()
                 figures += measure_commands(distant, phases, f"{hosts}, {milliseconds} ms")

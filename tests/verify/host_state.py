@@ -41,7 +41,7 @@ def read_host_state(target: Target, member: Member) -> HostState:
         clock_ahead_seconds=int(host.check_output("date +%s")) - time.time(),
         units={unit: _unit_state(host, unit) for unit in units(cluster, member)},
         has_ipv6=host.run(OPENS_IPV6_SOCKET).succeeded,
-        bindings=parse_bindings(host.check_output("ss -Hltn")),
+        bindings=parse_bindings(host.run("ss -Hltn").stdout),
         files=_modes_and_owners(host, [rule.path for rule in files(cluster, member)]),
     )
 
