@@ -112,9 +112,9 @@ def sources(entries: Iterable[str]) -> dict[str, str]:
 def program(entries: Iterable[str], variables: Mapping[str, str]) -> str:
     """Return the source of a program that contains the entry points `entries` and their inputs.
 
-    The host starts the program as `python3 FILE ENTRY [CACHE]`. An entry point receives its inputs
-    as named tuples, and each field is filled from the variable of the same name. Variables that
-    match no field in the bundled modules are left out of the program.
+    The host starts the program as `python3 FILE ENTRY`. An entry point receives its inputs as named
+    tuples, and each field is filled from the variable of the same name. Variables that match no
+    field in the bundled modules are left out of the program.
     """
     modules = sources(entries)
     fields = {field for module in modules for field in _fields(module)}

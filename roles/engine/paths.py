@@ -35,8 +35,6 @@ class EnginePaths:
     # the server to another revision (a release plus its settings), and deletes the file at the end.
     # If the command is interrupted, the file remains for later commands to find.
     moved = AppPath("/var/lib/session-cluster/{app}/moved")
-    # The agent's compiled modules, without any variable. Compiling them takes 40% of a call.
-    agent_cache = AppPath("/run/session-cluster-{app}.bytecode")
     audit_log = AppPath("/var/log/session-cluster/{app}.log")
     # The effect of each recent run on visitors, which is known only after its audit log entry.
     effects_file = AppPath("/var/lib/session-cluster/{app}/effects")

@@ -8,7 +8,7 @@ has_python() { [ -x /usr/bin/pydoc3 ]; }
 
 # Runs an entry point of the agent. The program text includes the values of the script's variables. Python reads the
 # text from standard input, because a command-line argument would expose those values in process lists.
-call_agent() { printf '%s' "$agent_program" | $agent_python - "$1" "${agent_cache:-}"; }
+call_agent() { printf '%s' "$agent_program" | $agent_python - "$1"; }
 
 # Runs a read-only query of the agent. If the host lacks Python, prints a marker line instead. The control machine then
 # executes the query's code locally, and accesses the host over SSH (roles/engine/without_python.py).

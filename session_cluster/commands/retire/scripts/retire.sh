@@ -63,7 +63,6 @@ for role in $roles; do
         "remove_$role"
     fi
 done
-rm -rf "$agent_cache"
 for path in $data_folders "$configuration" "$home" "$unit_file.d" "$adopted" "$edited_files"; do
     [ ! -e "$path" ] || say "left $path"
 done

@@ -40,51 +40,6 @@ def test_program_has_all_modules_of_its_entry_point(entry):
     assert run_program(text) == [f"roles.agent.{entry}"]
 
 
-def run_greeting(monkeypatch, entry, greeting, cache):
-    """Run an entry point that prints a greeting; return its output and the modules it compiled."""
-    source = agent._source
-    main = f"def main(machine):\n    machine.say({greeting!r})\n"
-    with monkeypatch.context() as patch:
-        patch.setattr(agent, "_source", lambda name: main if entry in name else source(name))
-        text = program([entry], {})
-    watching = """import sys
-def show(event, arguments):
-    if event == "compile" and str(arguments[1]).startswith("roles."):
-        print(arguments[1], flush=True)
-sys.addaudithook(show)
-"""
-    *compiled, output = run_program(watching + text, entry, str(cache))
-    return output, compiled
-
-
-def test_step_compiles_only_the_modules_that_have_changed(monkeypatch, tmp_path):
-    cache = tmp_path / "cache"
-    assert "roles.agent.entry" in run_greeting(monkeypatch, "steps.greet", "old", cache)[1]
-    assert cache.stat().st_mode & 0o077 == 0
-    assert run_greeting(monkeypatch, "steps.greet", "old", cache) == ("old", [])
-    assert run_greeting(monkeypatch, "steps.greet", "new", cache) == (
-        "new",
-        ["roles.agent.steps.greet"],
-    )
-
-
-def test_query_uses_the_cache_but_writes_nothing(monkeypatch, tmp_path):
-    run_greeting(monkeypatch, "queries.greet", "hello", tmp_path)
-    assert not list(tmp_path.iterdir())
-    run_greeting(monkeypatch, "steps.greet", "hello", tmp_path)
-    assert run_greeting(monkeypatch, "queries.greet", "hello", tmp_path)[1] == [
-        "roles.agent.queries.greet"
-    ]
-
-
-def test_step_works_with_a_damaged_or_unwritable_cache(monkeypatch, tmp_path):
-    run_greeting(monkeypatch, "steps.greet", "hello", tmp_path)
-    for file in tmp_path.iterdir():
-        file.write_bytes(file.read_bytes()[:50])
-    for cache in (tmp_path, file / "below-a-file"):
-        assert run_greeting(monkeypatch, "steps.greet", "hello", cache)[0] == "hello"
-
-
 def test_agent_needs_only_the_standard_library_and_has_no_unused_module():
     modules = sources(ENTRIES)
     nodes = [node for text in modules.values() for node in ast.walk(ast.parse(text))]

@@ -59,8 +59,6 @@ from tests.unit.doubles.steps_of_servers import (
 
 NAMES = sorted(path.stem for each in PACKAGES for path in each.glob("**/scripts/*.sh"))
 USED_NAME = re.compile(r"\$\{?([a-z][a-z0-9_]*)")
-# `script_text` adds the first two, and the agent also works without a cache.
-AGENT_VARIABLES = ("agent_program", "agent_python", "agent_cache")
 ASSIGNED_NAME = re.compile(r"\b([a-z][a-z0-9_]*)=|\bfor (\w+) in\b|\bread (?:-r )?([\w ]+)")
 # awk has variables of its own.
 AWK = re.compile(r"awk '[^']*'")
@@ -182,7 +180,7 @@ def assert_every_script_gets_its_variables(passed: dict[str, Mapping[str, str]])
     for script in NAMES:
         assigned = ASSIGNED_NAME.findall(shell_of(script))
         own = {name for names in assigned for group in names for name in group.split()}
-        assert used(script) <= {*passed[script], *own, *AGENT_VARIABLES}, script
+        assert used(script) <= {*passed[script], *own, "agent_program", "agent_python"}, script
 
 
 def assert_no_script_gets_unused_variables(passed: dict[str, Mapping[str, str]]) -> None:
