@@ -62,7 +62,6 @@ print_system() {
     echo "user $(id -un)"
     echo "processors $(nproc)"
     echo "memory_mb $((memory / 1024))"
-    awk '/^MemAvailable:/ { print "available_mb", int($2 / 1024) }' /proc/meminfo
     # Read the host's maximum number of open files from PID 1, which has raised its own limit to that maximum.
     sed -n 's/^Max open files *[0-9]* *\([0-9]*\) .*/open_files_limit \1/p' /proc/1/limits
     # The options' names are in lower case only before OpenSSH 10.5.
@@ -86,6 +85,8 @@ print_system() {
 earlier=$(ss -Hlunp)
 export earlier
 print_holder
+# Measure the memory before the agent takes some.
+awk '/^MemAvailable:/ { print "available_mb", int($2 / 1024) }' /proc/meminfo
 # The agent is the slowest part, so it runs alongside the others. Those are printed afterwards, or the lines would mix.
 print_slots_and_releases &
 agent_process=$!
@@ -99,7 +100,9 @@ other_facts=$(
     print_sentinel_facts
     [ ! -e "$redis_damaged_file" ] || echo "warning repaired $redis_damaged_file"
     print_nginx
-)
+    # Fail only if this subshell ends early, which would leave facts out.
+    true
+) || exit
 wait "$agent_process" || exit
 printf '%s\n' "$other_facts"
 print_line adoption "$adopted/state"

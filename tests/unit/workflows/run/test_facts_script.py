@@ -36,6 +36,12 @@ def test_failure_of_the_agent_fails_the_whole_script(host: FolderHost) -> None:
     assert "state/history" in failure.value.stdout.splitlines()[-1]
 
 
+def test_killed_part_fails_the_whole_script(host: FolderHost) -> None:
+    host.write("bin/dpkg-query", "#!/bin/sh\nkill -KILL $PPID\n").chmod(0o755)
+    with pytest.raises(subprocess.CalledProcessError):
+        host.facts()
+
+
 def test_host_has_ipv6_if_it_can_open_ipv6_socket(host: FolderHost) -> None:
     try:
         socket.socket(socket.AF_INET6).close()
