@@ -43,6 +43,7 @@ READ_ONLY = {
     "redis_secrets",
     "redis_state_external",
     "request_pages",
+    "stream_log",
     "facts",
 }
 # Takes and frees the lock itself.
