@@ -201,14 +201,12 @@ def replace_ssh(
     _module("pyinfra_cli.inventory")._get_ssh_alias = alias
 
 
-def client_that_saves_keys_in(file: str) -> SSHClient:
-    """Return an SSH client without host keys, for which pyinfra's policies add new keys to `file`.
+def save_new_keys_in(file: str, client: SSHClient) -> None:
+    """Make pyinfra's policies add a client's new host keys to `file`.
 
     The private attribute is set directly, because `load_host_keys` would also parse the file.
     """
-    client = SSHClient()
     vars(client).update(_host_keys_filename=file)
-    return client
 
 
 class _KeyInAgent(PKey):

@@ -1,4 +1,4 @@
-"""Runs a script on a host in a single round trip.
+"""Runs a script on a host as a single SSH command.
 
 A script is either a shell file in a scripts/ folder, or an entry point of the agent.
 """
@@ -21,6 +21,7 @@ from roles.engine.agent import PYTHON, module_file, program
 from roles.engine.facts import lines_after
 from roles.engine.folders import PACKAGES
 from roles.engine.pyinfra_internals import is_disconnected
+from roles.engine.ssh.spare_shells import SCRIPT_SHELL
 from roles.engine.without_python import with_query_results
 
 # The maximum number of concurrent scripts per SSH connection. Each script uses one SSH session. By
@@ -40,8 +41,6 @@ wait_for_other_runs "$state" "$busy_timeout"
 call_agent steps.{}""",
     "queries": ". engine/scripts/parts/agent.sh\nask_agent queries.{}",
 }
-# The shell reads the script from standard input, so that process lists don't show its variables.
-SHELL = StringCommand("sh", "-s")
 # Follows every script, and prints lines that begin with FULL_DISK.
 FULL_DISK_CHECK, FULL_DISK = ". engine/scripts/parts/full_disks.sh", "full_disk "
 
@@ -176,7 +175,7 @@ def _run_text(host: Host, text: str, timeout: int | None) -> ScriptResult:
     try:
         with _sessions(host), limit:
             succeeded, output = host.run_shell_command(
-                SHELL,
+                StringCommand(SCRIPT_SHELL),
                 print_output=False,
                 print_input=False,
                 **cast(ConnectorArguments, connector_arguments),

@@ -27,11 +27,12 @@ from pyinfra.connectors.ssh import SSHConnector
 from pyinfra.connectors.sshuserclient.client import get_missing_host_key_policy
 
 from roles.engine.errors import RefusedError
-from roles.engine.pyinfra_internals import client_that_saves_keys_in
+from roles.engine.pyinfra_internals import save_new_keys_in
 from roles.engine.ssh.authentication import Authentication, inventory_key, read_key
 from roles.engine.ssh.known_hosts import HostKeyPolicy, KnownHost, RevocationError
 from roles.engine.ssh.prompts import PROMPTS
 from roles.engine.ssh.route import SshRoute, read_route, unsupported_connector
+from roles.engine.ssh.spare_shells import ClientWithSpareShells
 from roles.engine.ssh.transport import ProxyError, open_socket
 
 # The keys under which `host.connector_data` stores connection error messages. `LAST_ADVICE` is set
@@ -78,7 +79,8 @@ def connect(host: Host, data: Mapping[str, Any]) -> SSHClient:
 
 def _connect(host: Host, route: SshRoute, data: Mapping[str, Any]) -> SSHClient:
     known, authentication = KnownHost(route), Authentication(route, data)
-    client = client_that_saves_keys_in(expanduser(route.known_hosts[0]))
+    client = ClientWithSpareShells()
+    save_new_keys_in(expanduser(route.known_hosts[0]), client)
     options: dict[str, Any] = {
         "hostname": route.address,
         "port": route.port,

@@ -51,8 +51,9 @@ WITH_TIMESTAMP = (
     f'printf "%s\\n" "${VARIABLE}" | sudo -S -v 2>/dev/null || '
     '{ echo "sudo refuses this user or its password" >&2; exit 1; }; sudo -H -n "$@"; exit'
 )
+# An unused spare shell gets no input. It must not call sudo, which would count a failed attempt.
 SUDO_WITH_PASSWORD = (
-    f"sh -c 'IFS= read -r {VARIABLE}; case $(sudo -V 2>&1) in "
+    f"sh -c 'IFS= read -r {VARIABLE} || exit; case $(sudo -V 2>&1) in "
     f"sudo-rs*) {WITH_TIMESTAMP};; *) {WITH_ASKPASS};; esac' sh"
 )
 # The prefix that pyinfra gives a command when it uses sudo without a password.

@@ -46,6 +46,12 @@ def test_wrong_password_runs_no_command(path: Path) -> None:
     assert result.stderr == "sudo: 3 incorrect password attempts\n"
 
 
+def test_spare_shell_without_input_does_not_call_sudo(path: Path) -> None:
+    command = as_root(StringCommand("sh", "-s"), _sudo=True).get_raw_value()
+    subprocess.run(["sh", "-c", command], stdin=subprocess.DEVNULL)
+    assert not (path / "listed").exists()
+
+
 class Connector:
     """Stands in for pyinfra's connector, and records its last command."""
 
