@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from bench.figures import Aim, Figure, Round
+from bench.figures import Aim, Figure
 from bench.measure import MeasurementError
 from bench.repeating import alternating, repeat
 from bench.site import Kit, bare_kit
@@ -36,24 +36,15 @@ def _seconds_of_errors(kit: Kit, profile: Profile) -> float:
     return max(times) - min(times)
 
 
-def _rounds(kit: Kit, phases: Phases, running: Profile, other: Profile) -> list[Round]:
-    with phases.phase(f"Deploy {running}"):
-        if (outcome := _deploy(kit, running)).exit_code:
-            raise MeasurementError(outcome.output)
-    both = alternating(*(partial(_seconds_of_errors, kit, each) for each in (other, running)))
-    return repeat(phases, f"Bad releases in {running}", ROUNDS, both)
-
-
 def bad_release_figures(phases: Phases) -> list[Figure]:
-    swaps = ((Profile.STICKY, Profile.CLUSTERED), (Profile.CLUSTERED, Profile.STICKY))
     with bare_kit("session-bench-bad-release", {"lb": 1, "app": 1, "redis": 1}) as kit:
-        return [
-            Figure(
-                f"Errors from a bad release with a swap to {other}",
-                "s",
-                "the same without a swap",
-                _rounds(kit, phases, running, other),
-                Aim(1.5),
-            )
-            for running, other in swaps
-        ]
+        with phases.phase("Deploy"):
+            if (outcome := _deploy(kit, Profile.STICKY)).exit_code:
+                raise MeasurementError(outcome.output)
+        both = alternating(
+            partial(_seconds_of_errors, kit, Profile.CLUSTERED),
+            partial(_seconds_of_errors, kit, Profile.STICKY),
+        )
+        rounds = repeat(phases, "Bad releases", ROUNDS, both)
+    name = "Errors from a bad release with a swap to clustered"
+    return [Figure(name, "s", "the same without a swap", rounds, Aim(1.5))]

@@ -1,4 +1,4 @@
-"""Generates load with wrk, and measures throughput and response times."""
+"""Generates load with wrk, and counts and times the responses."""
 
 import re
 from dataclasses import dataclass
@@ -10,10 +10,9 @@ MILLISECONDS = {"us": 0.001, "ms": 1.0, "s": 1000.0}
 
 @dataclass(frozen=True)
 class Loaded:
-    """The number of responses, the throughput, and the median and 99th percentile latency."""
+    """The number of responses, and the median and 99th percentile latency."""
 
     answers: int
-    per_second: float
     median_ms: float
     p99_ms: float
 
@@ -34,14 +33,13 @@ def read_wrk(output: str) -> Loaded:
     Raises MeasurementError if a request failed.
     """
     failed = re.search(r"Socket errors:.*|Non-2xx or 3xx responses:.*", output)
-    per_second = re.search(r"Requests/sec:\s+([\d.]+)", output)
     answers = re.search(r"(\d+) requests in", output)
     latencies = {
         percent: float(value) * MILLISECONDS[unit]
         for percent, value, unit in re.findall(r"(\d+)%\s+([\d.]+)(us|ms|s)\s", output)
     }
-    if failed or not per_second or not answers or not {"50", "99"} <= latencies.keys():
+    if failed or not answers or not {"50", "99"} <= latencies.keys():
         raise MeasurementError(
             f"Some of wrk's requests failed, or its output has an unknown format:\n{output}"
         )
-    return Loaded(int(answers[1]), float(per_second[1]), latencies["50"], latencies["99"])
+    return Loaded(int(answers[1]), latencies["50"], latencies["99"])

@@ -25,7 +25,7 @@ Transfer/sec:     24.00MB
 )
 def test_latencies_are_converted_to_milliseconds(median: str, milliseconds: float) -> None:
     output = OUTPUT.format(median=median, failures="")
-    assert read_wrk(output) == Loaded(10_000, 2000.5, milliseconds, 30.5)
+    assert read_wrk(output) == Loaded(10_000, milliseconds, 30.5)
 
 
 @pytest.mark.parametrize(

@@ -145,19 +145,11 @@ class Cart {
         return beans.getBean(FindByIndexNameSessionRepository.class).findByPrincipalName(user).size();
     }
 
-    /** Adds one array and many small objects, for the benchmark. */
+    /** Adds many small objects, for the benchmark. */
     @GetMapping("/fill")
-    void fill(@RequestParam("bytes") int bytes, @RequestParam("rows") int rows) {
+    void fill(@RequestParam("rows") int rows) {
         List<Object> items = items();
-        items.add(new byte[bytes]);
         IntStream.range(0, rows).forEach(row -> items.add(new Object[] {row, "row " + row, new Tally()}));
-    }
-
-    /** Changes the cart without making it longer. */
-    @GetMapping("/replace")
-    int replace() {
-        items().set(0, System.nanoTime());
-        return items().size();
     }
 
     @GetMapping("/size")
