@@ -15,6 +15,7 @@ from tests.lab.browsers import browsing
 from tests.lab.interrupting import converge, deploying, killed_at, started_deploy
 from tests.lab.operating import session_cluster, status_rows
 from tests.lab.regulars import regulars
+from tests.lab.reports import report_in
 from tests.lab.rig import APP, STICKY, Rig, wait_until
 from tests.lab.rollouts import (
     IMPATIENT,
@@ -65,7 +66,9 @@ def test_patch_keeps_the_sessions_of_both_slots_over_a_reboot(rig):
         visitors.join()
         before = rig.started()
         rig.run("app1", "touch /run/reboot-required")
-        rig.deploy_well(STICKY, "patch_updates=security", script="patch.py")
+        patched = rig.deploy_well(STICKY, "patch_updates=security", script="patch.py")
+    report = report_in(patched.output)
+    assert report["plan"] and report["changes"][0].startswith("As before the run")
     rig.run("app1", "test ! -e /run/reboot-required")
     assert rig.started()["app1"] != before["app1"]
 

@@ -5,12 +5,15 @@ and backups remain usable. A third site has a backup from the first kit that mad
 sweep/test_older_upgrades.py has the other versions and host formats.
 """
 
+import json
+
 import pytest
 
 from roles.engine.version import VERSION
 from session_cluster.shared.cluster.paths import Paths
 from tests.lab import knocking
 from tests.lab.earlier_kits import CLUSTERED, NO_WATCH, ONE_OF_EACH, ONE_VM, Site, hosts
+from tests.lab.operating import session_cluster
 from tests.lab.other_service import start_mail_server
 from tests.lab.regulars import regulars
 from tests.lab.rig import APP, STICKY
@@ -63,6 +66,18 @@ class TestStickySite:
 
             site.run("rollback.py", f"release={first['app1']}", STICKY)
             assert rig.releases() == first
+
+    def test_history_lists_the_runs_of_both_versions_from_a_rotated_log(self, rig):
+        rig.run("app1", f"logrotate --force {Paths(APP).rotation_file}")
+        rig.run("app1", f"test ! -s {Paths(APP).audit_log}")
+        runs = json.loads(session_cluster(rig, "history", "--json").stdout)["runs"]
+        assert [(each["what"], each["kit_version"] == VERSION) for each in runs] == [
+            ("rollback", True),
+            ("deploy", True),
+            ("deploy", False),
+            ("deploy", False),
+        ]
+        assert runs[-1]["who"] and runs[-1]["after"]["release"] == rig.releases()["app1"]
 
 
 class TestClusteredSite:
