@@ -20,7 +20,7 @@ from roles.profile import Profile
 FOUR = Topology(
     "session-bench-ansible", SUITES[0], {"lb": 1, "app": 2, "redis": 1}, python=True, bare=ALL
 )
-NO_OPS = 4
+NO_OPS = 3
 ANSIBLE = "ansible-core, tuned"
 # Like the playbook, which has no second slot.
 IN_PLACE = "--data=restarts=in_place"

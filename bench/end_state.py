@@ -21,6 +21,7 @@ NOT_COMPARED = {
     "/opt/*/releases/*/version": "for the kit's plan and status",
     "/etc/logrotate.d/session-cluster-*": "rotates the kit's deploy log",
     "/usr/share/*/session-cluster-outdated*": "marks the routings of earlier cutovers",
+    "/etc/*/move.*": "records where an earlier swap has moved the sessions",
 }
 SCRIPT = r"""
 folders=$(ls -d /etc /opt /usr/local /usr/share/{app_name} 2>/dev/null || true)
