@@ -58,15 +58,17 @@ class Story:
     releases: int = 1
 
     def deploy(self, profile: Profile) -> None:
-        """Deploy a profile without traffic."""
-        self._deploy(profile, f"{profile}: deploy")
+        """Deploy a profile without traffic. Sessions can't move into or out of `local`."""
+        self._deploy(profile, f"{profile}: deploy", may_end_sessions=True)
 
     def settle(self, profile: Profile) -> None:
         """End the draining, so that earlier events don't count towards the next one.
 
         That reloads nginx, which then also forgets the failures of a killed server.
         """
-        self._deploy(profile, f"{profile}: end the draining", script="drain.py")
+        self._deploy(
+            profile, f"{profile}: end the draining", script="drain.py", may_end_sessions=True
+        )
 
     def look(self, profile: Profile) -> None:
         """Measure a site without a disturbance."""
@@ -118,11 +120,12 @@ class Story:
         title: str,
         on_line: Callable[[str], None] = lambda line: None,
         script: str = "deploy.py",
+        may_end_sessions: bool = False,
     ) -> None:
         # The same JAR with another label counts as a new release.
         data = {
             "session_profile": profile,
-            "allow_session_loss": str(profile == Profile.LOCAL or script == "drain.py").lower(),
+            "allow_session_loss": str(may_end_sessions).lower(),
             "release_label": f"evidence-{self.releases}",
         }
         overrides = [part for item in data.items() for part in ("--data", "=".join(item))]

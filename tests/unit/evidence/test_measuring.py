@@ -113,10 +113,11 @@ def test_release_label_changes_only_for_release_events(
     assert labels == ["1", "1", "2", "2", "2", "3", "3"]
 
 
-def test_only_the_draining_before_the_swap_may_end_sessions(
+def test_only_runs_without_traffic_may_end_sessions(
     deploy_commands: list[Sequence[str]],
 ) -> None:
     measuring.measure(Phases(Console(file=StringIO())))
-    _, _, release, settle, swap, *later = deploy_commands
-    assert "drain.py" in settle and "allow_session_loss=true" in settle
+    local, sticky, release, settle, swap, *later = deploy_commands
+    assert "drain.py" in settle
+    assert all("allow_session_loss=true" in command for command in (local, sticky, settle))
     assert all("allow_session_loss=false" in command for command in (release, swap, *later))
