@@ -21,7 +21,6 @@ from roles.engine.agent import PYTHON, module_file, program
 from roles.engine.facts import lines_after
 from roles.engine.folders import PACKAGES
 from roles.engine.pyinfra_internals import is_disconnected
-from roles.engine.ssh.spare_shells import SCRIPT_SHELL
 from roles.engine.without_python import with_query_results
 
 # The maximum number of concurrent scripts per SSH connection. Each script uses one SSH session. By
@@ -41,6 +40,9 @@ wait_for_other_runs "$state" "$busy_timeout"
 call_agent steps.{}""",
     "queries": ". engine/scripts/parts/agent.sh\nask_agent queries.{}",
 }
+# The shell reads the script from standard input, so that process lists don't show its variables.
+# The argument tells it from a user's command, which ssh/spare_shells.py must never start early.
+SCRIPT_SHELL = "sh -s session-cluster-script"
 # Follows every script, and prints lines that begin with FULL_DISK.
 FULL_DISK_CHECK, FULL_DISK = ". engine/scripts/parts/full_disks.sh", "full_disk "
 

@@ -12,9 +12,8 @@ from gevent import Greenlet
 from paramiko import Channel, ChannelFile, SSHClient, SSHException
 from paramiko.channel import ChannelStderrFile, ChannelStdinFile
 
-# The shell reads the script from standard input, so that process lists don't show its variables.
-# The argument tells it from a user's command, which must never be started ahead of time.
-SCRIPT_SHELL = "sh -s session-cluster-script"
+from roles.engine.scripts import SCRIPT_SHELL
+
 # Running and spare shells together, so that spares need no more sessions than two scripts do.
 SHELLS = 2
 # A script that is sent during a network outage runs late, when the kit may have given up on it.

@@ -5,8 +5,9 @@ import pytest
 from gevent.event import AsyncResult
 from paramiko import ChannelException
 
+from roles.engine.scripts import SCRIPT_SHELL
 from roles.engine.ssh import spare_shells
-from roles.engine.ssh.spare_shells import SCRIPT_SHELL, SHELLS, ClientWithSpareShells
+from roles.engine.ssh.spare_shells import SHELLS, ClientWithSpareShells
 
 AS_ROOT = f"sudo -H -n sh -c '{SCRIPT_SHELL}'"
 
