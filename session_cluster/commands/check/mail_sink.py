@@ -5,7 +5,7 @@ from contextlib import contextmanager, suppress
 from socketserver import StreamRequestHandler, ThreadingTCPServer
 from threading import Thread
 
-from session_cluster.commands.check.processes import LOOPBACK, unused_port
+from session_cluster.commands.check.processes import LOOPBACK
 
 
 class _Discarding(StreamRequestHandler):
@@ -33,11 +33,10 @@ class _Discarding(StreamRequestHandler):
 @contextmanager
 def mail_sink() -> Iterator[int]:
     """Run the server, and yield its port."""
-    port = unused_port()
-    with ThreadingTCPServer((LOOPBACK, port), _Discarding) as server:
+    with ThreadingTCPServer((LOOPBACK, 0), _Discarding) as server:
         server.daemon_threads = True
         Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         try:
-            yield port
+            yield server.server_address[1]
         finally:
             server.shutdown()

@@ -2,9 +2,11 @@
 
 import json
 import smtplib
+import socket
 
 import pytest
 
+from session_cluster.commands.check import processes
 from session_cluster.commands.check.databases import configuration_of
 from session_cluster.commands.check.mail_sink import mail_sink
 from session_cluster.commands.check.messaging import LocalPorts, site_servers, without_servers
@@ -89,3 +91,13 @@ def test_mail_is_accepted_by_the_checks_own_server(tmp_path):
         with smtplib.SMTP("127.0.0.1", port, "localhost", timeout=10) as client:
             for _ in range(2):
                 assert client.sendmail("a@shop.example", "b@shop.example", "a\n.\nQUIT\n") == {}
+
+
+def test_mail_server_starts_although_the_unused_ports_have_closed_connections(monkeypatch):
+    with socket.create_server(("127.0.0.1", 0)) as earlier:
+        monkeypatch.setattr(processes, "PORTS", [earlier.getsockname()[1]])
+        with socket.create_connection(earlier.getsockname()):
+            # The side that closes first keeps the port in TIME_WAIT.
+            earlier.accept()[0].close()
+    with mail_sink() as port, smtplib.SMTP("127.0.0.1", port, "localhost", timeout=10) as client:
+        assert client.noop()[0] == 250
