@@ -16,6 +16,7 @@ from lab import commands
 from lab.commands import BIN
 from lab.network import machine_has_ipv6
 from lab.topology import Topology
+from roles.system.preflight import MIN_SSH_SESSIONS
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.run.gathering import OPENS_IPV6_SOCKET
 from tests.lab.operating import (
@@ -54,6 +55,14 @@ class TestWhereverSshWorks:
             assert agent.stdout.readline()
             yield
             agent.terminate()
+
+    def test_deploy_swap_and_rollback_work_with_the_fewest_sessions_allowed(self, rig):
+        write_site(rig, PLAIN)
+        with with_sshd_option(rig, "app1", f"MaxSessions {MIN_SSH_SESSIONS}"):
+            at_a_terminal(KIT, "deploy", "-y", "site.py")
+            at_a_terminal(KIT, "deploy", "-y", "site.py", f"--data={STICKY}")
+            at_a_terminal(KIT, "rollback", "-y", "site.py")
+            at_a_terminal(KIT, "verify", "site.py", "-k", "sessions")
 
     @pytest.mark.parametrize("setup", THROUGH_PROXIES.values(), ids=THROUGH_PROXIES)
     def test_large_release_is_deployed_and_verified(self, rig, setup):
