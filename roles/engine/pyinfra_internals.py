@@ -172,9 +172,14 @@ def transport_of(host: Host) -> Transport:
     return transport
 
 
+def client_of(host: Host) -> SSHClient | None:
+    """Return a host's paramiko client, or None if the host isn't connected by SSH."""
+    return getattr(host.connector, "client", None)
+
+
 def is_disconnected(host: Host) -> bool:
     """Return whether a host's connection has been lost. pyinfra reports only a failed command."""
-    client = getattr(host.connector, "client", None)
+    client = client_of(host)
     return client is not None and not (client.get_transport() and transport_of(host).is_active())
 
 

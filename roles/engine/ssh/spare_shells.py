@@ -11,11 +11,15 @@ import gevent
 from gevent import Greenlet
 from paramiko import Channel, ChannelFile, SSHClient, SSHException
 from paramiko.channel import ChannelStderrFile, ChannelStdinFile
+from pyinfra.api import Host
 
+from roles.engine.pyinfra_internals import client_of
 from roles.engine.scripts import SCRIPT_SHELL
 
 # Running and spare shells together, so that spares need no more sessions than two scripts do.
 SHELLS = 2
+# The default MaxSessions of sshd. With fewer, an upload may need the sessions that spares occupy.
+ENOUGH_SESSIONS = 10
 # A script that is sent during a network outage runs late, when the kit may have given up on it.
 # A script therefore goes to a spare shell only if the host has answered within these seconds.
 SPARE_SECONDS = 5
@@ -29,6 +33,13 @@ class ClientWithSpareShells(SSHClient):
         super().__init__()
         self._spares = defaultdict[str, deque["Greenlet[..., Channel | None]"]](deque)
         self._running = 0
+        self._keeps_spares = True
+
+    def stop_keeping_spares(self) -> None:
+        self._keeps_spares = False
+        for command, spares in list(self._spares.items()):
+            for spare in list(spares):
+                self._end_if_unused(spare, command)
 
     def exec_command(
         self,
@@ -76,7 +87,7 @@ class ClientWithSpareShells(SSHClient):
         self._running -= 1
         spares = self._spares[command]
         # After a failure, sudo or the connection may be at fault, and a spare would fail too.
-        while status == 0 and self._running + len(spares) < SHELLS:
+        while status == 0 and self._keeps_spares and self._running + len(spares) < SHELLS:
             spares.append(gevent.spawn(self._start_spare, command))
             gevent.spawn_later(SPARE_SECONDS, self._end_if_unused, spares[-1], command)
 
@@ -86,3 +97,11 @@ class ClientWithSpareShells(SSHClient):
             if shell := spare.get():
                 with suppress(*CONNECTION_ERRORS):
                     shell.close()
+
+
+def respect_session_limit(host: Host, max_sessions: int | None) -> None:
+    """Keep no spare shells on a host whose sshd has a lowered MaxSessions."""
+    client = client_of(host)
+    is_limited = max_sessions is not None and max_sessions < ENOUGH_SESSIONS
+    if is_limited and isinstance(client, ClientWithSpareShells):
+        client.stop_keeping_spares()

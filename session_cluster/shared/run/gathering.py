@@ -12,6 +12,7 @@ from roles.engine.errors import UnreachableError, UnreadableError
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import is_disconnected
 from roles.engine.ssh.connecting import ADVICE
+from roles.engine.ssh.spare_shells import respect_session_limit
 from roles.engine.ssh.sudo import SUDO_ADVICE
 from roles.engine.steps.run import Hosts
 from roles.lb import steps as nginx
@@ -61,7 +62,9 @@ def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> 
         raise UnreadableError(
             f"{host.name} could not be read: {' / '.join(result.lines[-3:])}.{advice}"
         )
-    return parse_facts(result.lines)
+    facts = parse_facts(result.lines)
+    respect_session_limit(host, facts.max_sessions)
+    return facts
 
 
 def fact_variables(

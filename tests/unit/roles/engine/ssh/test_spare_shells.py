@@ -1,5 +1,7 @@
 """Test when the SSH client starts shells ahead of time, and which scripts may use them."""
 
+from types import SimpleNamespace
+
 import gevent
 import pytest
 from gevent.event import AsyncResult
@@ -7,7 +9,7 @@ from paramiko import ChannelException
 
 from roles.engine.scripts import SCRIPT_SHELL
 from roles.engine.ssh import spare_shells
-from roles.engine.ssh.spare_shells import SHELLS, ClientWithSpareShells
+from roles.engine.ssh.spare_shells import SHELLS, ClientWithSpareShells, respect_session_limit
 
 AS_ROOT = f"sudo -H -n sh -c '{SCRIPT_SHELL}'"
 
@@ -128,3 +130,13 @@ def test_only_a_script_reports_that_sshd_refuses_sessions(capsys):
     client.refuses = False
     client.run()
     assert len(client.open) == SHELLS
+
+
+@pytest.mark.parametrize(("max_sessions", "spares"), [(4, 0), (9, 0), (10, SHELLS), (None, SHELLS)])
+def test_lowered_session_limit_ends_the_spares_for_good(max_sessions, spares):
+    client = Client()
+    client.run()
+    respect_session_limit(SimpleNamespace(connector=SimpleNamespace(client=client)), max_sessions)
+    assert len(client.open) == spares
+    client.run()
+    assert len(client.open) == spares
