@@ -24,10 +24,12 @@ from roles.engine.pyinfra_internals import is_disconnected
 from roles.engine.without_python import with_query_results
 
 # The maximum number of concurrent scripts per SSH connection. Each script uses one SSH session. By
-# default, sshd allows ten sessions per connection (MaxSessions), and a hardened sshd may allow
-# fewer. When the kit updates many app servers at once, each update runs scripts on the same Redis
-# host. Without this limit, that host's sshd could reject some of the sessions.
-MAX_SSH_SESSIONS = 5
+# default, sshd allows ten sessions per connection (MaxSessions). When the kit updates many app
+# servers at once, each update runs scripts on the same Redis host. Without this limit, that host's
+# sshd could reject some of the sessions.
+MAX_SCRIPTS = 5
+# The key under which `host.connector_data` may store a lower limit (see ssh/session_limit.py).
+SCRIPT_LIMIT = "session_cluster_script_limit"
 # Matches a line `. path/file.sh`, which is replaced with that file's text before a script is sent.
 # With a * in the path, the line is replaced with all matching files, in alphabetical order.
 PART = re.compile(r"^\. ([\w/*]+\.sh)$", re.MULTILINE)
@@ -134,8 +136,8 @@ def _connector_arguments(host: Host) -> Mapping[str, object]:
 
 
 @cache
-def _sessions(host: Host) -> BoundedSemaphore:
-    return BoundedSemaphore(MAX_SSH_SESSIONS)
+def _sessions(host: Host, count: int) -> BoundedSemaphore:
+    return BoundedSemaphore(count)
 
 
 @cache
@@ -175,7 +177,7 @@ def _run_text(host: Host, text: str, timeout: int | None) -> ScriptResult:
     # before then.
     limit = Timeout(timeout, TimeoutError(f"no answer within {timeout} s"))
     try:
-        with _sessions(host), limit:
+        with _sessions(host, host.connector_data.get(SCRIPT_LIMIT, MAX_SCRIPTS)), limit:
             succeeded, output = host.run_shell_command(
                 StringCommand(SCRIPT_SHELL),
                 print_output=False,

@@ -8,8 +8,8 @@ ACCEPTED_UNTESTED = {"ubuntu": ("22.04", "24.04", "26.04")}
 FREE_MB = 300
 # The free inodes needed for those packages; a JRE alone has hundreds of files.
 FREE_INODES = 5000
-# The lowest usable MaxSessions of sshd. A deploy opens up to four sessions on one SSH connection:
-# one to hold the deploy lock, one for an upload, and two for scripts.
+# The lowest usable MaxSessions of sshd. A deploy needs four sessions on one SSH connection:
+# one to renew the deploy lock, one for an upload, and two for scripts.
 MIN_SSH_SESSIONS = 4
 
 

@@ -11,15 +11,11 @@ import gevent
 from gevent import Greenlet
 from paramiko import Channel, ChannelFile, SSHClient, SSHException
 from paramiko.channel import ChannelStderrFile, ChannelStdinFile
-from pyinfra.api import Host
 
-from roles.engine.pyinfra_internals import client_of
 from roles.engine.scripts import SCRIPT_SHELL
 
 # Running and spare shells together, so that spares need no more sessions than two scripts do.
 SHELLS = 2
-# The default MaxSessions of sshd. With fewer, an upload may need the sessions that spares occupy.
-ENOUGH_SESSIONS = 10
 # A script that is sent during a network outage runs late, when the kit may have given up on it.
 # A script therefore goes to a spare shell only if the host has answered within these seconds.
 SPARE_SECONDS = 5
@@ -97,11 +93,3 @@ class ClientWithSpareShells(SSHClient):
             if shell := spare.get():
                 with suppress(*CONNECTION_ERRORS):
                     shell.close()
-
-
-def respect_session_limit(host: Host, max_sessions: int | None) -> None:
-    """Keep no spare shells on a host whose sshd has a lowered MaxSessions."""
-    client = client_of(host)
-    is_limited = max_sessions is not None and max_sessions < ENOUGH_SESSIONS
-    if is_limited and isinstance(client, ClientWithSpareShells):
-        client.stop_keeping_spares()

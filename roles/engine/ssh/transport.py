@@ -5,10 +5,11 @@ import os
 import select
 import socket
 import subprocess
+import time
 from tempfile import TemporaryFile
 from typing import Any
 
-from paramiko import Transport
+from paramiko import Channel, SSHException, Transport
 
 from roles.engine.ssh.prompts import ssh_environment
 from roles.engine.ssh.route import SshRoute
@@ -16,6 +17,8 @@ from roles.engine.ssh.route import SshRoute
 # The proxy command must ignore signals. Ctrl-C reaches the whole process group, but the kit still
 # needs its connections afterwards to release the deploy lock.
 IGNORING_SIGNALS = ("sh", "-c", 'trap "" INT TERM HUP; exec "$@"', "sh")
+# How long to wait for sshd to allow another session, and the pause between two attempts.
+SESSION_WAIT_SECONDS, SESSION_POLL_SECONDS = 5, 0.05
 
 
 class ProxyError(OSError):
@@ -63,6 +66,21 @@ def open_socket(route: SshRoute, seconds: float) -> socket.socket:
         raise ProxyError(message or reason)
 
 
+class PatientTransport(Transport):
+    """Asks again for a refused session, because sshd counts an ended one a moment longer."""
+
+    def open_session(self, *arguments: Any, **options: Any) -> Channel:
+        deadline = time.monotonic() + SESSION_WAIT_SECONDS
+        while True:
+            try:
+                return super().open_session(*arguments, **options)
+            # Of two refusals at the same time, paramiko raises only one as a ChannelException.
+            except SSHException:
+                if not self.is_active() or time.monotonic() >= deadline:
+                    raise
+            time.sleep(SESSION_POLL_SECONDS)
+
+
 def nodelay_transport(connection: socket.socket, **options: Any) -> Transport:
     """Return a paramiko transport that sends small packets at once (TCP_NODELAY).
 
@@ -70,4 +88,4 @@ def nodelay_transport(connection: socket.socket, **options: Any) -> Transport:
     """
     if getattr(connection, "family", None) in (socket.AF_INET, socket.AF_INET6):
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    return Transport(connection, **options)
+    return PatientTransport(connection, **options)

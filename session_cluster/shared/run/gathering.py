@@ -12,7 +12,7 @@ from roles.engine.errors import UnreachableError, UnreadableError
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import is_disconnected
 from roles.engine.ssh.connecting import ADVICE
-from roles.engine.ssh.spare_shells import respect_session_limit
+from roles.engine.ssh.session_limit import respect_session_limit
 from roles.engine.ssh.sudo import SUDO_ADVICE
 from roles.engine.steps.run import Hosts
 from roles.lb import steps as nginx

@@ -13,6 +13,7 @@ from paramiko import ECDSAKey
 from pyinfra.api.host import Host
 
 from roles.engine import scripts as remote
+from roles.engine.ssh.session_limit import respect_session_limit
 from tests.unit.doubles.role import PROJECT
 from tests.unit.doubles.ssh_server import LIMIT, LOOPBACK, Frozen, ssh_server
 
@@ -63,8 +64,11 @@ def test_script_times_out_if_the_host_freezes_once_connected(tmp_path: Path) -> 
 class CountingHost:
     """A host that counts its simultaneous commands."""
 
-    name = "redis1"
+    name, connector = "redis1", None
     running = most = 0
+
+    def __init__(self):
+        self.connector_data = {}
 
     def run_shell_command(self, *given: object, **arguments: object) -> tuple[bool, list[object]]:
         self.running += 1
@@ -74,12 +78,14 @@ class CountingHost:
         return True, []
 
 
-def test_host_never_gets_more_sessions_than_sshd_allows(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(("max_sessions", "scripts"), [(None, 5), (10, 5), (8, 5), (4, 3), (1, 1)])
+def test_host_never_gets_more_sessions_than_sshd_allows(monkeypatch, max_sessions, scripts):
     monkeypatch.setattr(remote, "_connector_arguments", lambda host: {})
     host = CountingHost()
+    respect_session_limit(host, max_sessions)
     jobs = [gevent.spawn(remote.run_script, cast(Host, host), "facts", {}) for _ in range(45)]
     assert all(job.get(timeout=LIMIT).succeeded for job in jobs)
-    assert host.most == remote.MAX_SSH_SESSIONS
+    assert host.most == scripts
 
 
 class LocalHost:
@@ -88,6 +94,7 @@ class LocalHost:
     name, connector = "app1", None
 
     def __init__(self, free_kb):
+        self.connector_data = {}
         self.df = f"df() {{ echo header; echo {free_kb} 900 900 /var; echo 9999 0 0 /tmp; }}\n"
 
     def run_shell_command(self, *given, _stdin, **arguments):
@@ -109,6 +116,6 @@ def test_failed_script_names_a_full_disk(monkeypatch, script, free_kb, is_named)
 
 def test_script_that_ends_with_its_connection_says_so(monkeypatch):
     monkeypatch.setattr(remote, "_connector_arguments", lambda host: {})
-    host = Mock(**{"run_shell_command.return_value": (False, [])})
+    host = Mock(connector_data={}, **{"run_shell_command.return_value": (False, [])})
     host.name, host.connector.client.get_transport().is_active = "app1", lambda: False
     assert remote.run_script(host, "facts", {}).lines == ["the connection to app1 was lost"]

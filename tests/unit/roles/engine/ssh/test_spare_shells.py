@@ -9,7 +9,8 @@ from paramiko import ChannelException
 
 from roles.engine.scripts import SCRIPT_SHELL
 from roles.engine.ssh import spare_shells
-from roles.engine.ssh.spare_shells import SHELLS, ClientWithSpareShells, respect_session_limit
+from roles.engine.ssh.session_limit import respect_session_limit
+from roles.engine.ssh.spare_shells import SHELLS, ClientWithSpareShells
 
 AS_ROOT = f"sudo -H -n sh -c '{SCRIPT_SHELL}'"
 
@@ -136,7 +137,8 @@ def test_only_a_script_reports_that_sshd_refuses_sessions(capsys):
 def test_lowered_session_limit_ends_the_spares_for_good(max_sessions, spares):
     client = Client()
     client.run()
-    respect_session_limit(SimpleNamespace(connector=SimpleNamespace(client=client)), max_sessions)
+    host = SimpleNamespace(connector=SimpleNamespace(client=client), connector_data={})
+    respect_session_limit(host, max_sessions)
     assert len(client.open) == spares
     client.run()
     assert len(client.open) == spares

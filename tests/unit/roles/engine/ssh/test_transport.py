@@ -5,10 +5,23 @@ import socket
 from hashlib import sha256
 
 import pytest
+from paramiko import ChannelException, ECDSAKey
+from paramiko.common import OPEN_FAILED_CONNECT_FAILED, OPEN_SUCCEEDED
 
+from roles.engine.ssh import transport
 from roles.engine.ssh.route import SshRoute
 from roles.engine.ssh.transport import ProxyError, nodelay_transport, open_socket
-from tests.unit.doubles.ssh_server import LOOPBACK
+from tests.unit.doubles.ssh_server import LOOPBACK, RejectsForwarding, ssh_server
+
+
+class Busy(RejectsForwarding):
+    """A server that refuses the first two sessions."""
+
+    refusals = 2
+
+    def check_channel_request(self, kind, chanid):
+        self.refusals -= 1
+        return OPEN_FAILED_CONNECT_FAILED if self.refusals >= 0 else OPEN_SUCCEEDED
 
 
 def through(script, seconds=20):
@@ -42,3 +55,16 @@ def test_proxy_command_gets_every_byte_and_survives_ctrl_c():
 def test_failed_proxy_command_is_explained(script, seconds, message):
     with pytest.raises(ProxyError, match=message):
         through(script, seconds)
+
+
+def test_refused_session_is_requested_again_until_the_time_is_up(monkeypatch):
+    key = ECDSAKey.generate()
+    with (
+        ssh_server(key, Busy) as port,
+        nodelay_transport(socket.create_connection((LOOPBACK, port))) as client,
+    ):
+        client.connect(username="admin", pkey=key)
+        with monkeypatch.context() as patched, pytest.raises(ChannelException):
+            patched.setattr(transport, "SESSION_WAIT_SECONDS", 0)
+            client.open_session()
+        assert client.open_session().active
