@@ -73,8 +73,10 @@ def _prefixes_after_removal(future: Projection, removed: Backend) -> str:
 def leaves_redis_behind(site: Site, before: Sequence[Backend], after: Sequence[Backend]) -> bool:
     """Return whether `after` has no way to Redis, which only absent servers have used."""
     hosts = {each.host for each in before if each.profile.in_redis}
+    # After a killed swap, nginx may still list a slot that has left Redis since.
+    with_redis = {s.host for s in site.servers if any(slot.profile.in_redis for slot in s.slots)}
     has_redis = any(each.profile.in_redis for each in after)
-    return bool(hosts) and hosts.isdisjoint(site.present_hosts) and not has_redis
+    return bool(hosts - site.present_hosts) and hosts.isdisjoint(with_redis) and not has_redis
 
 
 def strands_sessions(site: Site, before: Sequence[Backend], after: Sequence[Backend]) -> bool:

@@ -382,3 +382,12 @@ def test_swap_in_place_goes_back_for_the_sessions_that_a_crashed_jvm_has_not_tak
     state.break_the_previous_release(profile="sticky")
     state.crash_during_the_next_run(steps=1, unit=3)
     state.deploy(migrates="breaking", profile="clustered", watches=True)
+
+
+def test_removal_of_the_last_server_with_redis_counts_despite_an_outdated_backend(state):
+    kinds = [{"obstacle": "files"}, {}, {"obstacle": "files"}]
+    state.first_deploy(
+        kinds=kinds, allows_loss=True, profile="sticky", batch=1, lbs=1, lingers=False
+    )
+    state.swap_back_with_a_kill_or_a_crash(steps=14, unit=None)
+    state.remove_server(is_skipped=False, profiles=["clustered", "sticky"], server=1)
