@@ -71,6 +71,7 @@ for task in "$@"; do
         need systemd-analyze systemd
         need nft nftables
         # The tests run the hosts' scripts on this machine.
+        need bwrap bubblewrap
         need curl curl
         need ip iproute2
         need ps procps

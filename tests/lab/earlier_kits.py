@@ -41,8 +41,11 @@ class Site:
 
     @classmethod
     def of(cls, rig, commit, folder):
+        def connection(data):
+            return {key: data[key] for key in CONNECTION if key in data}
+
         lines = (
-            f"{group} = {[(name, {k: data[k] for k in CONNECTION}) for name, data in members]}\n"
+            f"{group} = {[(name, connection(data)) for name, data in members]}\n"
             for group, members in lab_groups(rig.topology).items()
         )
         (folder / "site.py").write_text("".join(lines))

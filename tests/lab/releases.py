@@ -102,18 +102,24 @@ def with_renamed_class(file: Path, jar: str, name: str, new_name: str) -> str:
     return f"app_jar={file}"
 
 
-def with_fault(file: Path, fault: str) -> tuple[str, str]:
-    """Write a release that passes its health checks, but has a fault of Faulty.java."""
+def with_classes(file: Path, *sources: Path) -> str:
+    """Write a release with further classes, which may use Tomcat and Spring."""
     setting, folder = release(file), file.with_suffix("")
     with ZipFile(file, "a") as jar:
         libraries = [
             n for n in jar.namelist() if "/tomcat-embed-core" in n or "/spring-context-" in n
         ]
         path = ":".join(jar.extract(name, folder) for name in libraries)
-        source = Path(__file__).with_name("Faulty.java")
-        subprocess.run(["javac", "--release", "17", "-cp", path, "-d", folder, source], check=True)
+        options = ["--release", "17", "-encoding", "UTF-8", "-cp", path, "-d", folder]
+        subprocess.run(["javac", *options, *sources], check=True)
         for each in sorted(folder.rglob("*.class")):
             jar.writestr(ZipInfo(f"BOOT-INF/classes/{each.relative_to(folder)}"), each.read_bytes())
+    return setting
+
+
+def with_fault(file: Path, fault: str) -> tuple[str, str]:
+    """Write a release that passes its health checks, but has a fault of Faulty.java."""
+    setting = with_classes(file, Path(__file__).with_name("Faulty.java"))
     return setting, f'app_environment={{"FAULT": "{fault}"}}'
 
 

@@ -213,6 +213,9 @@ class AppMachine:
             f'SERVER_PORT="8080"\n{no_redis}{environment}',
             "unit_text": f"[Service]\nExecStart=java -jar {folder}/app.jar\n",
         }
+        # A rollback sends files only if they contain a secret that has changed.
+        if variables.get("how") == "rollback":
+            new["environment"] = ""
         order = {
             **vars(slot),
             "action": action,

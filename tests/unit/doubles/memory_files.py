@@ -32,6 +32,17 @@ class MemoryFiles(Files):
     def __init__(self, clock):
         self._clock, self._root, self._locked = clock, Node({}), set()
 
+    def load(self, folder):
+        """Add a real folder's content, as if the folder were the root."""
+        for each in sorted(folder.rglob("*")):
+            path = f"/{each.relative_to(folder)}"
+            if each.is_symlink():
+                self.link(path, str(each.readlink()))
+            elif each.is_dir():
+                self.make_folder(path)
+            elif each.is_file():
+                self.write(path, each.read_bytes())
+
     def _find(self, path, follow_link=True, node=None):
         node, parts = node or self._root, _parts(path)
         for number, name in enumerate(parts, start=1):

@@ -77,14 +77,16 @@ class SlotUnit:
         tests = re.findall(r"(! )?-e (\S+)", condition)
         if not any(files.exists(path) != bool(negation) for negation, path in tests):
             return
-        unit = files.text(self._layout.unit_file.replace(self._layout.unit, self.unit))
+        unit_file = self._layout.unit_file.replace(self._layout.unit, self.unit)
+        unit = files.text(unit_file)
         settings = (f"{self._layout.configuration}/{self.name}.{end}" for end in ("env", "yml"))
         files.write(f"{self._runtime}.sum", sum_of(*map(files.text, settings), unit))
         files.make_folder(self._runtime)
         self._prepare_sessions(preparation)
         text = "".join(files.text(path.lstrip("-")) for path in self._options["EnvironmentFile"])
         environment = dict(re.findall(r'^(\w+)="?(.*?)"?$', text, re.MULTILINE))
-        release = re.search(r"-jar \S+/(\S+)/app.jar", unit)[1]
+        drop_in = files.text(f"{unit_file}.d/00-release.conf")
+        release = re.search(r"/releases/([^/\s]+)", unit + drop_in)[1]
         app = systemd.apps.get(release, systemd.usual_app)
         self.jvm = Jvm(
             files, next(systemd.processes), release, app, environment, self._say, systemd
