@@ -115,7 +115,7 @@ def has_changed(output: str) -> bool:
 
 def host_keys(topology: Topology, inventory: Path = LAB_INVENTORY) -> Outcome:
     """Show the hosts' SSH keys."""
-    return _run(topology, [str(BIN / "python"), "-m", "verify.host_keys", str(inventory)])
+    return _run(topology, [str(BIN / "session-cluster"), "host-keys", str(inventory)])
 
 
 def verify(

@@ -6,7 +6,6 @@ Errors and warnings give the line number, but never the line's text, which may h
 import re
 from collections.abc import Collection
 from dataclasses import dataclass, field
-from pathlib import PurePath
 
 from roles.app.env_expansions import (
     IF_LITERAL,
@@ -39,9 +38,7 @@ DOTENV_ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "'": "'"}
 ESCAPE_OR_REFERENCE = re.compile(r"\\([\s\S])|\$\{(\w+)\}")
 MOST_EXPANDED_CHARACTERS = 4 * MB
 # Matches a file in which every value is single-quoted.
-ADOPTED_TEXT = re.compile(r"(?:\w+='(?:\\[\\']|[^'\\])*+'\s*)+")
-# Where `init --adopt`, which takes over a hand-made site, writes its .env file.
-ADOPTED_PATH = "private/*/app.env"
+GENERATED_TEXT = re.compile(r"(?:\w+='(?:\\[\\']|[^'\\])*+'\s*)+")
 # The parser converts a Spring property name such as server.port to the variable SERVER_PORT. It
 # rejects the names that match this pattern, because Spring would read back a different name:
 # - An underscore would become a dot, so jdbc.batch_size would be read as jdbc.batch.size.
@@ -83,7 +80,7 @@ class _EnvFileParser:
     def __init__(self, path: str, text: str) -> None:
         self._path, self._text = path, text
         self._position, self._line, self._first_line = 0, 1, 1
-        self._looks_adopted = bool(ADOPTED_TEXT.fullmatch(text))
+        self._looks_generated = bool(GENERATED_TEXT.fullmatch(text))
         self._found, self._expanded_characters = EnvFile(), 0
         self._variable = self._doubt = ""
 
@@ -165,14 +162,10 @@ class _EnvFileParser:
         return COMMON_ESCAPES.get(escape[1], escape[0])
 
     def _single_quoted(self, text: str) -> str:
-        # Up to kit version 0.3.0, `init --adopt` put every value in single quotes and doubled each
-        # backslash. Undo that escaping for a file at ADOPTED_PATH.
-        if PurePath(self._path).match(ADOPTED_PATH):
-            return re.sub(r"\\([\\'])", r"\1", text)
         if r"\\" in text:
-            # If every value is single-quoted, the file may be a copy of one from `init --adopt`.
-            # But a person may also have written the file, and meant two backslashes.
-            if self._looks_adopted:
+            # If every value is single-quoted, a program may have written the file, and escaped each
+            # backslash. But a person may also have written the file, and meant two backslashes.
+            if self._looks_generated:
                 raise self._refusal(
                     r"\\ in single quotes could mean one backslash or two. Use double quotes, "
                     r"where \\ is one"

@@ -124,14 +124,14 @@ class SlotFacts:
     can_share: bool = flag()
     # Why the slot's sessions would not work in another JVM; "" if no reason is known.
     reason_to_stay: str = text("")
-    # For a swap (a change of the session profile) from memory to Redis: whether the JVM can send
-    # its in-memory sessions, and whether it can receive sessions and save them in Redis.
+    # For a swap (a change of the session profile): whether the JVM can send its in-memory sessions
+    # into Redis, whether it can move sessions into and out of Redis for another JVM, and whether it
+    # can import them into its memory.
     can_give: bool = flag()
     can_take: bool = flag()
-    # For a swap from Redis to memory: whether the JVM can export sessions from Redis, and whether
-    # it can import them into its memory.
-    can_export: bool = flag()
     can_import: bool = flag()
+    # Whether the JVM's library is too old to get orders.
+    is_outdated: bool = flag()
     # The path and domain of Spring Session's cookie, as in Set-Cookie; "" if the JVM reports none.
     cookie_scope: str = text("")
     # The next four facts are set only by the inspection before a swap to Redis.
@@ -193,6 +193,8 @@ class AppFacts(SystemFacts):
     # Whether the host has the sysctl file with which previous kit versions lowered
     # net.ipv4.tcp_retries2.
     has_short_tcp_timeout: bool = flag()
+    # Whether the JVMs have an order to move sessions in a swap, or to forward their requests.
+    has_move_order: bool = flag()
     # Whether a deploy has marked the host as the site's only app server.
     is_only_server: bool = flag()
     java: str | None = text()

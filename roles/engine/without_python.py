@@ -3,9 +3,9 @@
 The agent is the kit's Python code that normally runs on the hosts. A query is an agent function
 that prints facts about a host.
 
-Previous kit versions didn't install Python on the hosts. The `status` command and the planning
-stage of a deploy need the facts, but must not install anything. So the query runs locally, and
-makes one SSH round trip for each file that it reads and each command that it executes.
+A host may lack Python before its first deploy. The commands `status` and `init --adopt`, and the
+planning stage of a deploy, need the facts, but must not install anything. So the query runs
+locally, and makes one SSH round trip for each file that it reads and each command that it executes.
 """
 
 import shlex

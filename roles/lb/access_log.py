@@ -21,9 +21,6 @@ READ_LOG_TIMEOUT = 15
 # How many bytes of the log form the baseline, which shows how pages responded before a deploy. This
 # size covers about 5,000 requests.
 BASELINE_BYTES = 2 * 2**20
-# Marks a failed request whose URL is unknown. With the configuration of previous kit versions,
-# nginx logged this error page instead of the requested URL whenever no app server responded.
-UNKNOWN_PAGE = "GET /_errors/502.html"
 
 
 def requests_in(part: read_log.LogPart, now: float) -> list[RequestGroup]:

@@ -69,7 +69,7 @@ class Backend:
 
     def __str__(self) -> str:
         # Join `id`, `families` and `prefixes` into one word, such as 3fa85f6457+9b1c2d+@0123.
-        # Previous kit versions identify the fields by position, so extra words would break them.
+        # The fields are identified by their position.
         ids = "+".join([self.id, *self.families])
         if self.prefixes:
             # The hold service splits the word at "+", and so reads "@0123" as a family. That is

@@ -29,8 +29,8 @@ class CookieNames:
 
     # The name in the operator's Spring properties.
     configured: str | None = None
-    # The name that each slot (JVM instance) has reported, by slot ID. JVMs started by kit version
-    # 0.4.0 or earlier report no name.
+    # The name that each slot (JVM instance) has reported, by slot ID. A JVM reports no name if the
+    # app reads the session IDs itself.
     of_slots: Mapping[str, str] = field(default_factory=dict)
     # The most recent cookie name of each session profile. nginx needs the name even after the
     # profile's last JVM has stopped. For example, browsers still send JSESSIONID after a change

@@ -103,12 +103,6 @@ class LbFacts(SystemFacts):
     maintenance: bool = flag()
     # Whether the site redirects to HTTPS, which it always does if the kit has set up TLS.
     redirects_to_tls: bool = flag()
-    # Whether the site's nginx file has no connection limits, as in the kit's first version.
-    lacks_limits: bool = flag()
-    # Whether the site's nginx file still buffers responses, as in kit version 0.4.0 and earlier.
-    buffers_responses: bool = flag()
-    # Whether the site trusts every X-Forwarded-For header, as in the kit's first version.
-    trusts_any_proxy: bool = flag()
 
     @property
     def sends_to(self) -> frozenset[str]:

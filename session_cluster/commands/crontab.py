@@ -64,10 +64,7 @@ def job_path(inventory: str) -> str:
 
 
 def lines_of_inventory(lines: Sequence[str], inventory: str) -> list[str]:
-    # Previous kit versions wrote the inventory's fully resolved path into the crontab, so match
-    # that path too.
-    paths = (job_path(inventory), realpath(job_path(inventory)))
-    return [line for line in lines if inventory_in(line) in paths]
+    return [line for line in lines if inventory_in(line) == job_path(inventory)]
 
 
 def has_scheduled_backup(inventory: str) -> bool:

@@ -225,9 +225,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         is_vacant=found.is_vacant,
         is_shared=found.is_shared,
         is_bypassed=found.is_bypassed,
-        abilities=Abilities(
-            found.can_share, found.can_give, found.can_take, found.can_export, found.can_import
-        ),
+        abilities=Abilities(found.can_share, found.can_give, found.can_take, found.can_import),
         sessions=Sessions(
             count=0 if is_starting else found.sessions,
             unsaveable=0

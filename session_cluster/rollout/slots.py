@@ -320,7 +320,7 @@ class SlotController:
         if not (slot.profile.in_redis and app.sessions == "memory"):
             return False
         active = (self.facts(server).slot("active") for server in self.cluster.app)
-        is_worse = any(each.profile.pins_visitors or each.can_export for each in active)
+        is_worse = any(each.profile.pins_visitors or each.can_take for each in active)
         is_accepted = SESSIONS_IN_MEMORY in settings.accepted_differences
         return is_worse and may_have_session(settings.journey) and not is_accepted
 

@@ -76,7 +76,7 @@ def sessions(
         *_logins_outside(plan),
         *_moves_into_redis(site, plan, is_forced),
         *_moves_out_of_redis(site, plan, is_forced),
-        *_reasons_to_stay_in_redis(settings, site, plan),
+        *_reasons_to_stay_in_redis(site),
         *risks,
         *_draining(settings, plan),
     ]
@@ -222,22 +222,12 @@ def _when_leaving_redis(site: Site, plan: Plan) -> Iterator[str]:
     yield from stranded_visitors(site, plan)
 
 
-def _reasons_to_stay_in_redis(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:
+def _reasons_to_stay_in_redis(site: Site) -> Iterator[str]:
     if site.reason_to_stay_in_redis:
         yield (
             f"The sessions can't move out of Redis, because {site.reason_to_stay_in_redis}. "
             f"{Limit.DRAIN_AFTER_SWAP}"
         )
-    outdated = [s for s in site.slots if s.abilities.can_take and not s.abilities.can_export]
-    if not (outdated and settings.handover):
-        return
-    cause = (
-        f"Kit 0.4.0 has started {listed(outdated)}, so the sessions can't move out of Redis yet."
-    )
-    if keys_of(outdated) & keys_of(plan.lingering):
-        yield f"{cause} `drain` restarts that JVM, and moves them."
-    elif IN_REDIS in plan.losses:
-        yield f"{cause} To keep them, make a release in `clustered` first."
 
 
 def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:

@@ -13,7 +13,7 @@ import pytest
 from lab.commands import BIN
 from lab.topology import PROJECT
 from session_cluster.commands.check.processes import wait_until
-from session_cluster.shared.cluster.validation import SMOKE_DEFAULTS, smoke_journey
+from session_cluster.shared.cluster.validation import SAMPLE_JOURNEY
 from tests.apps.local_check import COMMAND, NOTES, check, failed_stages
 from tests.apps.old_boot import notes
 from tests.lab.guides import Reader
@@ -44,7 +44,7 @@ def assert_causes(report, *patterns):
 def test_sample_app_has_no_problem_as_a_war(tmp_path):
     """A host starts a WAR with Boot's launcher. The other apps here are extracted JARs."""
     as_war(tmp_path / "app.war")
-    report = check(tmp_path / "app.war", f"journey={json.dumps(smoke_journey(SMOKE_DEFAULTS))}")
+    report = check(tmp_path / "app.war", f"journey={json.dumps(SAMPLE_JOURNEY)}")
     assert report["passed"] and not report["findings"] and not failed_stages(report)
     session = report["session"]
     assert 0 < session["attributes"]["uploadedImage"] < session["redis_bytes_per_request"]

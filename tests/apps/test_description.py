@@ -16,7 +16,7 @@ ACTUATOR = "actuator :0/actuator"
 def assert_described(folder, jar, lines, **properties):
     slot = LocalSlot(folder)
     with slot.running(jar, spring_properties=properties):
-        slot.await_description("ready 1", *lines)
+        slot.await_description("ready 1", "protocol 1", *lines)
     assert "session-cluster: cannot" not in slot.log
 
 

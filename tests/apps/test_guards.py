@@ -95,7 +95,7 @@ def test_no_spelling_of_a_path_reaches_an_internal_location(site, random):
 
 
 def test_no_host_name_gets_past_the_guards(site, random):
-    forged = [f"SessionCluster{name}: {APP_NAME}-inner" for name in ("Host", "HasHost", "502")]
+    forged = [f"SessionCluster{name}: {APP_NAME}-inner" for name in ("Host", "502")]
     for _ in range(REQUESTS // 10):
         name = random.choice([str, str.upper, str.title])(random.choice(HOSTS))
         host = name + random.choice(["", ".", ":80", ".:8080", ":", ":x", " x", "/x", "@x"])

@@ -230,19 +230,20 @@ def test_logout_holds_if_redis_has_saved_a_session_without_saying_so(swap):
 
 
 @contextmanager
-def first_save_delayed(swap, without_header):
+def first_save_delayed(swap):
     """Relay the old slot's questions, except its first SAVE. Provide functions that resend each."""
     receiver, questions = swap.new, {}
 
     class Relay(BaseHTTPRequestHandler):
         def do_POST(self):
             body = self.rfile.read(int(self.headers["Content-Length"]))
-            del self.headers[without_header]
             send = partial(httpx.post, receiver, content=body, headers=self.headers.items())
             question = self.headers[MOVE].split()[1]
             self.send_response(200)
             if question != "SAVE" or question in questions:
-                self.send_header(MOVE, send(timeout=60).headers[MOVE])
+                answer = send(timeout=60)
+                for name in (MOVE, "Session-Cluster-Answer"):
+                    self.send_header(name, answer.headers[name])
             questions.setdefault(question, send)
             self.end_headers()
 
@@ -256,11 +257,9 @@ def first_save_delayed(swap, without_header):
             relay.shutdown()
 
 
-# Version 0.4.0 doesn't number its questions.
-@pytest.mark.parametrize("without_header", ["", "Session-Cluster-Sequence"])
-def test_save_that_arrives_after_its_time_limit_undoes_no_logout(swap, without_header):
+def test_save_that_arrives_after_its_time_limit_undoes_no_logout(swap):
     visitor = Visitor(swap.old, "ada")
-    with first_save_delayed(swap, without_header) as late:
+    with first_save_delayed(swap) as late:
         assert "does not answer" in swap.give("move")[2]
     assert visitor.ask(swap.old, "/logout", "POST").is_redirect
     late["SAVE"](timeout=60)
@@ -269,7 +268,7 @@ def test_save_that_arrives_after_its_time_limit_undoes_no_logout(swap, without_h
 
 def test_deletion_that_arrives_late_ends_no_session_that_has_moved_since(swap):
     visitor = Visitor(swap.old, "ada")
-    with first_save_delayed(swap, "") as late:
+    with first_save_delayed(swap) as late:
         assert "does not answer" in swap.give("move")[2]
     assert swap.give("move") == ["moved 1", ALL_MOVED]
     late["DELETE"](timeout=60)

@@ -128,6 +128,7 @@ def test_shiro_keeps_a_login_in_tomcats_session_but_hides_its_own(slot):
         slot.await_report("hidden Shiro keeps the sessions", "empty 0")
         slot.await_description(
             "ready 1",
+            "protocol 1",
             "server Tomcat",
             "sessions Shiro",
             "cookie JSESSIONID",
@@ -195,6 +196,7 @@ def test_jetty_is_empty_until_a_real_visitor_has_a_session_and_saves_nothing(slo
         slot.await_report("hidden the app uses JettyServletWebServerFactory", "empty 0")
         slot.await_description(
             "ready 1",
+            "protocol 1",
             "server Jetty",
             "sessions memory",
             "cookie NOTES",

@@ -41,6 +41,7 @@ def clients_of_the_app(rig):
 
 class TestStickySite:
     commit = LAST_RELEASE
+    slots_after_upgrade = ("active",)
 
     @pytest.fixture(scope="class")
     @classmethod
@@ -62,7 +63,7 @@ class TestStickySite:
 
             site.run("deploy.py", *second)
             assert this_version_has_deployed(rig)
-            assert rig.slots().keys() == {"active"}
+            assert rig.slots().keys() == {*self.slots_after_upgrade}
 
             site.run("rollback.py", f"release={first['app1']}", STICKY)
             assert rig.releases() == first

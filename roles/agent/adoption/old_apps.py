@@ -15,9 +15,9 @@ import signal
 from typing import NamedTuple
 
 from roles.agent.adoption.own_unit import unit_of
-from roles.agent.earlier_formats.single_unit import PORT_OPTION
 from roles.agent.limits import OLD_STOP_SECONDS
 from roles.agent.machine.machine import Machine
+from roles.agent.slots.names import PORT_OPTION
 
 # A script that restarts an old app that has no systemd unit. The script starts as root in the
 # folder PORT/. It reads the app's environment from a file, so that no process list shows the

@@ -11,10 +11,11 @@ from contextlib import contextmanager
 from fnmatch import fnmatch
 from os.path import dirname
 
-from roles.agent.earlier_formats.single_unit import PORT_OPTION, OldJvm, instances
+from roles.agent.earlier_formats.single_unit import OldJvm, instances
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.layout import Layout
+from roles.agent.slots.names import PORT_OPTION
 from roles.agent.slots.revisions import read_list, write_list
 from roles.agent.slots.slot import HostSlot, read_slot, save_slot_record
 

@@ -5,20 +5,16 @@ module presents each JVM as a slot (the blue or green JVM instance of the curren
 callers can treat all formats alike.
 """
 
-from os.path import basename
 from typing import NamedTuple
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.environment_file import read_environment
-from roles.agent.slots.fingerprint import app_fingerprint, sum_of
+from roles.agent.slots.fingerprint import installed_fingerprint, sum_of
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.names import State
+from roles.agent.slots.names import PORT_OPTION, State
 from roles.agent.slots.revisions import healthy_revision, visible_names
 from roles.agent.slots.slot import HostSlot, SlotRecord
-
-# Since format 2, this option is on the command line of each JVM that the kit starts.
-PORT_OPTION = "-Dsession-cluster.port="
 
 
 class OldJvm(NamedTuple):
@@ -78,14 +74,6 @@ def _as_slot(
     return HostSlot(
         layout, "green" if is_second else "blue", state, record, folder, layout.unit, *installed
     )
-
-
-def installed_fingerprint(files: Files, layout: Layout, unit_file: str) -> str:
-    """Return the checksum of the installed environment, properties, unit and current release."""
-    paths = (layout.environment_file, layout.properties_file, unit_file)
-    environment, properties, unit = map(files.text, paths)
-    release = basename(files.link_target(layout.current))
-    return app_fingerprint(environment, properties, unit, release)
 
 
 def runs_healthy_revision(files: Files, layout: Layout) -> bool:

@@ -11,7 +11,6 @@ from typing import NamedTuple
 
 from roles.agent.earlier_formats.single_unit import (
     has_earlier_format,
-    installed_fingerprint,
     instances,
     runs_healthy_revision,
 )
@@ -21,7 +20,14 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.accounts import account_lines, name_of_jvm, remembered_jvm
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.counts import Counts, count_sessions, is_vacant, names_store_outside
-from roles.agent.slots.description import broken_hooks, has_flag, reported_cookie_scope
+from roles.agent.slots.description import (
+    broken_hooks,
+    can_import,
+    can_take,
+    follows_orders,
+    has_library,
+    reported_cookie_scope,
+)
 from roles.agent.slots.environment import (
     CONFIGURE_ACTIONS,
     REDIS_DATA,
@@ -37,10 +43,9 @@ from roles.agent.slots.environment_file import (
     parse_environment,
     read_environment,
 )
-from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
+from roles.agent.slots.fingerprint import app_fingerprint, installed_fingerprint, shared_sum, sum_of
 from roles.agent.slots.handover import is_heir, is_shared, staying
 from roles.agent.slots.installing import has_its_app_files
-from roles.agent.slots.into_redis import can_take
 from roles.agent.slots.jvm_limits import heap_options_in, session_seconds_in, stop_seconds_in
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.linger import foreseen_reason
@@ -108,6 +113,7 @@ def _slots(machine: Machine, layout: Layout, asked: AppFactsQuery) -> Facts:
     yield from (("account", line) for line in account_lines(files, layout))
     if copies := files.status(layout.copies_in_redis, follow_link=False):
         yield "age_of_copies", max(int(machine.clock.now() - copies.modified), 0)
+    yield "has_move_order", files.exists(layout.move_order)
     yield "is_only_server", files.exists(layout.only_server_marker)
     yield "runs_side_by_side", files.exists(layout.side_by_side_marker)
     if files.exists(layout.slots) and machine.systemd.is_enabled(layout.unit):
@@ -139,12 +145,6 @@ def _running(
     status = _readiness(machine, slot, asked, process) if slot.state == "active" else 0
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
-    # The unit's text goes into the checksum `fingerprint`, which tells a deploy whether the JVM is
-    # outdated. A unit with an ExecReload line comes from a previous kit version, so it always
-    # differs from the new unit. To avoid a needless restart, hash only its ExecStart line. The
-    # deploy accepts a match of either the whole unit or that line.
-    if "\nExecReload=" in unit:
-        unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     installed, properties = files.text(slot.environment), files.text(slot.properties)
     environment = parse_environment(installed)
     remaining, is_restarting = staying(files, slot), is_suspended(files, slot)
@@ -164,9 +164,9 @@ def _running(
         if is_restarting
         else name_of_jvm(machine, slot, process),
         "mb": machine.processes.megabytes(process),
-        "heap_options": heap_options_in(environment, files.text(slot.unit_file)) or None,
+        "heap_options": heap_options_in(environment, unit) or None,
         "session_seconds": session_seconds_in(environment),
-        "stop_seconds": stop_seconds_in(files.text(slot.unit_file)),
+        "stop_seconds": stop_seconds_in(unit),
         "is_fresh": is_fresh,
         "fingerprint": app_fingerprint(installed, properties, unit, release),
         "session_store": store.text() if store else None,
@@ -182,8 +182,8 @@ def _running(
         "can_share": counts.can_share,
         "can_give": counts.can_give,
         "can_take": can_take(files, slot),
-        "can_export": has_flag(files, slot, "exports"),
-        "can_import": has_flag(files, slot, "imports"),
+        "can_import": can_import(files, slot),
+        "is_outdated": listens and has_library(files, slot) and not follows_orders(files, slot),
         "unchecked": counts.unchecked,
         "reason_to_stay": remaining.reason or counts.reason_to_stay,
         "staying": remaining.sessions,

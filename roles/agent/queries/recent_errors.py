@@ -111,9 +111,7 @@ def _failing_page(requests: Sequence[LoggedRequest]) -> Iterator[str]:
 def _has_reached_no_server(request: LoggedRequest) -> bool:
     """Return whether a request failed because no upstream responded.
 
-    Such a failure doesn't show that the requested page is broken. With a previous kit version's
-    configuration, nginx logs these failures under the URL of the error page (/_errors/...).
+    Such a failure doesn't show that the requested page is broken.
     """
-    is_error_page = request.group.startswith("/_errors/")
-    is_unanswered = request.was_retried or request.upstream == NOTHING or is_error_page
+    is_unanswered = request.was_retried or request.upstream == NOTHING
     return request.status >= 502 and is_unanswered

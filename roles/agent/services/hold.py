@@ -14,7 +14,6 @@ from random import shuffle
 from typing import NamedTuple
 
 from roles.agent.deploy_lock import is_alive
-from roles.agent.earlier_formats.perl_hold import PerlHoldProcess
 from roles.agent.hold.backends import backends_in
 from roles.agent.hold.choosing import choose
 from roles.agent.hold.disk import update_full_disk_marker
@@ -44,17 +43,14 @@ def main(machine: Machine, site: HoldSettings) -> None:
     if process := os.fork():
         machine.files.write(site.hold_pid_file, f"{process}\n", 0o644)
         return
-    # On a reload, systemd sets MAINPID to the previous process.
-    perl_process = PerlHoldProcess(machine, int(os.environ.get("MAINPID", "0")), site.hold_socket)
     questions, probes = RoutingQueryServer(listener, machine.clock), Probes(machine.clock)
     holds: Holds = {}
     is_replaced = False
-    while not is_replaced or questions.are_open() or perl_process.is_running:
+    while not is_replaced or questions.are_open():
         is_replaced = _inode(machine, site.hold_socket) != own_inode
         questions.receive()
         holds = _poll_and_respond(machine, site, questions, probes, holds)
         update_full_disk_marker(machine.files, site.nginx_temp_folder, site.full_disk_marker)
-        perl_process.end_if_idle()
 
 
 def _poll_and_respond(

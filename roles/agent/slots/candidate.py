@@ -7,8 +7,9 @@ from binascii import a2b_base64, b2a_base64
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from roles.agent.earlier_formats.old_revisions import without_redis_setup
 from roles.agent.machine.files import Files
-from roles.agent.slots.environment import with_redis_password, with_redis_place, without_redis_setup
+from roles.agent.slots.environment import with_redis_password, with_redis_place
 from roles.agent.slots.environment_file import environment_text, parse_environment, read_environment
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.outdated import with_current_network, with_installed_java

@@ -7,22 +7,17 @@ app could write anything into that file, so only numbers and printable text are 
 import re
 from typing import NamedTuple
 
+from roles.agent.earlier_formats.old_libraries import as_report_lines
 from roles.agent.machine.files import Files, as_text
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.description import read_description
+from roles.agent.slots.description import follows_orders, read_description
 from roles.agent.slots.slot import HostSlot, is_refused, read_slots
 
 MOST_BYTES = 2048
 # A JVM rewrites its report every second, so this is long enough to get a new one.
 REPORT_SECONDS = 2
 NUMBER = "(0|[1-9][0-9]{0,9})"
-# Matches the one-line report of a JVM started by a previous kit version. The first three fields
-# count the loaded, live and expired sessions. The JVM tests up to OLD_SAMPLE sessions, and the
-# fourth field counts how many of them can't be serialized. The last field is true if Tomcat saves
-# the sessions at shutdown.
-OLD_REPORT = f"{NUMBER} {NUMBER} {NUMBER} {NUMBER} (true|false)$"
-OLD_SAMPLE = 200
-# The protocol version for moving in-memory sessions to the new JVM. Both JVMs must support it.
+# How a JVM reports that it can hand its in-memory sessions over.
 HANDOVER_VERSION = 2
 # Spring Session's repositories whose sessions are in a database or in Redis.
 STORE_OUTSIDE_JVM = r"(Reactive)?(Jdbc|Mongo|Redis)(Indexed|Operations)?SessionRepository"
@@ -67,12 +62,7 @@ class Counts(NamedTuple):
 
 
 def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
-    report = read_report(machine.files, slot.runtime("/sessions"))
-    if old := re.match(OLD_REPORT, report, re.MULTILINE):
-        loaded, in_tomcat, expired, sampled = map(int, old.groups()[:4])
-        unsaveable = sampled * max(in_tomcat, OLD_SAMPLE) // OLD_SAMPLE
-        saves = old[5] == "true" and _saves_in_slot(machine, slot)
-        return _unchecked(Counts(loaded, in_tomcat, expired, unsaveable if saves else None))
+    report = as_report_lines(machine, slot, read_report(machine.files, slot.runtime("/sessions")))
     found = numbers_in(report).get
     if report.startswith("hidden "):
         live = 0 if _has_none_in_memory(machine.files, slot, found("empty")) else None
@@ -87,15 +77,18 @@ def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
         found("loaded"),
         found("live"),
         found("expired"),
-        found("unsaveable"),
         visitors=found("visitors"),
-        can_share=found("handover") == HANDOVER_VERSION,
         reason_to_stay=reason_in(report),
         tests=found("tests", 0),
-        needs_inspection=found("saves") == 1,
+    )
+    saves = found("saves") == 1
+    if not follows_orders(machine.files, slot):
+        return _uninspected(counts._replace(unsaveable=found("unsaveable", 0 if saves else None)))
+    return counts._replace(
+        can_share=found("handover") == HANDOVER_VERSION,
+        needs_inspection=saves,
         can_give=found("gives") == 1,
     )
-    return counts if counts.needs_inspection else _unchecked(counts)
 
 
 def _has_none_in_memory(files: Files, slot: HostSlot, is_empty: int | None) -> bool:
@@ -135,12 +128,8 @@ def count_remaining_sessions(machine: Machine, slot: HostSlot) -> Counts:
     return count_sessions(machine, slot)
 
 
-def _unchecked(counts: Counts) -> Counts:
-    """Correct the counts of a JVM that a previous kit version has started.
-
-    Such a JVM runs an old serialization test, which overlooks transient fields and shared objects.
-    Sessions that pass the old test may still lose data, so count them as `unchecked`.
-    """
+def _uninspected(counts: Counts) -> Counts:
+    """Complete the counts of a JVM that gets no orders. A restart may damage any session."""
     if counts.unsaveable is None or not counts.real:
         return counts
     unchecked = max(counts.real - counts.unsaveable, 0)
@@ -183,13 +172,3 @@ def read_report(files: Files, path: str) -> str:
 def numbers_in(report: str) -> dict[str, int]:
     lines = re.findall(f"^([a-z]+) {NUMBER}$", report, re.MULTILINE)
     return {name: int(number) for name, number in lines}
-
-
-def _saves_in_slot(machine: Machine, slot: HostSlot) -> bool:
-    """Return whether the JVM saves its sessions in the slot's folder, where the next JVM looks.
-
-    This check is needed only for a JVM that a previous kit version has started.
-    """
-    variables = machine.processes.environment(machine.systemd.main_process(slot.unit))
-    folder = variables.get("SERVER_SERVLET_SESSION_STOREDIR")
-    return "SLOT_REPORT" not in variables or folder == slot.sessions_folder

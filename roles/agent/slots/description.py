@@ -6,18 +6,20 @@ The app could write anything into that file, so only lines of printable text are
 import re
 from typing import Literal, NamedTuple
 
+from roles.agent.earlier_formats.old_libraries import unstated_protocol
 from roles.agent.machine.files import Files, as_text
 from roles.agent.slots.slot import HostSlot
 
 MOST_BYTES = 8192
+# A JVM whose library has an older protocol gets no orders.
+OLDEST_PROTOCOL = 1
 # The flags that a JVM can report:
-# - "takes": the JVM can store another JVM's sessions in Redis.
-# - "exports": the JVM can pass sessions from Redis to another JVM.
+# - "takes": the JVM can store another JVM's sessions in Redis, and pass them from Redis to it.
 # - "imports": the JVM can load exported sessions into its memory.
 # - "memoryonly": the app's JAR lacks Spring Session for Redis.
 # - "inspects": the JVM responds to a request for an inspection, even if it saves no sessions.
 # - "javaserializer": the JVM writes sessions to Redis with Java's serialization.
-Flag = Literal["takes", "exports", "imports", "memoryonly", "inspects", "javaserializer"]
+Flag = Literal["takes", "imports", "memoryonly", "inspects", "javaserializer"]
 # The accepted names for the session cookie. The name is inserted into nginx's configuration, where
 # other characters could inject syntax.
 COOKIE_NAME = re.compile(r"[\w.-]{1,128}", re.ASCII)
@@ -60,8 +62,23 @@ def broken_hooks(files: Files, slot: HostSlot) -> list[str]:
     return broken_hooks_in(_text(files, slot))
 
 
+def follows_orders(files: Files, slot: HostSlot) -> bool:
+    found = dict(_lines(files, slot))
+    stated = found.get("protocol", "")
+    protocol = int(stated) if re.fullmatch("[0-9]{1,9}", stated) else unstated_protocol(found)
+    return protocol >= OLDEST_PROTOCOL
+
+
 def has_flag(files: Files, slot: HostSlot, flag: Flag) -> bool:
     return (flag, "1") in _lines(files, slot)
+
+
+def can_take(files: Files, slot: HostSlot) -> bool:
+    return has_flag(files, slot, "takes") and follows_orders(files, slot)
+
+
+def can_import(files: Files, slot: HostSlot) -> bool:
+    return has_flag(files, slot, "imports") and follows_orders(files, slot)
 
 
 def reported_cookie(files: Files, slot: HostSlot) -> str:
@@ -75,7 +92,7 @@ def reported_cookie_scope(files: Files, slot: HostSlot) -> str:
 
 
 def read_description(files: Files, slot: HostSlot) -> Description | None:
-    """Parse a JVM's description; return None if the library is missing or too old to write it."""
+    """Parse a JVM's description; return None if it has none, as before the library has started."""
     lines = _lines(files, slot)
     found = dict(lines)
     if "ready" not in found:

@@ -71,16 +71,6 @@ def with_redis_place(old: Environment, user: str, current: Environment) -> Envir
     return moved.without(BOOT2_REDIS_HOSTS.fullmatch).with_variables(references)
 
 
-def without_redis_setup(old: Environment) -> Environment:
-    """Add the CONFIGURE_ACTIONS variables to an old environment that lacks them.
-
-    The variables stop Spring Session from sending the CONFIG command, which Redis denies the app.
-    """
-    if NAMESPACE not in old.variables:
-        return old
-    return old.with_variables({name: old.variables.get(name, "none") for name in CONFIGURE_ACTIONS})
-
-
 def redis_places(environment: Environment) -> list[str]:
     """Return ADDRESS:PORT of Redis, or of each Sentinel. IPv6 addresses are in brackets."""
     places = environment.value("SPRING_DATA_REDIS_SENTINEL_NODES").replace(",", " ").split()

@@ -5,8 +5,10 @@ Both the hosts and the control machine use this module, so their results can be 
 
 from collections.abc import Mapping
 from hashlib import sha256
+from os.path import basename
 
 from roles.agent.machine.files import Files, as_bytes
+from roles.agent.slots.layout import Layout
 
 REVISION_FILES = ("environment", "properties", "unit")
 
@@ -25,6 +27,14 @@ def shared_sum(contents: Mapping[str, bytes | None]) -> str:
 
 def app_fingerprint(environment: str, properties: str, unit: str, release: str) -> str:
     return sum_of(" ".join([*map(sum_of, (environment, properties, unit)), release]))
+
+
+def installed_fingerprint(files: Files, layout: Layout, unit_file: str) -> str:
+    """Return the checksum of the installed environment, properties, unit and current release."""
+    paths = (layout.environment_file, layout.properties_file, unit_file)
+    environment, properties, unit = map(files.text, paths)
+    release = basename(files.link_target(layout.current))
+    return app_fingerprint(environment, properties, unit, release)
 
 
 def write_fingerprint(files: Files, revision: str) -> None:

@@ -145,9 +145,9 @@ def let_go(machine: Machine, slot: HostSlot, seconds: int = 0) -> Staying:
     Wait up to `seconds` for the sessions to move, and return how many the slot still has.
     """
     files, other = machine.files, read_other(machine.files, slot)
-    # JVMs started by a previous kit version don't support the phase "leave".
-    both_support_leave = all(count_sessions(machine, each).can_share for each in (slot, other))
-    if both_support_leave and not is_leaving(files, slot):
+    # A JVM that has crashed, or whose sessions must stay, wouldn't answer in the phase "leave".
+    can_both_share = all(count_sessions(machine, each).can_share for each in (slot, other))
+    if can_both_share and not is_leaving(files, slot):
         ids = (other.record.id, slot.record.id)
         order = read_order(files, slot.layout)._replace(phase="leave", ids=ids)
         _send_order_and_wait(machine, order, (other, slot))

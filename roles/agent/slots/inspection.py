@@ -18,7 +18,6 @@ from roles.agent.slots.counts import (
     text_in,
 )
 from roles.agent.slots.description import has_flag
-from roles.agent.slots.released_reasons import is_lost_value, is_only_obstacle_to_moving
 from roles.agent.slots.slot import HostSlot
 
 
@@ -43,28 +42,14 @@ def inspect_for_redis(machine: Machine, slot: HostSlot) -> tuple[Counts, RedisFi
 
 
 def redis_fit_in(answer: str, counts: Counts) -> RedisFit:
-    found, unfit = numbers_in(answer), text_in(answer, "unfit")
-    if "tested" in found:
-        fault, is_tested = unfit, found["tested"] > 0
-        obstacle = unfit or (reason_in(answer) if found.get("unsaveable") else "")
-        is_doubtful = "doubtful" in found
-    else:
-        # An older library skips the test for Redis in a session that can't move.
-        obstacle, is_skipped = unfit, is_only_obstacle_to_moving(unfit)
-        fault = "" if is_skipped else unfit
-        has_looked = "kilobytes" in found and found.get("unchecked", 0) < (counts.real or 0)
-        is_tested = has_looked and not is_skipped
-        is_doubtful = is_lost_value(fault)
-    is_tested = is_tested and not counts.are_hidden
-    return RedisFit(fault, obstacle, is_tested, found.get("kilobytes", 0), is_doubtful)
+    found, fault = numbers_in(answer), text_in(answer, "unfit")
+    obstacle = fault or (reason_in(answer) if found.get("unsaveable") else "")
+    is_tested = found.get("tested", 0) > 0 and not counts.are_hidden
+    return RedisFit(fault, obstacle, is_tested, found.get("kilobytes", 0), "doubtful" in found)
 
 
 def inspect_sessions(machine: Machine, slot: HostSlot) -> Counts:
-    """Inspect a JVM's sessions, and return the session counts including the result.
-
-    If the JVM was started by a previous kit version, no request is needed. That JVM inspects its
-    sessions automatically, and includes the result in its regular counts.
-    """
+    """Inspect a JVM's sessions, and return the session counts including the result."""
     counts = count_sessions(machine, slot)
     if not counts.needs_inspection:
         return counts

@@ -3,6 +3,7 @@
 import re
 from os.path import dirname
 
+from roles.agent.earlier_formats.old_revisions import unit_corrections
 from roles.agent.machine.files import Files
 from roles.agent.slots.actuator import own_port
 from roles.agent.slots.class_archive import archive_mounts
@@ -115,11 +116,7 @@ def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
     layout, unit = slot.layout, files.text(f"{slot.files}/unit")
     files.write(slot.unit_file, unit, 0o644)
     files.make_folder(f"{slot.unit_file}.d")
-    options = [f"SyslogIdentifier={slot.name}/{release}"]
-    # A unit from a previous kit version (state format 1) runs the app in the symlink `current`.
-    # That symlink may point to the other slot's release, so override the working directory.
-    if f"WorkingDirectory={layout.current}" in unit.splitlines():
-        options.append(f"WorkingDirectory={layout.releases}/{release}")
+    options = [f"SyslogIdentifier={slot.name}/{release}", *unit_corrections(layout, unit, release)]
     _write_drop_in(files, f"{slot.unit_file}.d/00-release.conf", options)
     # The unit lists its bind mounts as "# Mounts:" comments. It can't set BindPaths= directly,
     # because the kit's drop-in 00-slot.conf resets that option. So write the mounts to

@@ -19,7 +19,7 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import move_order
 from roles.agent.slots.counts import count_sessions, read_report, text_in
-from roles.agent.slots.description import has_flag
+from roles.agent.slots.description import can_import, can_take, has_flag
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
 from roles.agent.slots.saved_sessions import has_saved_none
@@ -27,10 +27,6 @@ from roles.agent.slots.slot import HostSlot, read_other, read_slot
 
 CANNOT_TAKE = "the new release doesn't keep its sessions in Spring Session's repository for Redis"
 CANNOT_GIVE = "the old JVM can't send its sessions to the new one"
-
-
-def can_take(files: Files, slot: HostSlot) -> bool:
-    return has_flag(files, slot, "takes")
 
 
 def uses_java_serialization(files: Files, slot: HostSlot) -> bool:
@@ -74,7 +70,7 @@ def try_without_moving(machine: Machine, new: HostSlot) -> Moved:
     counts = count_sessions(machine, giver)
     if not counts.real:
         return Moved()
-    if not (counts.can_give or has_flag(files, giver, "imports")):
+    if not (counts.can_give or can_import(files, giver)):
         return Moved(reason=CANNOT_GIVE)
     return _carry_out_and_withdraw(machine, "try", giver, receiver)
 

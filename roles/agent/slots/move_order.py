@@ -19,7 +19,6 @@ from roles.agent.slots.counts import numbers_in, read_report, reason_in, text_in
 from roles.agent.slots.description import read_description, reported_cookie
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.reasons import Code, code_named
-from roles.agent.slots.released_reasons import code_of
 from roles.agent.slots.slot import HostSlot, read_other
 
 MOVING_PHASES = ("move", "take", "save", "load")
@@ -176,5 +175,4 @@ def _answer(files: Files, slot: HostSlot, order: MoveOrder) -> Moved | None:
 
 
 def code_in(report: str) -> Code:
-    name = text_in(report, "code")
-    return code_named(name) if name else code_of(text_in(report, "stays|unfit"))
+    return code_named(text_in(report, "code"))

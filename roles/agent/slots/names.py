@@ -12,6 +12,8 @@ State = Literal["empty", "active", "draining"]
 # 2. A deploy moves the session to the new slot 3fa85f09bc. The cookie doesn't change.
 # 3. nginx finds the family 3fa85f in the cookie, and sends the request to the new slot.
 FAMILY_LENGTH = 6
+# This option is on the command line of each JVM that the kit starts.
+PORT_OPTION = "-Dsession-cluster.port="
 
 
 def other_slot(name: str) -> str:

@@ -18,7 +18,7 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import move_order
 from roles.agent.slots.counts import read_report, reason_in
-from roles.agent.slots.description import has_flag
+from roles.agent.slots.description import can_import, has_flag
 from roles.agent.slots.handover import REFUSED
 from roles.agent.slots.jvm_limits import stop_seconds_in
 from roles.agent.slots.layout import Layout
@@ -43,7 +43,7 @@ def assign(machine: Machine, slot: HostSlot, prefixes: str, families: str) -> st
     """
     files, other = machine.files, read_other(machine.files, slot)
     if other.record.profile.in_redis and not slot.record.profile.in_redis:
-        if not has_flag(files, slot, "imports"):
+        if not can_import(files, slot):
             return CANNOT_IMPORT
         order = move_order.give(machine, "follow", slot, other)
         if reason := move_order.await_answer(machine, slot, order, HANDOVER_SECONDS).reason:
@@ -62,7 +62,7 @@ def move(machine: Machine, redis_slot: HostSlot, id_lines: str) -> Moved:
     The wait can end before all sessions have moved. The JVMs then continue the move on their own.
     """
     files, importer = machine.files, read_other(machine.files, redis_slot)
-    if not has_flag(files, importer, "imports"):
+    if not can_import(files, importer):
         return Moved(reason=CANNOT_IMPORT)
     _describe_sessions(files, redis_slot, id_lines)
     order = move_order.give(machine, "take", importer, redis_slot)

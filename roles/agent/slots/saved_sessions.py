@@ -69,7 +69,7 @@ def stop_and_save(machine: Machine, slot: HostSlot) -> None:
     elif before.real is not None:
         # SESSIONS.count is missing, so estimate the numbers from the sessions counted before the
         # stop and from the JVM's log. The file is missing if the JVM was killed, had session saving
-        # turned off, or was started by a previous kit version.
+        # turned off, or ran without the library.
         dropped = re.findall(DROPPED, "\n".join(machine.systemd.log(slot.unit, began)))
         saved = _Saved(before.real, max(before.unsaveable or 0, len(set(dropped))))
     else:

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Set
 from os.path import dirname
 from typing import NamedTuple
 
+from roles.agent.earlier_formats.old_static_files import uploaded_names
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
@@ -21,10 +22,6 @@ ASSET = re.compile(
     r"(?P<plain>.*\.([cm]?js|css|json|wasm|woff2?|[ot]tf|eot"
     r"|a?png|jpe?g|gif|svg|webp|avif|ico|mp[34]|webm|ogg|wav))(\.(gz|br|zst))?",
     re.IGNORECASE,
-)
-# Matches file names with a content hash, such as app-3f9a1c2e.js.
-HASHED = re.compile(
-    r"(.*[.-][\w-]{8,}|(.*/)?[0-9a-f]{8,})(\.\w+)+(?<!\.html)|_next/static/.*", re.ASCII
 )
 
 
@@ -109,12 +106,7 @@ def _make_bridge(files: Files, bridge: str, served: str, new: str) -> None:
 def _own_names(files: Files, version: str) -> set[str]:
     if files.exists(f"{version}/own"):
         return set(files.text(f"{version}/own").split("\0")[:-1])
-    # A folder from a previous kit version has no file `own`. Its uploaded files are:
-    # - the files listed in the text file `hashed`, such as app-3f9a1c2e.js
-    # - all files without a content hash in their name, because that kit version never linked them
-    hashed = set(files.text(f"{version}/hashed").split("\0"))
-    names = _names(files, f"{version}/files")
-    return {name for name in names if name in hashed or not HASHED.fullmatch(name)}
+    return uploaded_names(files, version, _names(files, f"{version}/files"))
 
 
 def _write_own_names(files: Files, version: str, names: Iterable[str]) -> None:

@@ -28,6 +28,7 @@ from roles.system.addresses import address_error
 from roles.system.entries import has_run
 from roles.system.preflight import untested
 from session_cluster.commands.deploy.app_user import app_user_error
+from session_cluster.commands.deploy.outdated_jvms import outdated_jvm_error
 from session_cluster.commands.deploy.preflight import (
     needs_own_address,
     ownership_errors,
@@ -64,6 +65,9 @@ def _host_errors(run: Run, member: Member) -> list[str]:
     """Return all reasons why the command can't proceed on a host."""
     cluster, facts = run.cluster, run.facts(member)
     if member == run.members[0] and (error := destruction_error(run)):
+        return [error]
+    profile = run.decision.profile
+    if not run.settings.allow_session_loss and (error := outdated_jvm_error(facts, profile)):
         return [error]
     if not run.command.revision:
         # The command being run installs no release or settings. It does rewrite files of the app

@@ -1,6 +1,5 @@
 """Builds the plan's warnings about likely problems with the app, the settings and the hosts."""
 
-import json
 from collections.abc import Iterator
 
 from roles.app.artifact import Artifact, is_sample
@@ -26,8 +25,6 @@ from session_cluster.shared.cluster.redis_use import (
     redis_warnings,
 )
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.cluster.validation import SMOKE_DEFAULTS as DEFAULTS
-from session_cluster.shared.cluster.validation import smoke_journey
 from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
 
@@ -56,7 +53,6 @@ def announced_app_warnings(run: Run) -> list[str]:
         *_profiles(artifact, settings),
         *(_journey(artifact, settings) if is_first_deploy(run) else []),
         *_two_stores_warnings(artifact),
-        *_smoke_setting_warnings(run),
         *_unrouted_steps(settings),
     ]
     return [
@@ -64,8 +60,6 @@ def announced_app_warnings(run: Run) -> list[str]:
         *redis_warnings(artifact, settings),
         *separate_folder_warnings(run),
         *forbidden_path_warnings(run, artifact),
-        *_nginx_upgrade_warnings(run),
-        *_tcp_timeout_warnings(run),
         *filter(None, [newer_build_warning(artifact.path)]),
         *_default_server_warnings(run),
         *chain_warnings(run),
@@ -91,54 +85,6 @@ def _two_stores_warnings(artifact: Artifact) -> list[str]:
         f"app_jar has both {store} and Spring Session for Redis, so its sessions may not stay in "
         "its own store: remove the library that you don't want."
     ]
-
-
-def _smoke_setting_warnings(run: Run) -> list[str]:
-    data = next(iter(run.inventory)).data.dict()
-    journey = smoke_journey(data)
-    if journey is None:
-        return []
-    names = " and ".join(name for name in DEFAULTS if name in data)
-    return [f"Set journey = {json.dumps(journey)} instead of {names}: it means the same."]
-
-
-def _nginx_upgrade_warnings(run: Run) -> list[str]:
-    """Warn of changes in nginx's behaviour that come with an upgrade of the kit."""
-    settings, all_facts = run.settings, [run.facts(lb) for lb in run.cluster.lb]
-    warnings = []
-    if any(facts.lacks_limits for facts in all_facts) and settings.connections_per_address:
-        warnings.append(
-            f"From now on, a client address with more than {settings.connections_per_address} "
-            "simultaneous requests gets 429 (connections_per_address, uploads_per_address)."
-        )
-    if any(facts.trusts_any_proxy for facts in all_facts) and not settings.trusted_proxies:
-        warnings.append(
-            "From now on, X-Forwarded-For is ignored, and limits apply to the connecting address: "
-            "list your proxies in trusted_proxies."
-        )
-    if any(facts.buffers_responses for facts in all_facts):
-        warnings.append(
-            "From now on, nginx buffers a response only if the app asks for it. This version's "
-            "library does so on Tomcat, from the next release on. Otherwise a slow visitor can "
-            "occupy an app thread for longer: `session-cluster docs nginx`."
-        )
-    return warnings
-
-
-def _tcp_timeout_warnings(run: Run) -> Iterator[str]:
-    for server in run.cluster.app:
-        facts = run.facts(server)
-        if not facts.has_short_tcp_timeout:
-            continue
-        yield (
-            f"{server.name} gets Linux's TCP timeout back (net.ipv4.tcp_retries2). Only "
-            "connections to a Redis on another host still end after 6 s without an answer."
-        )
-        for app in sorted({each.app for each in facts.neighbours if each.setting == "app_port"}):
-            yield (
-                f"If {app} on {server.name} uses a Redis on another host, deploy {app} with this "
-                "kit version too, to keep its short timeout."
-            )
 
 
 def _default_server_warnings(run: Run) -> list[str]:

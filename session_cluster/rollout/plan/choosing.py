@@ -77,7 +77,7 @@ def updated(future: Projection, slot: Slot) -> Slot:
     keeps_prefixes = has_other_owner if profile.in_redis else profile == slot.profile
     # Assume that the new JVM can move sessions. Its abilities are unknown until it starts.
     of_memory = Abilities(can_share=True, can_give=True, can_import=True)
-    of_redis = Abilities(can_take=profile.in_redis, can_export=profile.in_redis)
+    of_redis = Abilities(can_take=profile.in_redis)
     new = replace(
         new,
         abilities=of_memory if profile.saves_sessions else of_redis,

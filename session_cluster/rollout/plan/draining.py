@@ -130,7 +130,7 @@ def fates(future: Projection, is_forced: bool) -> tuple[list[Slot], list[Slot], 
             # sessions from Redis. A running JVM reports that support as `can_take`. Accept the
             # report of any slot, because this slot's JVM may have crashed.
             is_supported = any(each.abilities.can_take for each in future.slots.values())
-            abilities = replace(slot.abilities, can_export=slot.profile.in_redis and is_supported)
+            abilities = replace(slot.abilities, can_take=slot.profile.in_redis and is_supported)
             # Plan no move for a silent JVM: after a refusal, the new plan would lack this restart.
             abilities = replace(abilities, can_give=abilities.can_give and slot.answers)
             restarted = replace(slot, revision=revision, until=0, abilities=abilities)

@@ -150,7 +150,7 @@ def _reason_to_leave_redis(site: Site, goal: Goal, plan: Plan) -> str:
     if goal.migrates == "breaking":
         return f"the JVMs that could move them must stop for the migration. {stay}"
     restarts = [slot for slot in in_redis if slot.key in keys_of(plan.held)]
-    if unable := [slot for slot in restarts if not slot.abilities.can_export]:
+    if unable := [slot for slot in restarts if not slot.abilities.can_take]:
         return f"{unable[0]} restarts in place, and its JVM can't move them. {stay}"
     return f"not every server can take its share of them now. {stay}"
 

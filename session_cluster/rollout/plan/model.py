@@ -64,7 +64,6 @@ class Abilities:
     can_share: bool = False
     can_give: bool = False
     can_take: bool = False
-    can_export: bool = False
     can_import: bool = False
 
 

@@ -125,15 +125,8 @@ def can_move(future: Projection, slot: Slot) -> bool:
     is_able = slot.abilities.can_give and not slot.redis_fitness.obstacle
     if not (future.goal.moves_sessions_in_swap and is_able and future.can_send_to_active(slot)):
         return False
-    # This server's active JVM writes the sessions to Redis, and every active JVM must find them
-    # there. Kit 0.4.0 and newer kits use different Redis keys for these sessions. So if the writer
-    # was started by a newer kit, all active JVMs must be newer too. `can_export` serves as the
-    # version check: only the newer JVMs have that flag.
-    has_old_keys = not future.other(slot).abilities.can_export
-    return all(
-        s.profile.in_redis and s.abilities.can_take and (s.abilities.can_export or has_old_keys)
-        for s in future.active()
-    )
+    # This server's active JVM writes the sessions to Redis, and every active JVM must find them.
+    return all(s.profile.in_redis and s.abilities.can_take for s in future.active())
 
 
 def move(draft: Draft, slots: Iterable[Slot]) -> list[Slot]:

@@ -19,7 +19,7 @@ def _exporters(future: Projection) -> list[Slot]:
 
     def is_ready(slot: Slot) -> bool:
         other = future.other(slot)
-        is_able = slot.abilities.can_export and other.abilities.can_import and other.listens
+        is_able = slot.abilities.can_take and other.abilities.can_import and other.listens
         return is_able and slot.state == "draining" and slot.key not in future.paused
 
     slots = future.in_redis()
@@ -129,7 +129,7 @@ def with_exports(draft: Draft, targets: list[Slot]) -> list[Slot]:
     if not slots or future.paused or future.site.reason_to_stay_in_redis:
         return targets
     if not future.goal.hands_over or not all(
-        slot.abilities.can_export and slot.key in restarting and future.other(slot).state == "empty"
+        slot.abilities.can_take and slot.key in restarting and future.other(slot).state == "empty"
         for slot in slots
     ):
         return targets

@@ -12,8 +12,8 @@ from session_cluster.rollout.plan.model import IN_REDIS, Plan, Site, Slot, Step
 # Reasons that complete the message "Sessions were not checked: …".
 ANNOUNCED = "the run has announced that sessions end, or may end"
 NOT_CARRIED = (
-    "the JVM did not move or save the test session, for example because kit 0.4.0 started the JVM, "
-    "or an attribute can't be serialized"
+    "the JVM did not move or save the test session, for example because an attribute "
+    "can't be serialized"
 )
 NO_REAL_SESSIONS = "the test session did not survive, but no real visitor had a session there"
 

@@ -14,7 +14,6 @@ from math import inf
 
 from roles.agent.access_log.pages import LEAST_REFUSALS, SIGNIFICANCE, SLOW_SHARE, RequestGroup
 from roles.agent.access_log.requests import NOTHING, REDIRECTS, WEBSOCKET
-from roles.lb.access_log import UNKNOWN_PAGE
 from session_cluster.rollout.watch.error_rates import ERRORS_OF_BROKEN_PAGE, PAGE_SIGNIFICANCE
 from session_cluster.rollout.watch.refusals import refusal_verdict
 from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
@@ -111,7 +110,7 @@ class BrokenPages:
         self._new = defaultdict[str, Outcomes](Outcomes)
         self._served_clients, self._probed = set[str](), set[str]()
         # The pages that fail on the previous release too.
-        self._shared = {UNKNOWN_PAGE}
+        self._shared = set[str]()
         self.add([], earlier)
 
     def add(self, new: Sequence[RequestGroup], old: Sequence[RequestGroup] = ()) -> None:

@@ -7,7 +7,6 @@ from math import exp, inf, lgamma
 from operator import attrgetter
 
 from roles.agent.access_log.pages import SLOW_SHARE, RequestGroup
-from roles.lb.access_log import UNKNOWN_PAGE
 
 # The p-value threshold of the main test (`_is_worse`), which compares two error rates. The
 # threshold is low because the test is repeated many times after a cutover, and each repetition
@@ -96,7 +95,6 @@ def _failing_together(errors: Counter[str], new: Tally, old: Tally) -> list[str]
     # Ignore pages that already failed more than half the time before the cutover. Suppose that
     # /export always fails. A burst of visits to /export must not count against the new release.
     failed = {page for page in old_errors if 2 * old_errors[page] > old.requests[page]}
-    failed.discard(UNKNOWN_PAGE)
     broken = {page for page in failed if old_errors[page] >= ERRORS_OF_BROKEN_PAGE}
     pairs = (errors, failed), (new.requests, failed), (old_errors, broken), (old.requests, broken)
     totals = (each.total() - sum(each[page] for page in left_out) for each, left_out in pairs)
@@ -128,24 +126,15 @@ def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list
     # Ignore the client with the most errors, because a client could provoke errors on purpose.
     errors = new.errors_by_page(max(clients, key=clients.__getitem__, default=None))
     old_errors = old.errors_by_page()
-    # Some of the old release's errors may have no known page. When no app server responded,
-    # previous kit versions logged the URL of nginx's error page instead of the requested URL. These
-    # errors could belong to any page, so add them to the old counts of every page.
-    unknown = old_errors[UNKNOWN_PAGE]
     new_total, old_total = new.requests.total(), old.requests.total()
 
     def is_worse(page: str) -> bool:
-        numbers = (
-            errors[page],
-            new.requests[page],
-            old_errors[page] + unknown,
-            old.requests[page] + unknown,
-        )
+        numbers = (errors[page], new.requests[page], old_errors[page], old.requests[page])
         # If the previous release got no request for this page, the second test uses the request
         # counts of the whole site. For example, it compares "9 errors on /cart in 500 requests to
         # the site" (new) with "0 errors on /cart in 800 requests to the site" (old).
-        evidence = numbers if old.requests[page] else (errors[page], new_total, unknown, old_total)
+        evidence = numbers if old.requests[page] else (errors[page], new_total, 0, old_total)
         return _is_worse(*numbers) and (page in untried or chance(*evidence) < PAGE_SIGNIFICANCE)
 
-    worse = [page for page, _ in errors.most_common() if page != UNKNOWN_PAGE and is_worse(page)]
+    worse = [page for page, _ in errors.most_common() if is_worse(page)]
     return worse or _failing_together(errors, new, old)

@@ -7,7 +7,6 @@ from collections import Counter
 from collections.abc import Sequence
 
 from roles.agent.access_log.pages import RequestGroup
-from roles.lb.access_log import UNKNOWN_PAGE
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
 from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 
@@ -44,7 +43,7 @@ class Judge:
         self.new.add(requests)
         self._fresh.add(each for each in requests if each.page not in self.shared)
         failed = (each for each in requests if each.has_failed and each.method == "GET")
-        self._examples |= {each.page: each.example for each in failed if each.page != UNKNOWN_PAGE}
+        self._examples |= {each.page: each.example for each in failed}
 
     def verdict_on_crash(self, fault: str) -> WatchVerdict | None:
         return (

@@ -25,13 +25,12 @@ from session_cluster.shared.cluster.setting_errors import setting_sentence, unkn
 from session_cluster.shared.cluster.settings import Settings
 
 HostData = Mapping[str, Mapping[str, Any]]
-# Legacy settings for the test requests, which the `journey` setting has replaced. Their defaults
-# describe the sample app's picture upload.
-SMOKE_DEFAULTS = {
-    "smoke_path": "/image",
-    "smoke_field": "image",
-    "smoke_attribute": "uploadedImage",
-}
+# The sample app's picture upload.
+SAMPLE_JOURNEY = [
+    {"get": "/image"},
+    {"post": "/image", "file": {"image": "{unique}"}},
+    {"get": "/image/raw", "gives": "{unique}", "attribute": "uploadedImage"},
+]
 
 
 def is_cluster_setting(key: str) -> bool:
@@ -41,8 +40,6 @@ def is_cluster_setting(key: str) -> bool:
 def refuse_other_keys(data: Iterable[str]) -> None:
     """Refuse unknown keys in an inventory's data, and keys that change how pyinfra runs steps."""
     for key in data:
-        if key in SMOKE_DEFAULTS:
-            continue
         if key in EXECUTION_CONTROL_KEYS:
             raise RefusedError(execution_control_error(key))
         if key not in Settings.model_fields:
@@ -66,7 +63,7 @@ def build_settings(data: dict[str, Any]) -> Settings:
     refuse_newer_inventory(data.get("minimum_version", ""))
     refuse_other_keys(data)
     try:
-        settings = Settings.model_validate(with_journey(data))
+        settings = Settings.model_validate(data)
     except ValidationError as error:
         raise RefusedError(setting_sentence(error.errors()[0])) from None
     settings = settings.model_copy(update=implied_settings(settings))
@@ -118,37 +115,8 @@ def check_login(hosts: HostData, app_name: str) -> None:
             )
 
 
-def smoke_journey(data: Mapping[str, Any]) -> list[dict[str, object]] | None:
-    """Convert the legacy smoke_* settings to a journey (test requests); None if none is set."""
-    if not SMOKE_DEFAULTS.keys() & data.keys():
-        return None
-    for name in SMOKE_DEFAULTS:
-        if not isinstance(data.get(name) or "", str):
-            raise RefusedError(f"{name} is {shown(data[name])}: expected a string.")
-    path, field, attribute = (data.get(name, default) for name, default in SMOKE_DEFAULTS.items())
-    return [
-        {"get": path},
-        {"post": path, "file": {field or "": "{unique}"}},
-        {"get": f"{path}/raw", "gives": "{unique}", "attribute": attribute},
-    ]
-
-
-def with_journey(data: Mapping[str, Any]) -> dict[str, Any]:
-    """Return `data` with the legacy smoke_* settings converted to a `journey` setting.
-
-    A custom journey in `data` takes precedence, and the smoke_* settings are then dropped. The
-    sample app's journey doesn't count as custom.
-    """
-    journey = smoke_journey(data)
-    if journey is None:
-        return dict(data)
-    kept = {key: value for key, value in data.items() if key not in SMOKE_DEFAULTS}
-    is_default = kept.get("journey") in (None, [], smoke_journey(SMOKE_DEFAULTS))
-    return {**kept, "journey": journey} if is_default else kept
-
-
 def default_journey(settings: Settings) -> Journey:
     """Return the default journey: the sample app's picture upload, or a GET of the start page."""
     if is_sample(settings.jar):
-        return read_journey(smoke_journey(SMOKE_DEFAULTS))
+        return read_journey(SAMPLE_JOURNEY)
     return [StartPageStep.model_validate({"get": f"{settings.actuator.site}/"})]

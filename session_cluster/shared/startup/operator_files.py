@@ -15,7 +15,6 @@ from roles.app.passwords import secrets_in_text
 from roles.engine.errors import RefusedError
 from roles.engine.known_secrets import without_secrets
 from roles.engine.pyinfra_data import CONNECTION_KEYS, EXECUTION_CONTROL_KEYS
-from roles.engine.ssh import transport
 from roles.engine.text_files import decoded
 from session_cluster.shared.cluster.settings import Settings
 
@@ -29,9 +28,6 @@ ROLES = ("lb", "app", "redis", "all")
 HOST = 'a host is a name, "app1", or a name with its data, ("app1", {"ssh_hostname": "…"})'
 # Far above any real site. The time to validate an inventory grows faster than its number of hosts.
 MOST_HOSTS = 1000
-# Keep two former module names of `transport` working. An operator may still use a group_data/all.py
-# from a previous kit version, and that file imports the module by a former name.
-sys.modules.update(dict.fromkeys(("roles.transport", "roles.connection.transport"), transport))
 
 
 def run_file(path: Path) -> dict[str, Any]:

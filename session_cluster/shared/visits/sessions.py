@@ -4,8 +4,6 @@ import re
 from base64 import b64decode
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from hashlib import sha256
-from uuid import UUID
 
 from roles.app.environment import configured_cookie_value
 from session_cluster.shared.cluster.journey import StartPageStep, proves_sessions
@@ -15,10 +13,6 @@ from session_cluster.shared.cluster.settings import Settings
 SESSION_COOKIES = ("SESSION", "JSESSIONID")
 # The characters accepted in a session ID. They cover Spring's IDs, and are safe in a shell command.
 SESSION = re.compile(r"[0-9A-Za-z._-]+")
-# Matches the cookie value of a session that began in Tomcat's memory: Tomcat's session ID, a dot,
-# and the ID of the slot (the blue or green JVM). The visitor keeps this cookie after the session
-# moves into Redis.
-SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
 # With Spring Session's indexed repository, the kit ends a test session by giving it this TTL. The
 # app needs that time to read the session's user name and update the index of sessions by user.
 # Deleting the session at once would leave a stale index entry.
@@ -69,8 +63,4 @@ def _decodings(cookie: str) -> Iterator[str]:
     found = [cookie]
     with suppress(ValueError):
         found.append(b64decode(cookie, validate=True).decode("ascii"))
-    if SLOT_SESSION.fullmatch(cookie):
-        # Kit version 0.4.0 used a hash of the cookie as the ID of a session that it moved into
-        # Redis. This line must match SessionIds.derivedFrom in the kit's Java library.
-        found.append(str(UUID(bytes=sha256(cookie.encode()).digest()[:16])))
     yield from filter(SESSION.fullmatch, found)

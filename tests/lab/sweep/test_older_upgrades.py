@@ -4,7 +4,6 @@ Each class is a site that the kit at `commit` has deployed. ../test_upgrade.py h
 """
 
 from pathlib import Path
-from shlex import join
 
 import pytest
 
@@ -29,16 +28,6 @@ from tests.lab.rig import APP, STICKY, Rig, wait_until
 
 pytestmark = pytest.mark.sweep
 
-# Connects to the hold service, and asks its question only when the file /run/ask exists.
-LATE_QUESTION = """import os, socket, sys, time
-asking = socket.socket(socket.AF_UNIX)
-asking.connect(sys.argv[1])
-answer = open("/run/answer", "wb", 0)
-while not os.path.exists("/run/ask"):
-    time.sleep(0.1)
-asking.send(b"GET /any HTTP/1.0\\r\\n\\r\\n")
-answer.write(asking.recv(100))
-"""
 HOLD = Paths(APP)
 HOLD_UNIT = Path(HOLD.hold_unit_file).name
 
@@ -126,28 +115,24 @@ class TestFormat3:
     def test_earlier_kit_deploys_the_site(self, site):
         site.run_earlier("deploy.py", site.release("1.jar"), STICKY)
 
-    def test_upgrade_keeps_a_draining_slot_and_an_open_question_to_the_hold(self, rig, site):
+    def test_upgrade_keeps_a_draining_slot(self, rig, site):
         first = rig.releases()
         second = (site.release("2.jar"), STICKY, NO_WATCH, "linger=30m")
         with regulars(rig) as visitors:
             site.run_earlier("deploy.py", *second)
             visitors.join()
             active = rig.slots()["active"]["process"]
-            rig.run("app1", join(["systemd-run", "python3", "-c", LATE_QUESTION, HOLD.hold_socket]))
-            wait_until(lambda: rig.run("app1", "find /run -maxdepth 1 -name answer"))
 
             site.run("deploy.py", *second)
             processes = {slot["process"] for slot in rig.slots().values()}
             assert active in processes and len(processes) == 2
-            rig.run("app1", f"touch /run/ask && test ! -e {HOLD.earlier_hold_script}")
-            wait_until(lambda: "X-Backend: 10." in rig.run("app1", "cat /run/answer"), 20)
+            rig.run("app1", f"test ! -e {HOLD.earlier_hold_script}")
 
             site.run("rollback.py", f"release={first['app1']}", STICKY)
         assert rig.releases() == first
 
-    @pytest.mark.parametrize("action", ["reload", "restart"])
+    @pytest.mark.parametrize("action", ["restart", "reload"])
     def test_new_hold_service_is_the_only_one_and_answers(self, rig, action):
-        wait_until(lambda: self.hold_processes(rig) == ["python3"], 20)
         rig.run("app1", f"systemctl {action} {HOLD_UNIT}")
         wait_until(lambda: self.hold_processes(rig) == ["python3"], 20)
         assert rig.run("app1", f"systemctl show -p NRestarts --value {HOLD_UNIT}").strip() == "0"
@@ -207,7 +192,10 @@ class TestSwapOfVersion040:
 
 
 class TestStickySiteOfVersion050(test_upgrade.TestStickySite):
+    """Its JVMs get no orders, so they hand no sessions over."""
+
     commit = "e99301da"
+    slots_after_upgrade = ("active", "draining")
 
 
 class TestClusteredSiteOfVersion050(test_upgrade.TestClusteredSite):

@@ -15,11 +15,7 @@ from roles.engine.member import InventoryHost
 from session_cluster.commands.deploy.preflight import preflight_errors
 from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
 from session_cluster.shared.cluster.facts import HostFacts, parse_facts
-from session_cluster.shared.cluster.validation import (
-    SMOKE_DEFAULTS,
-    is_cluster_setting,
-    smoke_journey,
-)
+from session_cluster.shared.cluster.validation import SAMPLE_JOURNEY, is_cluster_setting
 from session_cluster.shared.run import hosts as run_hosts
 from session_cluster.shared.run.hosts import cluster_of
 from tests.unit.doubles.role import FRESH_HOST, group_data
@@ -28,8 +24,7 @@ from tests.unit.doubles.role import FRESH_HOST, group_data
 run_hosts.are_readers_replaced = lambda: True
 INVENTORY = Path(__file__).parent / "site_inventory.py"
 
-# The journey of the sample app.
-UPLOAD = smoke_journey(SMOKE_DEFAULTS)
+UPLOAD = SAMPLE_JOURNEY
 # Further facts lines: of a running app server, and of a load balancer that sends it requests.
 RUNNING = [
     *("release 0ld", "profile sticky", "active active", "answered 200", "port 8080"),

@@ -23,15 +23,15 @@ def questions(folder: Path) -> int:
 
 
 @contextmanager
-def hold_service(folder: Path, earlier: int = 0):
-    """Start it and yield its process; `earlier` is the process that a reload replaces."""
+def hold_service(folder: Path):
+    """Start it and yield its process."""
     names = {"hold_socket": "hold", "hold_pid_file": "hold.pid"}
     names |= {"upstream_file": "upstream.conf", "announced_file": "announced", "lock_file": "lock"}
     names |= {"nginx_temp_folder": "proxy", "full_disk_marker": "disk-is-full"}
     paths = {name: f"{folder}/{file}" for name, file in names.items()}
     (folder / "hold.py").write_text(hold_program(paths, 60))
     command = [*PYTHON.split(), folder / "hold.py", "services.hold"]
-    subprocess.run(command, check=True, env={"MAINPID": str(earlier)} if earlier else {})
+    subprocess.run(command, check=True, env={})
     process = int((folder / "hold.pid").read_text())
     try:
         yield process

@@ -10,6 +10,7 @@ UNSERIALIZABLE = "stays the class shop.Cart cannot be serialized\n"
 SHARED_OBJECT = "stays several sessions share one shop.Queue, and would get copies\n"
 NOT_LOADED = "not all saved sessions are back, because the release cannot load the class shop.Cart"
 UNFIT = "the shop.Cart in the attribute cart would be altered by storing it in Redis"
+REDIS_FAILURE, CLASS_OBSTACLE = "code REDIS_FAILURE\n", "code CLASS_OBSTACLE\n"
 UNLOADABLE = "java.lang.IllegalStateException: This release cannot load the saved sessions"
 
 
@@ -48,6 +49,8 @@ class App(NamedTuple):
     signs_cookies: bool = False
     # It runs without the library, and reports in one line.
     is_of_earlier_kit: bool = False
+    # It has the library of 0.5.0, which reports its abilities but no protocol.
+    is_outdated: bool = False
     # Its state outside the sessions would not move.
     keeps_tokens: bool = False
     answers_questions: bool = True
@@ -164,6 +167,7 @@ class Jvm:
         self._shared = None
         if not (self.listens and self.id in order[2:]):
             return
+        assert not self.app.is_outdated, "an outdated JVM gets an order"
         phase, name, receiver, *_ = order
         folder = f"{self._variables['SLOT_SHARED']}/{name}"
         path, answer = f"{folder}/sessions", ""
@@ -222,24 +226,26 @@ class Jvm:
         listed, folder = self._listed_sessions(), dirname(self._variables["SLOT_SAVED"])
         fit = {each for each in listed if each.is_saveable}
         self._files.write(self._undo_file, json.dumps(list(fit)))
-        result = "stays Redis has failed\n"
+        result = f"stays Redis has failed\n{REDIS_FAILURE}"
         if self._redis.release(fit) == fit:
             self._files.write(f"{folder}/SESSIONS.ser", json.dumps(list(fit)))
-            result = f"saved {len(listed)}\n" + UNSERIALIZABLE * (fit != listed)
+            result = f"saved {len(listed)}\n" + (UNSERIALIZABLE + CLASS_OBSTACLE) * (fit != listed)
         self._files.write(f"{folder}/SESSIONS.count", result)
 
     def _describe(self):
         if not (folder := self._variables.get("SLOT_RUNTIME")):
             return
         lines = f"ready 1\nserver Tomcat\nsessions memory\ncookie {self.cookie}\n"
+        is_current = not (self.app.is_of_earlier_kit or self.app.is_outdated)
+        lines += "protocol 1\n" * is_current
         if self._takes_sessions:
-            lines += "takes 1\nexports 1\n" if self.app.knows_handover else ""
+            lines += "takes 1\n" if self.app.knows_handover else ""
             lines += "javaserializer 1\n" * self.app.uses_java_serialization
             self._redis.sessions |= sessions_in(self._files, self._undo_file)
             self._files.remove(self._undo_file)
         elif self.profile == "sticky":
             lines += "imports 1\n" * self.app.saves_sessions
-            lines += "inspects 1\n" * (not self.app.is_of_earlier_kit)
+            lines += "inspects 1\n" * is_current
             lines += "memoryonly 1\n" * (not self.app.takes_sessions)
         if self.app.broken_hook:
             lines += f"broken {self.app.broken_hook}\n"
@@ -248,7 +254,7 @@ class Jvm:
             self._delete_copies()
             if self._files.exists(self._copies):
                 # The failed deletion has broken the library's hook for moves.
-                lines = lines.replace("takes 1\nexports 1\n", "")
+                lines = lines.replace("takes 1\n", "")
         self._files.write(f"{folder}/app", lines)
 
     def _delete_copies(self):
@@ -261,6 +267,7 @@ class Jvm:
         words = self._files.line(self._variables.get("SLOT_MOVE", "/none")).split()
         if not (self.listens and words and words[2] == self._variables["SLOT_OWN_ID"]):
             return None, None, None
+        assert not self.app.is_outdated, "an outdated JVM gets an order"
         return words[0], words[1], self._systemd.at(int(words[3]))
 
     @property
@@ -300,6 +307,7 @@ class Jvm:
             self._files.write(unfit, f"{attempt}\nunfit {UNFIT}\n")
         staying = len(self.sessions) if phase == "move" else 0
         answer = f"{attempt}\nmoved {len(moved)}\nstaying {staying}\nstays {reason}\n"
+        answer += REDIS_FAILURE * reason.startswith("Redis ")
         path = f"{self._variables['SLOT_RUNTIME']}/move"
         if moved or not self._files.text(path).startswith(f"{attempt}\n"):
             self._files.write(path, answer)
@@ -317,6 +325,7 @@ class Jvm:
     def answer_question(self):
         folder = self._variables.get("SLOT_RUNTIME")
         if (question := self._files.line(f"{folder}.inspect")) and self.app.answers_questions:
+            assert not self.app.is_outdated, "an outdated JVM gets an order"
             self.inspections += 1
             count = len(self._unsaveable())
             result = f"unsaveable {count}\nunchecked 0\n{UNSERIALIZABLE if count else ''}"

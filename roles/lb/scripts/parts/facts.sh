@@ -47,12 +47,6 @@ print_nginx() {
             "$upstream_file"
         ! grep -q '^# Maintenance: on' "$site_file" 2>/dev/null || echo "maintenance yes"
         ! grep -qs 'return 308 https://' "$site_file" || echo "redirects_to_tls yes"
-        # The next three facts detect a site file from a previous kit version, so that the deploy can warn the user that
-        # nginx will behave differently. Versions up to 0.4.0 could buffer responses.
-        ! grep -qs 'proxy_buffers 16 ' "$site_file" || echo "buffers_responses yes"
-        # The kit's first version set no connection limits, and trusted every X-Forwarded-For header.
-        grep -qs limit_conn "$site_file" || echo "lacks_limits yes"
-        ! grep -qs proxy_add_x_forwarded_for "$site_file" || echo "trusts_any_proxy yes"
         echo "nginx $(systemctl is-active nginx)"
         case "${nginx_reads:-}" in
         "" | *"# configuration file $site_link:"*) ! is_site_enabled || echo "site_enabled yes" ;;

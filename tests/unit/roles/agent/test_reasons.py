@@ -1,4 +1,4 @@
-"""The kit decides by a reason's code, and reads the wording only if a released JVM sends none."""
+"""The kit decides by a reason's code, and never by its wording."""
 
 import pytest
 
@@ -12,10 +12,6 @@ from roles.agent.slots.reasons import Code
         ("stays the store is away\ncode REDIS_FAILURE\n", Code.REDIS_FAILURE),
         ("unfit it is odd\ncode CLASS_OBSTACLE\n", Code.CLASS_OBSTACLE),
         ("stays Redis and Serializable\ncode OBSTACLE\n", Code.OTHER),
-        ("stays Redis is full. Raise redis_memory_percent\n", Code.REDIS_FAILURE),
-        ("unfit the transient field Cart.total would lose its value\n", Code.CLASS_OBSTACLE),
-        ("unfit Spring's proxy for Cart in the attribute cart\n", Code.CLASS_OBSTACLE),
-        ("stays another run has cancelled the move\n", Code.OTHER),
         ("moved 3\n", Code.OTHER),
     ],
 )

@@ -106,11 +106,9 @@ def test_no_line_is_skipped(line):
         read(f"A='1\n2'\n{line}\nC=1")
 
 
-def test_file_of_an_earlier_adoption_keeps_its_values_or_is_refused_elsewhere():
-    text = r"A='a\\b\'c\\'" + "\nB='1'\n"
-    assert read(text, "/shop/private/production/app.env").variables == {"A": "a\\b'c\\", "B": "1"}
+def test_doubled_backslashes_are_refused_if_a_program_may_have_escaped_them():
     with pytest.raises(RefusedError, match="Use double quotes"):
-        read(text)
+        read(r"A='a\\b\'c\\'" + "\nB='1'\n", "/shop/private/production/app.env")
 
 
 PIECES = [

@@ -4,7 +4,6 @@ import socket
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
-import httpx
 import pytest
 
 from tests.unit.doubles.loopback_nginx import reload_nginx, wait_until
@@ -20,7 +19,6 @@ KITS_OWN = {
     "SessionClusterPort": "4443",
     "SessionClusterPrefix": "/evil",
 }
-INNER_NAMES = ["image-studio-inner", "IMAGE-Studio-inner", "image-studio-inner.:80"]
 PASSED_ON = "".join(
     f"proxy_set_header X-Forwarded-{name} $http_x_forwarded_{name.lower()};"
     for name in ("For", "Proto", "Host", "Prefix")
@@ -48,8 +46,7 @@ def test_app_gets_the_visitors_address_whatever_the_visitor_claims(tmp_path, own
     assert found["X-Forwarded-For"] == UNTRUSTED
     assert found["Host"] == found["X-Forwarded-Host"] == "shop.example:8000"
     assert (found["X-Forwarded-Proto"], found["X-Forwarded-Port"]) == ("http", "8000")
-    internal = {"SessionClusterHasHost", *KITS_OWN}
-    assert not {"X-Forwarded-Prefix", "Forwarded", *internal} & found.keys()
+    assert not {"X-Forwarded-Prefix", "Forwarded", *KITS_OWN} & found.keys()
 
 
 @pytest.mark.parametrize(
@@ -69,35 +66,11 @@ def test_headers_that_the_operator_passes_on_count_only_from_trusted_proxies(tmp
     assert (direct["X-Forwarded-For"], direct["X-Forwarded-Proto"]) == (UNTRUSTED, "http")
 
 
-def test_request_from_a_worker_of_the_released_kit_gets_the_same_headers(tmp_path):
-    headers = {**FORGED, **KITS_OWN, "Host": "image-studio-inner"}
-    with edge(tmp_path, own=PLAIN):
-        transport = httpx.HTTPTransport(uds=str(tmp_path / "inner"))
-        with httpx.Client(transport=transport) as worker:
-            found = worker.post("http://localhost/", headers=headers, content=b"a").json()
-    names = ("For", "Host", "Port", "Proto", "Prefix")
-    expected = [[VISITOR], ["evil.example"], ["4443"], ["https"], ["/evil"]]
-    assert [found[f"X-Forwarded-{name}"] for name in names] == expected
-    assert (found["Host"], found["body"]) == (["evil.example"], 1) and "Forwarded" not in found
-
-
-@pytest.mark.parametrize("stated", ["", "proxy_set_header X-Forwarded-Host shop.example;"])
-def test_visitor_does_not_reach_the_block_for_earlier_workers(tmp_path, stated):
-    own = server(f"location / {{ proxy_set_header Host $host; {stated} {APP} }}")
-    with edge(tmp_path, own=own) as site, visitor(site) as client:
-        for name in INNER_NAMES:
-            headers = {"Host": name, "SessionClusterHasHost": "0"}
-            assert client.get("/", headers=headers).status_code == 421
-        assert site.begun("GET /") == 0
-
-
-@pytest.mark.parametrize("name", INNER_NAMES)
-def test_earlier_worker_cannot_make_that_block_proxy_to_itself(tmp_path, name):
-    headers = {**KITS_OWN, "Host": "image-studio-inner", "SessionClusterHost": name}
-    with edge(tmp_path, own=PLAIN):
-        transport = httpx.HTTPTransport(uds=str(tmp_path / "inner"))
-        with httpx.Client(transport=transport) as worker:
-            assert worker.get("http://localhost/", headers=headers).status_code == 421
+def test_name_of_the_inner_upstream_is_a_host_name_like_any_other(tmp_path):
+    own = server(f"location / {{ proxy_set_header Host $host; {APP} }}")
+    with edge(tmp_path, own=own) as site:
+        assert received(site, {}, host="image-studio-inner")["Host"] == "image-studio-inner"
+        assert site.begun("GET /") == 1
 
 
 def test_streamed_body_reaches_the_app_before_its_end_and_fails_over(tmp_path):

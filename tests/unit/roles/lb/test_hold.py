@@ -1,14 +1,11 @@
 """Real nginx and the hold service: requests find their slot, and wait while it restarts."""
 
 import socket
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
 
-from lab.topology import PROJECT
 from roles.lb.backends import Backend
 from roles.lb.upstream import ProxiedApp, render_upstream
 from roles.profile import Profile
@@ -27,20 +24,6 @@ def site(tmp_path, request):
         hold_service(tmp_path),
     ):
         yield site
-
-
-@contextmanager
-def released_service(folder):
-    """Run the hold service of 264c74bc."""
-    show = ["git", "show", "264c74bc:templates/nginx/hold.pl"]
-    (folder / "hold.pl").write_bytes(subprocess.check_output(show, cwd=PROJECT))
-    files = [folder / name for name in ("hold.pl", "hold", "upstream.conf", "lock")]
-    with subprocess.Popen(["perl", *files, "600", "60"]) as process:
-        try:
-            wait_until(files[1].exists)
-            yield process.pid
-        finally:
-            process.terminate()
 
 
 def route(site, blue=None, green=None):
@@ -87,15 +70,14 @@ def test_held_request_is_sent_once_when_the_hold_ends(site, end):
     assert site.log(2)[-1]["upstream_status"] == "200"
 
 
-@pytest.mark.parametrize("earlier_service", [released_service, hold_service])
 @pytest.mark.thorough
-def test_replaced_service_answers_what_it_holds_and_then_ends(tmp_path, earlier_service):
+def test_replaced_service_answers_what_it_holds_and_then_ends(tmp_path):
     (tmp_path / "lock").write_text('{"id": "run"}')
-    with edge(tmp_path) as site, earlier_service(tmp_path) as earlier, ThreadPoolExecutor() as pool:
+    with edge(tmp_path) as site, hold_service(tmp_path) as earlier, ThreadPoolExecutor() as pool:
         route(site, {"held_by": "run"}, {})
         held = [pool.submit(post, site)]
         wait_until(lambda: questions(tmp_path))
-        with hold_service(tmp_path, earlier):
+        with hold_service(tmp_path):
             held.append(pool.submit(post, site))
             # Both hold on for some seconds after the run's death.
             (tmp_path / "lock").unlink()

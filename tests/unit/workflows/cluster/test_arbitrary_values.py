@@ -22,7 +22,6 @@ from session_cluster.shared.cluster.cluster import Cluster, build_cluster
 from session_cluster.shared.cluster.own_data import HOST_KEYS
 from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.cluster.validation import SMOKE_DEFAULTS
 from session_cluster.shared.startup import inputs
 from session_cluster.shared.startup.local_files import resolve_file_paths
 from tests.unit.doubles.examples import defaults
@@ -33,7 +32,7 @@ def _kind_of(constraint: object) -> object:
     return getattr(getattr(constraint, "func", None), "__qualname__", type(constraint))
 
 
-KEYS = [*Settings.model_fields, *SMOKE_DEFAULTS, *HOST_KEYS, *sorted(CONNECTION_KEYS), "unknown"]
+KEYS = [*Settings.model_fields, *HOST_KEYS, *sorted(CONNECTION_KEYS), "unknown"]
 # Settings of the same type share their validation, unless they have a validator of their own.
 ONE_OF_EACH_TYPE = {
     (repr(field.annotation), *map(_kind_of, field.metadata)): name
@@ -42,7 +41,7 @@ ONE_OF_EACH_TYPE = {
 OWN_VALIDATORS = Settings.__pydantic_decorators__.field_validators.values()
 TYPICAL_KEYS = sorted(
     {*ONE_OF_EACH_TYPE, *(name for each in OWN_VALIDATORS for name in each.info.fields)}
-    | {*SMOKE_DEFAULTS, *HOST_KEYS, "ssh_port", "ssh_key", "ssh_user", "unknown"}
+    | {*HOST_KEYS, "ssh_port", "ssh_key", "ssh_user", "unknown"}
 )
 HOSTS = {"lb": "192.0.2.1", "app": "192.0.2.11", "redis": "192.0.2.12"}
 HERE = Path(__file__).parent

@@ -9,7 +9,6 @@ from click.testing import CliRunner
 
 from roles.engine.version import VERSION
 from session_cluster.command import cli
-from session_cluster.commands.manual import OLD_NAMES
 from session_cluster.shared.catalog import COMMANDS
 from tests.unit.doubles.examples import INVENTORY
 from tests.unit.doubles.forked import NO_CONNECTION, run_forked
@@ -76,21 +75,6 @@ def test_help_of_a_script_shows_its_call(script: str) -> None:
     result = CliRunner().invoke(cli, [script, "--help"])
     assert result.exit_code == 0
     assert f"\n  session-cluster {script} " in result.output and ".py" not in result.output
-
-
-def test_no_old_name_hides_a_current_page() -> None:
-    old_names = {name for names in OLD_NAMES.values() for name in names}
-    assert not old_names & {page.stem for page in (PROJECT / "docs").glob("*.md")}
-
-
-def test_every_released_page_name_still_prints_a_page() -> None:
-    listing = ["git", "ls-tree", "--name-only", "d9b26dd5:docs"]
-    files = subprocess.check_output(listing, cwd=PROJECT, text=True).split()
-    pages = [file for file in files if file.endswith(".md")]
-    assert "tls.md" in pages
-    for name in [*pages, *(name for names in OLD_NAMES.values() for name in names)]:
-        result = CliRunner().invoke(cli, ["docs", name])
-        assert result.exit_code == 0 and result.output.startswith("# "), name
 
 
 def test_version_is_shown() -> None:

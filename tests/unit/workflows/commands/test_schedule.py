@@ -1,7 +1,5 @@
 """`schedule` says what the crontab has afterwards, and refuses a job that would fail."""
 
-import sys
-
 import pytest
 
 from roles.engine.errors import RefusedError
@@ -16,16 +14,14 @@ def site(tmp_path):
     return OwnFolder(tmp_path)
 
 
-def old_line(site, inventory="production.py"):
-    """Return the line that earlier versions wrote."""
-    job = f"cd {site.path} && {sys.executable} -m session_cluster backup {site.path / inventory}"
-    return f'17 2 * * * output=$({job} 2>&1) || echo "$output"'
+def job_line(site, inventory="production.py"):
+    return backup_line(2, 17, str(site.path), str(site.path / inventory), None)
 
 
 @slow
 def test_only_its_own_line_changes(site):
-    others = b"# caf\xe9 \x85\r\n0 1 * * * other\n" + f"# {old_line(site)}\n".encode()
-    site.table.write_bytes(others + f"{old_line(site)}\n".encode())
+    others = b"# caf\xe9 \x85\r\n0 1 * * * other\n" + f"# {job_line(site)}\n".encode()
+    site.table.write_bytes(others + f"{job_line(site)}\n".encode())
     assert site.run("schedule", "~/site/production.py", "3:05")[0] == 0
     assert site.table.read_bytes().startswith(others + b"5 3 * * * ") and len(site.jobs()) == 4
     (site.path / "production.py").unlink()
@@ -37,11 +33,11 @@ def test_only_its_own_line_changes(site):
 @slow
 def test_off_never_denies_a_job_that_stays(site):
     site.write("staging.py", "")
-    site.table.write_text(f"{old_line(site)}\n")
+    site.table.write_text(f"{job_line(site)}\n")
     code, output = site.run("schedule", "production", "off")
     assert code == 1 and "did you mean production.py?" in output
     output = site.run("schedule", "staging.py", "off")[1]
-    assert "no backup of staging.py" in output and output.endswith(f"{old_line(site)}\n")
+    assert "no backup of staging.py" in output and output.endswith(f"{job_line(site)}\n")
     site.crontab.write_text('#!/bin/sh\n[ "$1" != -l ] || cat "$TABLE"\n')
     code, output = site.run("schedule", "production.py", "off")
     assert code == 1 and "didn't keep the change" in output
@@ -75,10 +71,10 @@ def test_variable_that_cron_lacks_is_named(site, setting):
 
 
 @slow
-def test_job_of_an_earlier_version_ignores_own_python_files(site):
+def test_job_ignores_own_python_files(site):
     for name in ("secrets", "json", "click", "roles", "brotli"):
         site.write(f"{name}.py", "raise SystemExit('shadowed')")
-    assert UNREACHED in site.run_job(old_line(site))
+    assert UNREACHED in site.run_job(job_line(site))
 
 
 @slow
@@ -92,7 +88,7 @@ def test_status_learns_of_this_inventorys_job_only(site, monkeypatch):
     for name in ("PATH", "TABLE"):
         monkeypatch.setenv(name, site.environment[name])
     monkeypatch.chdir(site.path)
-    site.table.write_text(f"{old_line(site)}\n")
+    site.table.write_text(f"{job_line(site)}\n")
     assert has_scheduled_backup("production.py") and not has_scheduled_backup("staging.py")
     monkeypatch.setenv("PATH", str(site.path))
     assert not has_scheduled_backup("production.py")

@@ -204,7 +204,7 @@ def test_clustered_without_spring_session(site, profile, old, new, is_refused):
     assert bool(site.refusal("", [BOOT, *new])) == is_refused
 
 
-@pytest.mark.parametrize(("facts", "fails"), [(["blue_can_export yes"], True), ([], False)])
+@pytest.mark.parametrize(("facts", "fails"), [(["blue_can_take yes"], True), ([], False)])
 def test_start_fails_if_the_release_has_turned_spring_session_off(site, facts, fails):
     site.runs("clustered", *facts)
     app = Description(True, "Tomcat", "memory", "", [])

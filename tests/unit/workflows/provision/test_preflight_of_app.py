@@ -78,16 +78,6 @@ def test_new_app_without_a_journey_is_told_what_one_would_add(
     assert message.startswith("The health checks only request the start page.")
 
 
-def test_upgrade_warns_of_new_limits_and_ignored_proxies(hosts: AnsweringHosts) -> None:
-    nginx = ["lacks_limits yes", "trusts_any_proxy yes", "buffers_responses yes"]
-    hosts.all_facts["192.0.2.1"] = [*FRESH_HOST.splitlines(), *nginx]
-    message = " ".join(announced_app_warnings(hosts.run()))
-    assert (
-        "(connections_per_address, uploads_per_address)" in message and "trusted_proxies" in message
-    )
-    assert "buffers a response only if" in message
-
-
 def test_annotation_that_forces_redis_stops_a_swap_to_sticky_but_no_release(hosts, monkeypatch):
     need = RedisNeed("shop.Sessions", "EnableRedisHttpSession")
     monkeypatch.setattr(redis_use, "_active_needs", lambda *_: [need])

@@ -187,7 +187,7 @@ def test_swap_to_sticky_names_a_cookie_that_nginx_cannot_delete(
 ):
     in_redis = SessionList(frozenset([f"{'A' * 32}.0123456789"]))
     monkeypatch.setattr("session_cluster.rollout.runner.list_sessions", lambda run: in_redis)
-    facts = ["blue_can_export yes", f"blue_cookie_scope {scope}", f"cookie_of 0ld.1 {name}"]
+    facts = ["blue_can_take yes", f"blue_cookie_scope {scope}", f"cookie_of 0ld.1 {name}"]
     given = {f"server.servlet.session.cookie.{key}": value for key, value in properties.items()}
     said = plan("clustered", "sticky", facts, spring_properties=given)
     assert ("nginx can't delete" in said, NONE_ENDS in said) == (is_at_risk, not is_at_risk)

@@ -51,7 +51,7 @@ class SmallSite:
         if profile == "sticky":
             slot += ["can_give yes", "needs_inspection yes"]
         else:
-            slot += ["can_export yes", f"session_store spring:session plain {REDIS_ADDRESS}:6379"]
+            slot += ["can_take yes", f"session_store spring:session plain {REDIS_ADDRESS}:6379"]
         for name in self.names:
             available = memory_mb - jvm_mb - (used >> 20 if name == "app1" else 0)
             hosts.all_facts[name] = [

@@ -160,23 +160,15 @@ def test_plan_says_that_there_was_nothing_to_test():
     assert "no session to test" in line
 
 
-UNSERIALIZABLE = "the class shop.Cart in the attribute cart cannot be serialized"
-LOST = "the transient field shop.Cart.total would lose its value"
-SHARED = "several sessions share one shop.Queue in the attribute queue, and would get copies"
-
-
 @pytest.mark.parametrize(
     ("answer", "expected"),
     [
-        ("unchecked 0\nkilobytes 0\n", RedisFit("", "", True)),
-        ("unchecked 2\nkilobytes 0\n", RedisFit()),
-        (f"kilobytes 0\nunfit {UNSERIALIZABLE}\n", RedisFit(UNSERIALIZABLE, UNSERIALIZABLE, True)),
-        (f"kilobytes 0\nunfit {LOST}\n", RedisFit(LOST, LOST, True, is_fault_doubtful=True)),
+        ("", RedisFit()),
+        ("tested 2\nkilobytes 0\n", RedisFit("", "", True)),
         ("tested 1\nunfit X\ndoubtful 1\n", RedisFit("X", "X", True, is_fault_doubtful=True)),
-        (f"kilobytes 0\nunfit {SHARED}\n", RedisFit("", SHARED, False)),
     ],
 )
-def test_answer_of_a_released_library_is_understood(answer, expected):
+def test_answer_of_the_inspection_for_redis(answer, expected):
     assert redis_fit_in(answer, Counts(live=2)) == expected
 
 

@@ -50,18 +50,6 @@ def test_invalid_journey_is_refused_with_the_reason(steps: Any, message: str) ->
     assert message in str(refused.value) and str(refused.value).startswith("journey")
 
 
-def test_smoke_settings_of_the_first_version_define_a_journey() -> None:
-    settings = {"smoke_path": "/photo", "smoke_field": "file", "smoke_attribute": "shot"}
-    first, second, last = build_settings(defaults(**settings)).journey
-    assert [first.path, second.path, last.path] == ["/photo", "/photo", "/photo/raw"]
-    assert second.file == {"file": "{unique}"} and last.attribute == "shot"
-
-
-def test_journey_overrides_smoke_settings() -> None:
-    found = build_settings(defaults(smoke_path="/photo", journey=[{"get": "/own"}])).journey
-    assert [step.path for step in found] == ["/own"]
-
-
 def test_default_journey_proves_sessions_and_needs_no_secrets() -> None:
     journey = build_settings(defaults()).journey
     assert proves_sessions(journey) and journey_secrets(journey) == {}

@@ -10,7 +10,6 @@ from session_cluster.commands.check.redis import local_redis
 from session_cluster.rollout.out_of_redis import list_sessions
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.visits.in_redis import forget
-from session_cluster.shared.visits.sessions import session_keys
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.held_lock import hold_lock
 
@@ -126,8 +125,3 @@ def test_sticky_site_is_not_contacted(hosts):
     hosts.given.clear()
     forget(run, [f"{SESSIONS}test"])
     assert not hosts.given
-
-
-def test_key_of_a_moved_session_is_derived_from_its_old_cookie():
-    keys = session_keys(cluster().settings, {"JSESSIONID": "0123456789ABCDEF.0123456789"})
-    assert f"{SESSIONS}12d8ef62-cbf3-1a85-277e-1f6933156b65" in keys

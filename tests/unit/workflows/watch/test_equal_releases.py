@@ -10,11 +10,10 @@ from session_cluster.rollout.watch.error_rates import Tally
 from session_cluster.rollout.watch.judge import Judge
 from tests.unit.doubles.access_logs import requests
 
-ERROR_PAGE = "/_errors/502.html"
 WATCHES = 15
 
 
-def failing(share, page="/export", method="POST", of=1.0, logged_as=None):
+def failing(share, page="/export", method="POST", of=1.0):
     """Return a release: `share` of its requests are for a page, which fails `of` them."""
 
     def answer(random):
@@ -23,8 +22,7 @@ def failing(share, page="/export", method="POST", of=1.0, logged_as=None):
         path = page.format(random.randrange(100_000))
         if random.random() >= of:
             return 200, path, "-", method
-        client = f"client{random.randrange(40)}"
-        return (504, logged_as, client, "GET") if logged_as else (504, path, client, method)
+        return 504, path, f"client{random.randrange(40)}", method
 
     return answer
 
@@ -52,9 +50,8 @@ def rollbacks(old, new, earlier=5000, per_second=50, tried=(False, False)):
         failing(0.005),
         failing(0.005, method="GET"),
         failing(0.02, of=0.3),
-        failing(0.005, logged_as=ERROR_PAGE),
     ],
-    ids=["a rare POST", "a page behind a login", "a slow page", "nginx's error page"],
+    ids=["a rare POST", "a page behind a login", "a slow page"],
 )
 def test_equal_release_stays(release, earlier):
     assert rollbacks(release, release, earlier) == 0
@@ -70,23 +67,18 @@ def test_time_outs_on_pages_that_are_requested_once_are_compared():
     assert rollbacks(release, release, earlier=1000, per_second=5) == 0
 
 
-@pytest.mark.parametrize(("share", "of"), [(0.005, 1), (0.05, 0.3), (1, 0.03)])
-def test_time_outs_in_the_log_of_an_earlier_kit_count_for_any_page(share, of):
-    assert rollbacks(failing(share, of=of, logged_as=ERROR_PAGE), failing(share, of=of)) == 0
-
-
 @pytest.mark.parametrize("earlier", [0, 20, 5000])
 @pytest.mark.parametrize(
     ("new", "tried"),
     [
-        (failing(0.5, logged_as=ERROR_PAGE), (True, True)),
+        (failing(0.5), (True, True)),
         (failing(1, "/", "GET", of=0.5), (False, False)),
         (failing(1, "/article-{}", of=0.5), (False, False)),
     ],
     ids=["the app fails nginx's error page", "one page", "many pages"],
 )
 def test_release_with_half_of_its_requests_timing_out_is_rolled_back(new, tried, earlier):
-    old = failing(0.005, logged_as=ERROR_PAGE)
+    old = failing(0.005)
     assert rollbacks(old, new, earlier, tried=tried) == WATCHES
 
 

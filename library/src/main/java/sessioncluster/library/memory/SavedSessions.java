@@ -41,8 +41,7 @@ import sessioncluster.library.support.TextFiles;
  * session, an object that many sessions share would be loaded once for each session, which could fill the heap.
  *
  * <p>A test session is saved only if its visitor has asked to keep it (see TestOrders). Each test session has its own
- * nested stream, so that a failure to load it affects no other session. The test sessions come last in the file. Kit
- * version 0.4.0 stops reading after the real sessions, and so can still load the file.
+ * nested stream, so that a failure to load it affects no other session. The test sessions come last in the file.
  */
 public final class SavedSessions {
 

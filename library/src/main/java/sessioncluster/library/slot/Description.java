@@ -15,6 +15,8 @@ import sessioncluster.library.support.TextFiles;
 public final class Description {
 
     public static final String TASK = "describe the app";
+    // The version of the files and requests with which the kit and the JVMs talk to each other (library/README.md).
+    private static final String PROTOCOL = "1";
 
     private final Optional<Path> file;
     private final Set<String> locations = new LinkedHashSet<>();
@@ -105,6 +107,7 @@ public final class Description {
 
     private void write() {
         StringBuilder lines = new StringBuilder("ready " + (isReady ? 1 : 0) + "\n");
+        add(lines, "protocol", PROTOCOL);
         add(lines, "server", server);
         add(lines, "sessions", store.isEmpty() ? "memory" : store);
         add(lines, "cookie", frameworkCookie.orElse(containerCookie));

@@ -1,6 +1,5 @@
 package sessioncluster.library.swap;
 
-import java.util.Map;
 import org.springframework.core.NestedExceptionUtils;
 import sessioncluster.library.copying.Obstacle;
 
@@ -19,7 +18,6 @@ final class Answer {
     static final Answer WITHDRAWN = obstacle("another run has cancelled the move");
 
     final Kind kind;
-    // A released JVM that gets this text classifies it as `kindOfReleased` does. A new wording must keep that working.
     final String text;
     // The session, in the answer to EXPORT.
     final byte[] body;
@@ -45,13 +43,6 @@ final class Answer {
             return new Answer(Kind.REDIS_FAILURE, "Redis is full. Raise redis_memory_percent, and deploy again");
         }
         return new Answer(Kind.REDIS_FAILURE, "Redis has failed with " + cause.getClass().getSimpleName() + ". Deploy again when it works");
-    }
-
-    /** Classifies the answer of a released JVM that sends no KIND_HEADER. These texts are fixed by those releases. */
-    static Kind kindOfReleased(String text) {
-        Map<String, Kind> kinds = Map.of("done", Kind.DONE, "no", Kind.NO,
-            "the slot that uses Redis does not answer. Deploy again when it does", Kind.UNANSWERED);
-        return kinds.getOrDefault(text, text.startsWith("Redis ") ? Kind.REDIS_FAILURE : Kind.OBSTACLE);
     }
 
     /** Returns the lines of a report to the kit: the text after `key`, and the code. */

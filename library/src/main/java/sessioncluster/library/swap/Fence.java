@@ -15,30 +15,18 @@ final class Fence {
     static final String HEADER = "Session-Cluster-Sequence";
 
     private long latest = Long.MIN_VALUE;
-    // Detects a late SAVE from kit version 0.4.0, which sends no fencing token.
-    //
-    // When a SAVE times out, that version sends DELETE, then PING, and only then a new SAVE. So a SAVE that arrives
-    // between the DELETE and the PING is the old request. This flag is true during that interval.
-    private volatile boolean hasRoundEnded;
 
     /** Returns a new token. On Linux, nanoTime counts from the boot, so tokens keep growing across a JVM restart. */
     static String nextToken() {
         return Long.toString(System.nanoTime());
     }
 
-    void beginRound() {
-        hasRoundEnded = false;
-    }
-
     /** Runs the change and returns true, unless a newer request has already been processed. */
-    synchronized boolean runInOrder(Question question, String token, Runnable change) {
-        if (token == null ? question == Question.SAVE && hasRoundEnded : Long.parseLong(token) <= latest) {
+    synchronized boolean runInOrder(long token, Runnable change) {
+        if (token <= latest) {
             return false;
         }
-        if (token != null) {
-            latest = Long.parseLong(token);
-        }
-        hasRoundEnded = question == Question.DELETE;
+        latest = token;
         change.run();
         return true;
     }

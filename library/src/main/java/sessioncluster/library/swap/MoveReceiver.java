@@ -67,7 +67,6 @@ public final class MoveReceiver {
         deleteAbandonedCopies();
         if (slot.description.works(Hook.MOVE) && slot.description.works(Hook.REPOSITORY)) {
             slot.description.addFlag("takes");
-            slot.description.addFlag("exports");
         }
         if (sessions.roundTrip.usesJava) {
             slot.description.addFlag("javaserializer");
@@ -110,7 +109,6 @@ public final class MoveReceiver {
         try {
             switch (question) {
                 case PING:
-                    fence.beginRound();
                     sessions.has("ping");
                     tomcat.copying.singletons.update();
                     return Answer.DONE;
@@ -119,7 +117,7 @@ public final class MoveReceiver {
                     return gate.admit() ? found : Answer.UNANSWERED;
                 case DELETE:
                     String id = idIn(request);
-                    return changeRedis(question, request, () -> sessions.remove(id));
+                    return changeRedis(request, () -> sessions.remove(id));
                 case EXPORT:
                     return exportOf(idIn(request));
                 case RELEASE:
@@ -127,7 +125,7 @@ public final class MoveReceiver {
                 default:
                     MovingSession session = MovingSession.read(request.getStream(), tomcat);
                     requireFit(session, order);
-                    return question == Question.SAVE ? changeRedis(question, request, () -> sessions.save(session)) : Answer.DONE;
+                    return question == Question.SAVE ? changeRedis(request, () -> sessions.save(session)) : Answer.DONE;
             }
         } catch (Obstacle obstacle) {
             return Answer.obstacle(obstacle);
@@ -162,7 +160,7 @@ public final class MoveReceiver {
 
     private Answer release(String id, Request request) {
         AtomicBoolean hasExisted = new AtomicBoolean();
-        Answer answer = changeRedis(Question.RELEASE, request, () -> hasExisted.set(sessions.remove(id)));
+        Answer answer = changeRedis(request, () -> hasExisted.set(sessions.remove(id)));
         // Remove the session from Spring Security's SessionRegistry. The session now belongs to the other slot, so a
         // later logout wouldn't remove the entry in this JVM. The stale entry would count towards maximumSessions, and
         // could block the user's next login.
@@ -170,8 +168,9 @@ public final class MoveReceiver {
         return answer.isDone() && !hasExisted.get() ? Answer.NO : answer;
     }
 
-    private Answer changeRedis(Question question, Request request, Runnable change) {
-        return fence.runInOrder(question, request.getHeader(Fence.HEADER), change) ? Answer.DONE : Answer.UNANSWERED;
+    private Answer changeRedis(Request request, Runnable change) {
+        long token = Long.parseLong(request.getHeader(Fence.HEADER));
+        return fence.runInOrder(token, change) ? Answer.DONE : Answer.UNANSWERED;
     }
 
     private void followOrder() throws IOException {

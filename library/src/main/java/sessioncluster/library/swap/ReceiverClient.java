@@ -153,7 +153,8 @@ final class ReceiverClient {
             head.append((char) response.readUnsignedByte());
         }
         Matcher answer = ANSWER.matcher(head);
-        if (!answer.find()) {
+        Matcher kind = KIND.matcher(head);
+        if (!answer.find() || !kind.find()) {
             throw new IOException("the app has answered instead of the library");
         }
         Matcher length = LENGTH.matcher(head);
@@ -161,8 +162,7 @@ final class ReceiverClient {
         response.readFully(body);
         // Wait for the server to close first. Otherwise each request would leave a local port in TIME_WAIT.
         response.read();
-        Matcher kind = KIND.matcher(head);
-        return new Answer(kind.find() ? Answer.Kind.valueOf(kind.group(1)) : Answer.kindOfReleased(answer.group(1)), answer.group(1), body);
+        return new Answer(Answer.Kind.valueOf(kind.group(1)), answer.group(1), body);
     }
 
     private InetAddress address() {
