@@ -67,8 +67,8 @@ def _host_errors(run: Run, member: Member) -> list[str]:
     if member == run.members[0] and (error := destruction_error(run)):
         return [error]
     profile = run.decision.profile
-    if not run.settings.allow_session_loss and (error := outdated_jvm_error(facts, profile)):
-        return [error]
+    if not run.settings.allow_session_loss and (outdated := outdated_jvm_error(facts, profile)):
+        return [outdated]
     if not run.command.revision:
         # The command being run installs no release or settings. It does rewrite files of the app
         # and of nginx, so check only that the kit is allowed to overwrite them.

@@ -138,7 +138,7 @@ def test_times_follow_this_machines_clock(tmp_path):
         ([()] * 500 + [(500,), ()] * 5, "errors 5 10"),
         ([(500, "/", "-", time() - 600)] * 50, ""),
     ],
-    ids=["1 %", "5 %", "all", "over", "refused", "held", "one page", "just begun", "long ago"],
+    ids=["1 %", "5 %", "all", "refused", "held", "one page", "just begun", "long ago"],
 )
 def test_recent_errors_are_a_symptom(tmp_path, parts, symptoms):
     (tmp_path / "log").write_text("".join(line(*each) for each in parts))
