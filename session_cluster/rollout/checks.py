@@ -16,7 +16,6 @@ from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_of
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.returning.visitors import returning_visitors_of
-from session_cluster.rollout.slots import SlotController
 from session_cluster.rollout.watch.old_releases import OldReleases
 from session_cluster.rollout.watch.watching import Move, Watch
 from session_cluster.rollout.watch.witness import Watched
@@ -41,6 +40,9 @@ from session_cluster.shared.visits.retrying import Verdict
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.visits import SMOKE, Visits
 from session_cluster.shared.visits.walk import HttpsRequiredError, StepFailedError, UserRefusedError
+
+# Returns the last lines that a slot has logged within a number of seconds.
+ReadLog = Callable[[Slot, int], tuple[str, ...]]
 
 NOT_SHAREABLE = (
     "Round robin needs sessions that work on every server. Keep what only one JVM has, such as a "
@@ -68,10 +70,9 @@ CORRECT_ON_RUNNING_SITE = (
 class Checks:
     """The checks of one rollout. The rehearsal runs at most once, and its result is reused."""
 
-    def __init__(self, run: Run) -> None:
-        self.run, self.cluster, self.progress = run, run.cluster, Progress(run)
-        self.visitors, self.returning = Visitors(run), returning_visitors_of(run)
-        self.log = SlotController(run).log
+    def __init__(self, run: Run, progress: Progress, log: ReadLog) -> None:
+        self.run, self.cluster, self.progress, self.log = run, run.cluster, progress, log
+        self.visitors, self.returning = Visitors(run, progress), returning_visitors_of(run)
         self._old_releases = OldReleases(run)
         self._verdict: RehearsalVerdict | None = None
 
@@ -288,9 +289,9 @@ class Checks:
 class Visitors:
     """Sends test visitors to slots."""
 
-    def __init__(self, run: Run) -> None:
+    def __init__(self, run: Run, progress: Progress) -> None:
         self.run, self.cluster, self.facts = run, run.cluster, run.facts
-        self.progress, self.journeys = Progress(run), journeys_of(run)
+        self.progress, self.journeys = progress, journeys_of(run)
         self._prepared: dict[Slot, HealthChecks] = {}
         self._has_check_timed_out = False
         # The revisions that already failed the configured journey before this deploy migrated the

@@ -76,6 +76,7 @@ class Planning:
     goal: Goal
     is_recovery: bool
     observer: Observer
+    router: Router
     lbs: LoadBalancers
     list_sessions: Callable[[], SessionList]
     capacity_refusal: Callable[[Site, Plan], str]
@@ -123,7 +124,7 @@ class Planning:
             reason = found.failure or reason_against_routing(found.ids, len(self.site.servers))
             may_misroute = (
                 depends_on_cookie_deletion(found.ids - found.test_ids, len(self.site.servers))
-                and not Router(self.run).can_delete_redis_cookie()
+                and not self.router.can_delete_redis_cookie()
             )
             self.site = replace(
                 self.site,
@@ -208,8 +209,8 @@ class Planning:
         """Plan again after some hosts have refused to move sessions; raises StepError.
 
         Don't read the hosts again in this method. A plan based on their current state would omit
-        the completed steps, but the runner continues at the same index. Such a plan could also omit
-        the pending "watch" step, which monitors errors after the cutover.
+        the completed steps, but the rollout continues at the same index. Such a plan could also
+        omit the pending "watch" step, which monitors errors after the cutover.
         """
         if failures := [each for each in problems if not each.is_refusal]:
             raise StepError(step, failures)

@@ -16,7 +16,7 @@ from session_cluster.rollout.migration_log import FAILED, MOST_NAMES, RAN, UNFIN
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.model import Goal, StepError
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.rollout import Rollout
 from session_cluster.shared.cluster.journey import proves_sessions
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
@@ -39,15 +39,15 @@ def _migrations(found: Mapping[tuple[str, str], str]) -> Iterator[str]:
 class Recovery:
     """Recovers from a failed rollout.
 
-    A recovery is itself a rollout. `runner_for` takes the desired state of the servers (a Goal),
-    and returns the Runner that brings the servers into that state.
+    A recovery is itself a rollout. `rollout_for` takes the desired state of the servers (a Goal),
+    and returns the Rollout that brings the servers into that state.
     """
 
-    def __init__(self, run: Run, runner_for: Callable[[Goal], Runner]) -> None:
-        self.run, self.settings, self.runner_for = run, run.settings, runner_for
+    def __init__(self, run: Run, rollout_for: Callable[[Goal], Rollout]) -> None:
+        self.run, self.settings, self.rollout_for = run, run.settings, rollout_for
         self.record, self.observer = record_of(run), Observer(run)
 
-    def recover(self, failed: Runner, error: StepError) -> Iterator[str]:
+    def recover(self, failed: Rollout, error: StepError) -> Iterator[str]:
         """Restore a state that serves visitors, and yield sentences that describe the state.
 
         The caller must have read the hosts again after the failure.
@@ -116,15 +116,15 @@ class Recovery:
         has_migrated = self._has_migrated(failed) or self._has_migrated_earlier
         if stays and failed.migrates == "breaking":
             goal = replace(goal, draining="force")
-        runner = self.runner_for(goal)
-        if revisions and self.record.moved_sessions and mixes_profiles(runner.site, revisions):
+        rollout = self.rollout_for(goal)
+        if revisions and self.record.moved_sessions and mixes_profiles(rollout.site, revisions):
             return self._restore(failed, False, MIXED_PROFILES)
         # A restart in place ends the sessions that Redis doesn't keep.
-        is_moving = revisions and any(slot.takes_saved for slot in runner.plan.slots(Action.START))
-        if is_moving and (danger := runner.into_redis.danger()):
+        is_moving = revisions and any(slot.takes_saved for slot in rollout.plan.slots(Action.START))
+        if is_moving and (danger := rollout.into_redis.danger()):
             return self._restore(failed, False, f"a rollback would need Redis, and {danger}")
         try:
-            runner.roll_out()
+            rollout.execute()
         except StepError as error:
             if not (
                 revisions and has_migrated and error.step.action in (Action.START, Action.CHECK)
@@ -147,9 +147,9 @@ class Recovery:
         Servers that fail are taken out of rotation, provided that at least one server passes.
         """
         self.observer.read_again()
-        runner, releases = self.runner_for(recovery_goal(failed, {})), self.observer.releases()
-        active = [s for s in runner.site.slots if s.state == "active"]
-        errors = {s.server: runner.checks.visitors.find_journey_error(s) for s in active}
+        rollout, releases = self.rollout_for(recovery_goal(failed, {})), self.observer.releases()
+        active = [s for s in rollout.site.slots if s.state == "active"]
+        errors = {s.server: rollout.checks.visitors.find_journey_error(s) for s in active}
         caveat = (
             "" if proves_sessions(self.settings.journey) else ", which may not use the database"
         )
@@ -158,7 +158,7 @@ class Recovery:
             yield f"Release {releases[server]} on {server} {result}."
         failing = frozenset(server for server, error in errors.items() if error)
         if failing and failing < errors.keys():
-            self.runner_for(replace(runner.goal, failing=failing)).roll_out()
+            self.rollout_for(replace(rollout.goal, failing=failing)).execute()
             yield f"No new visitors go to {', '.join(sorted(failing))} until the next run."
         has_run = RAN in self.record.migrations.values()
         unchanged = ", with the migrations that ran unchanged" if has_run else ""

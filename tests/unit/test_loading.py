@@ -13,7 +13,12 @@ def test_deploy_loads_large_modules_only_when_it_needs_them() -> None:
     command = [sys.executable, "-c", f"{imports}\nimport sys\nprint(*sys.modules)"]
     result = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, check=True)
     loaded = {name.removeprefix("session_cluster.features.") for name in result.stdout.split()}
-    large = {"adoption.runner", "adoption.actions", "migrations.analysis.flyway", "rehearsal.steps"}
+    large = {
+        "adoption.rollout",
+        "adoption.actions",
+        "migrations.analysis.flyway",
+        "rehearsal.steps",
+    }
     assert "adoption.steps" in loaded and not loaded & {*large, "httpx", "sqlglot"}
 
 

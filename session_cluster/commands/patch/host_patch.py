@@ -26,7 +26,7 @@ from session_cluster.features.virtual_ip.moving import move_address
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import StepError
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.rollout import Rollout
 from session_cluster.shared.run.run import Run
 
 # A marker file whose absence shows that the host has rebooted, because a reboot empties /run.
@@ -94,10 +94,10 @@ class HostPatch:
         self._update(self.updates)
         is_app_out_of_service = "app" in self._left or ("app" in self.roles and is_resumed)
         if is_app_out_of_service:
-            self._runner().revert_unfinished()
+            self._rollout().revert_unfinished()
         self._require_health([member], "is not healthy again")
         if is_app_out_of_service:
-            self._carry_out(self._runner(resumes=member.name), "stays out of rotation")
+            self._carry_out(self._rollout(resumes=member.name), "stays out of rotation")
         if self._left:
             self._require_health(peers(run, member), "has affected other hosts")
         command(run, member, f"rm {run.paths.state}/patching")
@@ -123,15 +123,15 @@ class HostPatch:
             self.host.log(f"restarts {' and '.join(roles)}")
             required(self.run, self.member, "restart_services", {"roles": " ".join(roles)})
 
-    def _runner(self, suspends: str = "", resumes: str = "") -> Runner:
+    def _rollout(self, suspends: str = "", resumes: str = "") -> Rollout:
         Observer(self.run).read_again()
-        return Runner(self.run, replace(goal_of(self.run), suspends=suspends, resumes=resumes))
+        return Rollout(self.run, replace(goal_of(self.run), suspends=suspends, resumes=resumes))
 
-    def _carry_out(self, runner: Runner, failure_text: str) -> None:
-        if runner.plan.refusal:
-            raise RefusedError(runner.plan.refusal)
+    def _carry_out(self, rollout: Rollout, failure_text: str) -> None:
+        if rollout.plan.refusal:
+            raise RefusedError(rollout.plan.refusal)
         try:
-            runner.roll_out()
+            rollout.execute()
         except StepError as error:
             found = "; ".join(f"{each.host}: {each.reason}" for each in error.problems)
             raise RefusedError(f"{self.member.name} {failure_text} ({found}).") from None
@@ -156,7 +156,7 @@ class HostPatch:
                 raise RefusedError(error)
             self._left.add(role)
             if role == "app":
-                self._carry_out(self._runner(suspends=member.name), "can't restart now")
+                self._carry_out(self._rollout(suspends=member.name), "can't restart now")
             elif role == "lb" and shares_address(cluster):
                 move_address(run, member, cluster.lb)
             elif (

@@ -20,7 +20,7 @@ from session_cluster.commands.patch.left import notes, obstacles, pending_work_e
 from session_cluster.commands.patch.plan import patch_order, restart_error, sentences
 from session_cluster.commands.status.health import refuse_unhealthy
 from session_cluster.rollout.goals import goal_of
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.rollout import Rollout
 from session_cluster.shared.run.run import Run
 
 
@@ -54,9 +54,9 @@ def _plan(run: Run) -> dict[Member, Updates]:
             if error := restart_error(cluster, all_facts, each, role, updates[each]):
                 raise RefusedError(error)
         if "app" in cluster.roles(each) and updates[each].interrupts("app"):
-            runner = Runner(run, replace(goal_of(run), suspends=each.name))
-            if runner.plan.refusal:
-                raise RefusedError(runner.plan.refusal)
+            rollout = Rollout(run, replace(goal_of(run), suspends=each.name))
+            if rollout.plan.refusal:
+                raise RefusedError(rollout.plan.refusal)
         lines += sentences(cluster, each, all_facts[each], updates[each])
     if cluster.without:
         lines.append(f"Not checked (without): {', '.join(sorted(cluster.without))}.")

@@ -24,7 +24,7 @@ def loss_refusal(site: Site, goal: Goal, plan: Plan, other_losses: Iterable[str]
     if goal.may_end_sessions:
         return ""
     causes = list(other_losses)
-    # The runner plans again after it has reverted a restart, and only that plan is carried out.
+    # A rollout plans again after it has reverted a restart, and only that plan is carried out.
     if not plan.slots(Action.REVERT):
         causes += [*_causes(site, goal, plan), *stranded_visitors(site, plan)]
     if not causes:

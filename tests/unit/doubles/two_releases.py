@@ -9,7 +9,6 @@ from pyinfra.api.host import Host
 from roles.agent.machine.network import TEST_HEADER
 from roles.agent.queries.read_journey import StoredJourney
 from roles.profile import Profile
-from session_cluster.rollout.checks import Checks
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import Goal, Plan, Slot, Step
 from session_cluster.rollout.plan.model import Site as Servers
@@ -18,7 +17,7 @@ from session_cluster.shared.cluster.stored_journey import stored_text
 from session_cluster.shared.visits import visits
 from session_cluster.shared.visits.in_redis import SessionDeletionResult
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
-from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.mocked_rollout import checks_for, rollout_for
 from tests.unit.doubles.replies import printed
 
 CART = [{"get": "/"}, {"get": "/offers"}, {"get": "/cart", "shows": "mine"}]
@@ -83,7 +82,7 @@ class TwoReleases:
         stored = stored_text(read_journey(own)).strip() if own else ""
         self.hosts.answers["read_journey"] = printed(StoredJourney(stored))
         self.run = self.hosts.run(journey=today, smoke_timeout=1, session_gate_timeout=1)
-        self.checks = Checks(self.run)
+        self.checks = checks_for(self.run)
         self.run.command = command_for(work)
         return self.checks.visitors
 
@@ -100,10 +99,10 @@ class TwoReleases:
         """Return the problems after a migration that changes the old release's pages."""
         self.visitors(own)
         goal = Goal("run", (8080,), migrates=migrates)
-        runner = runner_for(goal, lambda: Servers((), (), 0), self.checks)
-        runner.progress = self.checks.progress
+        rollout = rollout_for(goal, lambda: Servers((), (), 0), self.checks)
+        rollout.progress = self.checks.progress
         start, recheck = Step(Action.START, (self.new,)), Step(Action.RECHECK, (self.old,))
-        runner.planning.plan = Plan([start, recheck])
-        runner._prepare_restart(start)
+        rollout.planning.plan = Plan([start, recheck])
+        rollout.check_policy.prepare_restart(start)
         self.old_app.pages |= migrated
-        return runner._take(recheck)
+        return rollout.runner.take(recheck)

@@ -35,7 +35,7 @@ from session_cluster.rollout.start_page_check import StartPageCheck
 from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.examples import SENDING
 from tests.unit.doubles.loopback_site import edge
-from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.mocked_rollout import rollout_for
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after
 
@@ -127,11 +127,11 @@ class Site:
         observer = Mock(site=model.site, cluster=self.run.cluster)
         observer.previous_revisions.return_value = interrupted
         check = StartPageCheck(lambda: [self.pages], observer, self.progress)
-        runner = runner_for(goal, model.site, start_pages=check, progress=self.progress)
-        runner.slots.act.side_effect = lambda action, *_, **__: self.done.append(action.__name__)
-        runner.checks.watch.side_effect = lambda *_: self.done.append("watch") or []
-        runner.checks.visitors.find_journey_error.return_value = journey_error
-        runner.roll_out()
+        rollout = rollout_for(goal, model.site, start_pages=check, progress=self.progress)
+        rollout.slots.act.side_effect = lambda action, *_, **__: self.done.append(action.__name__)
+        rollout.checks.watch.side_effect = lambda *_: self.done.append("watch") or []
+        rollout.checks.visitors.find_journey_error.return_value = journey_error
+        rollout.execute()
 
     @property
     def warnings(self):

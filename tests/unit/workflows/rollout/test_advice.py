@@ -18,7 +18,7 @@ from session_cluster.shared.catalog import DRAIN
 from tests.advice import command_in, settings_in
 from tests.phrases import NEW_VISITORS_WOULD_FAIL
 from tests.unit.doubles.examples import RUNNING, cluster
-from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.mocked_rollout import rollout_for
 from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import plan, site_after, with_slots
@@ -36,12 +36,12 @@ def refusal_of_runner(site, profile, problems=None):
         Actions.offer: Problem("app1", "a class has changed", is_refusal=True),
         Actions.start: Problem("app1", "start", retry_with=Method.BLUE_GREEN),
     }
-    runner = runner_for(
+    rollout = rollout_for(
         Goal("run", PORTS, revisions={"app1": ("new", Profile(profile))}), site.site
     )
-    runner.slots.act.side_effect = lambda action, *_, **__: problems.get(action)
+    rollout.slots.act.side_effect = lambda action, *_, **__: problems.get(action)
     with pytest.raises(StepError) as error:
-        runner.roll_out()
+        rollout.execute()
     return error.value.problems[0].reason
 
 

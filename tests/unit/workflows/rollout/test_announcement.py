@@ -7,10 +7,9 @@ import pytest
 from roles.agent.queries.inspect_slots import Inspections, SlotInspection
 from roles.agent.slots.inspection import RedisFit
 from roles.app.jobs import Job
-from session_cluster.commands.deploy.rollout import runner_of
+from session_cluster.commands.deploy.rollout import new_rollout
 from session_cluster.rollout import announcement
 from session_cluster.rollout.announcement import Announcer
-from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import SessionList
 from session_cluster.rollout.visitor_plan import NONE_ENDS
@@ -46,8 +45,10 @@ def plan(hosts, tmp_path, monkeypatch):
             hosts.all_facts[server] = ["available_mb 9000", *FRESH_HOST.splitlines(), *running]
         jar = write_app(tmp_path / "app.jar")
         run = hosts.run(app_jar=str(jar), session_profile=after, **data)
-        runner = runner_of(run, goal_of(run))
-        return "\n".join(plan_lines(Announcer(run).sections(runner.site, runner.goal, runner.plan)))
+        rollout = new_rollout(run)
+        return "\n".join(
+            plan_lines(Announcer(run).sections(rollout.site, rollout.goal, rollout.plan))
+        )
 
     return text
 
@@ -186,7 +187,7 @@ def test_swap_to_sticky_names_a_cookie_that_nginx_cannot_delete(
     plan, monkeypatch, name, scope, properties, is_at_risk
 ):
     in_redis = SessionList(frozenset([f"{'A' * 32}.0123456789"]))
-    monkeypatch.setattr("session_cluster.rollout.runner.list_sessions", lambda run: in_redis)
+    monkeypatch.setattr("session_cluster.rollout.rollout.list_sessions", lambda run: in_redis)
     facts = ["blue_can_take yes", f"blue_cookie_scope {scope}", f"cookie_of 0ld.1 {name}"]
     given = {f"server.servlet.session.cookie.{key}": value for key, value in properties.items()}
     said = plan("clustered", "sticky", facts, spring_properties=given)

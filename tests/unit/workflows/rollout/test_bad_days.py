@@ -9,7 +9,7 @@ from roles.agent.slots.fingerprint import sum_of
 from roles.agent.steps.slot import Actions
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
-from session_cluster.commands.deploy import rollout, session_check
+from session_cluster.commands.deploy import failed_rollout, session_check
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan import model
 from session_cluster.rollout.plan.actions import Action
@@ -25,7 +25,7 @@ from session_cluster.shared.reports.redis_history import (
 from session_cluster.shared.reports.requests import ClassifiedRequests
 from session_cluster.shared.run import hosts as cluster_hosts
 from tests.unit.doubles.examples import RUNNING
-from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.mocked_rollout import rollout_for
 from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.workflows.rollout.model import PORTS, Model
 
@@ -62,13 +62,13 @@ def test_no_session_moves_into_a_redis_that_has_lost_keys(sign, is_recovery):
     site, slots = site_with("sticky"), Mock(**{"act.return_value": None})
     goal = Goal("run", PORTS, revisions={"app1": ("new", Profile.CLUSTERED)})
     history = Mock(losses=[EVICTED] if sign == "eviction" else [])
-    runner = runner_for(goal, site.site, is_recovery=is_recovery, slots=slots, history=history)
-    record_of(runner.run).returning.has_lost_in_redis = sign == "test session"
-    runner.roll_out()
+    rollout = rollout_for(goal, site.site, is_recovery=is_recovery, slots=slots, history=history)
+    record_of(rollout.run).returning.has_lost_in_redis = sign == "test session"
+    rollout.execute()
     actions = {call.args[0] for call in slots.act.call_args_list}
     is_safe = sign == "none"
     assert (Actions.move in actions, Actions.stop in actions) == (is_safe, is_safe)
-    assert (Actions.pause_move in actions) == bool(record_of(runner.run).stopped_move) != is_safe
+    assert (Actions.pause_move in actions) == bool(record_of(rollout.run).stopped_move) != is_safe
 
 
 @pytest.fixture
@@ -86,11 +86,11 @@ def run(hosts, monkeypatch):
 
 
 def explanation(run, monkeypatch, action="start", stays=None):
-    monkeypatch.setattr(rollout, "_recover", lambda *_: [])
+    monkeypatch.setattr(failed_rollout, "_recover", lambda *_: [])
     error = StepError(
         Step(Action(action)), [Problem("app1", "start: the app did not stay up", stays=stays)]
     )
-    return rollout._explain_and_recover(run, Mock(), error).splitlines()[0]
+    return failed_rollout.explain_and_recover(run, Mock(), error).splitlines()[0]
 
 
 @pytest.mark.parametrize(
@@ -258,10 +258,10 @@ def test_jvm_that_has_crashed_is_not_said_to_drain(caplog):
     site = site_with("sticky")
     observer = Mock(site=site.site, has_crashed=lambda slot: True)
     goal = Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)})
-    runner = runner_for(goal, site.site, observer=observer)
+    rollout = rollout_for(goal, site.site, observer=observer)
     refusal = Problem("app1", "the app does not answer", is_refusal=True)
-    runner.slots.act.side_effect = lambda action, *_, **__: {Actions.offer: refusal}.get(action)
-    runner.roll_out()
+    rollout.slots.act.side_effect = lambda action, *_, **__: {Actions.offer: refusal}.get(action)
+    rollout.execute()
     assert "app1 (blue) has crashed" in caplog.text and "drains instead" not in caplog.text
 
 

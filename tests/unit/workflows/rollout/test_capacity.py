@@ -13,8 +13,7 @@ from pyinfra.api.state import State
 
 from roles.agent.queries.inspect_slots import Inspections, SlotInspection
 from roles.agent.slots.inspection import RedisFit
-from session_cluster.commands.deploy.rollout import runner_of
-from session_cluster.rollout.goals import goal_of
+from session_cluster.commands.deploy.rollout import new_rollout
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.room import Load, Move, Resource, shortages
 from session_cluster.runs import run_of
@@ -87,7 +86,7 @@ class SmallSite:
 
     def plan(self, **data):
         run = self.run(**data)
-        return runner_of(run, goal_of(run)).plan
+        return new_rollout(run).plan
 
     def refusal(self, **data):
         return self.plan(**{"restarts": "in_place"} | data).refusal

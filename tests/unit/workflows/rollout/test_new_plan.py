@@ -13,7 +13,7 @@ from roles.engine.steps import locking
 from roles.engine.steps.lock import new_lock
 from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.deploy.rollout import announce, print_new_plan, roll_out
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.rollout import Rollout
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import LockedSite
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING, SENDING
@@ -133,13 +133,13 @@ def test_plan_that_an_obstacle_has_withheld_is_printed_if_that_is_gone(site, cap
 def test_rollout_prints_its_plan_again_if_memory_has_run_short(
     site, caplog, monkeypatch, available, is_printed
 ):
-    monkeypatch.setattr(Runner, "roll_out", lambda runner: None)
+    monkeypatch.setattr(Rollout, "execute", lambda rollout: None)
     site.change_hosts({**SERVING, "app1": [*RUNNING, "available_mb 4000"]})
     run = site.run(session_profile="sticky")
     run.inventory.state.current_stage = StateStage.Prepare
     site.take_lock(run, {**SERVING, "app1": [*RUNNING, f"available_mb {available}"]}, waits=False)
     host = run.inventory.get_host("app1")
     (command,) = roll_out._inner(run, run.cluster.member("app1"))
-    assert command.function(host.state, host, run)
+    assert command.function(host.state, host)
     assert "blue-green" in caplog.text
     assert ("app1 restarts in place" in caplog.text) == is_printed

@@ -12,7 +12,7 @@ from session_cluster.rollout.plan.model import Goal, Problem, StepError
 from session_cluster.rollout.visitor_plan import USE_LOGIN_JOURNEY, sessions
 from session_cluster.shared.catalog import DEPLOY
 from tests.unit.doubles.examples import cluster
-from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.mocked_rollout import rollout_for
 from tests.unit.workflows.rollout.model import LINGER, PORTS, Model
 from tests.unit.workflows.rollout.test_handing_over import jvms
 from tests.unit.workflows.rollout.test_planner import plan
@@ -215,9 +215,9 @@ def runner_with(site, refusal=None, refused_action=None):
 
     acted, observed = [], site.site()
     goal = Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)}, tries_logins=True)
-    runner = runner_for(goal, lambda: observed, slots=Mock(act=act))
-    runner.checks.try_login.return_value = refusal
-    return runner, acted
+    rollout = rollout_for(goal, lambda: observed, slots=Mock(act=act))
+    rollout.checks.try_login.return_value = refusal
+    return rollout, acted
 
 
 @pytest.mark.parametrize(
@@ -235,16 +235,16 @@ def runner_with(site, refusal=None, refused_action=None):
     ],
 )
 def test_runner_stops_the_old_jvm_only_after_all_checks(refusal, refused_action, last_actions):
-    runner, acted = runner_with(signing_site(), refusal, refused_action)
-    runner.roll_out()
+    rollout, acted = runner_with(signing_site(), refusal, refused_action)
+    rollout.execute()
     assert acted[-len(last_actions) :] == last_actions
 
 
 def test_runner_replaces_a_draining_jvm_unless_its_logins_would_end():
     site, refusal = signing_site(test_login=None), Problem("app1", "401", is_refusal=True)
     site.deploy("sticky")
-    runner_with(site, refusal)[0].roll_out()
-    runner, acted = runner_with(site, replace(refusal, ends_logins=True))
+    runner_with(site, refusal)[0].execute()
+    rollout, acted = runner_with(site, replace(refusal, ends_logins=True))
     with pytest.raises(StepError):
-        runner.roll_out()
+        rollout.execute()
     assert acted == [Actions.withdraw]

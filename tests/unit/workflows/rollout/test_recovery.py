@@ -35,14 +35,14 @@ def rolled_back(monkeypatch):
         run = Mock(cluster=Mock(app=[server], lb=[]), facts=lambda member: facts, unreadable={})
         run.disconnected = set()
         run.decision.revision, run.settings.rollback_on_failure = "new", scope
-        failed, runner_for = Mock(goal=Goal("run", PORTS), start_pages=None), Mock()
+        failed, rollout_for = Mock(goal=Goal("run", PORTS), start_pages=None), Mock()
         moving = Slot("app1", "blue", takes_saved=danger is not None)
-        runner_for.return_value.plan = Plan([Step(Action.START, (moving,))])
-        runner_for.return_value.site.slots = others
-        runner_for.return_value.into_redis.danger.return_value = danger
+        rollout_for.return_value.plan = Plan([Step(Action.START, (moving,))])
+        rollout_for.return_value.site.slots = others
+        rollout_for.return_value.into_redis.danger.return_value = danger
         error = StepError(Step(Action(action)), [Problem("app2", "it fails", stays=stays)])
-        list(recovery.Recovery(run, runner_for).recover(failed, error))
-        return runner_for.call_args.args[0].revisions
+        list(recovery.Recovery(run, rollout_for).recover(failed, error))
+        return rollout_for.call_args.args[0].revisions
 
     return recover
 

@@ -20,7 +20,7 @@ from session_cluster.rollout.plan.model import (
     Step,
     StepError,
 )
-from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.mocked_rollout import rollout_for
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after
 
@@ -35,7 +35,7 @@ def steps_of(model, store, refusing, is_refusal=True):
         revisions=dict.fromkeys(model.inventory, ("new", Profile(store))),
         watches=True,
     )
-    runner, done = runner_for(goal, model.site), []
+    rollout, done = rollout_for(goal, model.site), []
 
     def take(step):
         done.append(" ".join([step.action, *(slot.server[-1] for slot in step.slots)]))
@@ -45,8 +45,8 @@ def steps_of(model, store, refusing, is_refusal=True):
             if step.action is Action.HAND_OVER
         ]
 
-    runner._take = take
-    runner.roll_out()
+    rollout._take = take
+    rollout.execute()
     return ", ".join(done)
 
 
@@ -72,12 +72,14 @@ def test_restart_that_the_plan_did_not_announce_must_load_all_sessions():
         Actions.offer: Problem("app1", REASON, is_refusal=True),
         Actions.start: Problem("app1", "start", retry_with=Method.BLUE_GREEN),
     }
-    runner = runner_for(Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)}), model.site)
-    runner.slots.act.side_effect = lambda action, *_, **__: problems.get(action)
+    rollout = rollout_for(
+        Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)}), model.site
+    )
+    rollout.slots.act.side_effect = lambda action, *_, **__: problems.get(action)
     with pytest.raises(StepError) as error:
-        runner.roll_out()
+        rollout.execute()
     assert "the other slot is still draining" in error.value.problems[0].reason
-    (action, slot), named = runner.slots.act.call_args
+    (action, slot), named = rollout.slots.act.call_args
     assert (action, slot.key, named) == (
         Actions.start,
         "app1 (green)",
@@ -87,10 +89,12 @@ def test_restart_that_the_plan_did_not_announce_must_load_all_sessions():
 
 def stopping(problem, is_optional):
     """Return what is left of a stop that a host has declined, and the slots that must stop now."""
-    runner = runner_for(Goal("run", PORTS), site_after("sticky").site)
-    runner.slots.act.side_effect = [problem, None]
-    problems = runner._take(Step(Action.STOP, (Slot("app1", "blue"),), is_optional=is_optional))
-    return problems, [call.args[1].key for call in runner.slots.act.call_args_list[1:]]
+    rollout = rollout_for(Goal("run", PORTS), site_after("sticky").site)
+    rollout.slots.act.side_effect = [problem, None]
+    problems = rollout.runner.take(
+        Step(Action.STOP, (Slot("app1", "blue"),), is_optional=is_optional)
+    )
+    return problems, [call.args[1].key for call in rollout.slots.act.call_args_list[1:]]
 
 
 @pytest.mark.parametrize("reason", [REASON, HAVE_OPEN_REQUESTS])
@@ -116,10 +120,10 @@ def test_one_moved_test_session_decides_for_all_servers(failure, last):
         Server(name, name, slots=(Slot(name, "green", state="active", revision="new"),))
         for name in names
     )
-    runner = runner_for(Goal("run", PORTS), site_after("sticky").site, events, slots=events)
-    runner.planning.site = Site(servers, (), 0)
-    runner.planning.plan = Plan([Step(Action.HAND_OVER, givers)])
-    problems = runner._take(runner.plan.steps[0])
+    rollout = rollout_for(Goal("run", PORTS), site_after("sticky").site, events, slots=events)
+    rollout.planning.site = Site(servers, (), 0)
+    rollout.planning.plan = Plan([Step(Action.HAND_OVER, givers)])
+    problems = rollout.runner.take(rollout.plan.steps[0])
     done = [given[0].__name__ if name == "act" else name for name, given, _ in events.mock_calls]
     assert done == ["try_handover", "offer", last, "offer", last]
     assert [each.reason for each in problems] == ([failure, failure] if failure else [])

@@ -21,7 +21,6 @@ from session_cluster.commands.deploy import session_check
 from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
-from session_cluster.rollout.checks import Checks
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import (
     Abilities,
@@ -51,7 +50,7 @@ from tests.advice import settings_in
 from tests.phrases import SESSIONS_NOT_CHECKED
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.examples import SENDING
-from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.mocked_rollout import checks_for, rollout_for
 from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 
@@ -149,7 +148,7 @@ class Rollout:
         self.hosts.all_facts["app1"] = [*lines, f"blue_cookie {self.app.cookie}"]
         timeouts = dict.fromkeys(("smoke_timeout", "session_gate_timeout", "readiness_timeout"), 1)
         self.run = self.hosts.run(**{"journey": LOGIN, "session_profile": new, **timeouts, **data})
-        self.checks = Checks(self.run)
+        self.checks = checks_for(self.run)
         self.checks.log, self.checks.watch = lambda *_: (), Mock(return_value=[])
         self.checks.watch_moved = Mock(return_value=[])
         self.run.command = command_for(work)
@@ -159,18 +158,18 @@ class Rollout:
         if work == "rollback":
             goal = replace(goal, watches=False, draining="move")
         site = site_of(members, Profile(old), visitors)
-        self.runner = runner_for(goal, lambda: site, self.checks)
-        self._take, self.runner._take = self.runner._take, self.take
+        self.rollout = rollout_for(goal, lambda: site, self.checks)
+        self._take, self.rollout._take = self.rollout._take, self.take
         return self
 
     def take(self, step):
-        self.done.append("cutover" if step is self.runner.plan.cutover else step.action)
+        self.done.append("cutover" if step is self.rollout.plan.cutover else step.action)
         self.events.get(self.done[-1], lambda: None)()
         return self._take(step)
 
     def go(self):
         """Return the losses that fail the run at its end."""
-        self.runner.roll_out()
+        self.rollout.execute()
         return self.checks.returning.finish()
 
     def failure(self):
@@ -340,26 +339,26 @@ def test_swap_tries_a_moved_session_after_an_earlier_deploy_has_changed_the_jour
     ],
 )
 def test_run_that_heals_an_interrupted_restart_has_a_returning_visitor(rollout, old, new, left):
-    site = rollout.plan(old, new).runner.site
+    site = rollout.plan(old, new).rollout.site
     backend = replace(site.backends[0], held_by="a-dead-run", **left)
     visitors = rollout.checks.returning
-    visitors.arrive(replace(site, loaded=((backend,),)), rollout.runner.plan)
+    visitors.arrive(replace(site, loaded=((backend,),)), rollout.rollout.plan)
     assert visitors.finish() == [] and rollout.last_line == KEPT
 
 
 @pytest.mark.parametrize(("answers", "reason"), [(False, "not ready"), (True, "no visitors")])
 def test_last_line_names_a_server_that_had_no_returning_visitor(rollout, answers, reason):
-    site = rollout.plan(servers=2).runner.site
+    site = rollout.plan(servers=2).rollout.site
     first, second = site.servers
     second = replace(second, slots=(replace(second.slots[0], answers=answers), second.slots[1]))
     site = replace(site, servers=(first, second), loaded=(site.loaded[0][:1],))
-    rollout.checks.returning.arrive(site, rollout.runner.plan)
+    rollout.checks.returning.arrive(site, rollout.rollout.plan)
     assert rollout.checks.returning.finish() == []
     assert "not fully checked" in rollout.last_line and reason in rollout.last_line
 
 
 def test_visitor_arrives_once_a_suspended_slot_is_back(rollout):
-    site = rollout.plan().runner.site
+    site = rollout.plan().rollout.site
     rollout.checks.returning.arrive(replace(site, servers=()), Plan())
     assert rollout.go() == [] and rollout.last_line == KEPT
 
@@ -416,7 +415,7 @@ def test_redis_may_start_empty_only_if_that_is_allowed_or_harmless(
 ):
     rollout.plan("clustered", "clustered", visitors=visitors, allow_session_loss=is_allowed)
     returning = rollout.checks.returning
-    returning.arrive(rollout.runner.site, Plan())
+    returning.arrive(rollout.rollout.site, Plan())
     returning.tolerate_loss_in_redis()
     rollout.app.lose_sessions()
     assert bool(returning.finish()) == fails
@@ -424,7 +423,7 @@ def test_redis_may_start_empty_only_if_that_is_allowed_or_harmless(
 
 @pytest.mark.parametrize("is_allowed", [False, True])
 def test_uncounted_move_out_of_redis_excuses_a_loss_only_if_losses_are_allowed(rollout, is_allowed):
-    site = rollout.plan("clustered", "clustered", allow_session_loss=is_allowed).runner.site
+    site = rollout.plan("clustered", "clustered", allow_session_loss=is_allowed).rollout.site
     returning, slots = rollout.checks.returning, tuple(site.slots[:1])
     returning.arrive(site, Plan())
     record_of(rollout.run).lost_by_candidate[slots[0].key] = None
@@ -474,7 +473,7 @@ def test_login_of_the_health_check_is_not_blamed_on_a_restart(rollout, second_lo
 
 
 def test_two_servers_can_free_the_test_user_at_once(rollout):
-    visitors = rollout.plan("clustered", "clustered").runner.checks.returning
+    visitors = rollout.plan("clustered", "clustered").rollout.checks.returning
     rollout.events["start"] = lambda: Group().map(lambda _: visitors.free_test_user(), range(2))
     assert rollout.go() == [] and rollout.last_line == KEPT
 
@@ -504,7 +503,7 @@ def test_one_session_must_work_on_all_servers_before_the_cutover(rollout, old, p
 
 @pytest.mark.parametrize("moved", [0, 3])
 def test_swap_is_watched_again_before_the_stop_if_sessions_have_moved(rollout, moved):
-    rollout.plan("sticky", "clustered").runner.progress.record.moved_sessions["app1"] = moved
+    rollout.plan("sticky", "clustered").rollout.progress.record.moved_sessions["app1"] = moved
     assert rollout.go() == []
     assert rollout.done[-2:] == ["watch_moved" if moved else "route", "stop"]
 

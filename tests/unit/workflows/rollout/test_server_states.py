@@ -7,8 +7,7 @@ import pytest
 
 from roles.agent.slots.fingerprint import app_fingerprint
 from roles.engine.errors import RefusedError
-from session_cluster.commands.deploy.rollout import runner_of
-from session_cluster.rollout.goals import goal_of
+from session_cluster.commands.deploy.rollout import new_rollout
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import RUNNING
@@ -46,7 +45,7 @@ def set_facts(hosts: AnsweringHosts, host: str, facts: dict[str, str], *lines: s
 
 
 def started(run):
-    return tuple(slot.server for slot in runner_of(run, goal_of(run)).plan.slots("start"))
+    return tuple(slot.server for slot in new_rollout(run).plan.slots("start"))
 
 
 @pytest.mark.parametrize(
@@ -66,7 +65,7 @@ def test_second_jvm_needs_memory_for_as_long_as_both_run(
     running = [line.replace("sticky", store) for line in RUNNING]
     hosts.all_facts["app1"] = [*sizes, "blue_start_mb 220", *FRESH_HOST.splitlines(), *running]
     run = hosts.run(session_profile=store, without="app2")
-    assert list(runner_of(run, goal_of(run)).plan.methods) == [method]
+    assert list(new_rollout(run).plan.methods) == [method]
 
 
 @pytest.mark.parametrize(
@@ -77,9 +76,9 @@ def test_only_a_file_that_is_no_log_may_cost_sessions(hosts, fact, method):
     lines = ["available_mb 9000", f"{fact} /var/lib/shop/a", *FRESH_HOST.splitlines(), *running]
     hosts.all_facts["app1"] = lines
     run = hosts.run(session_profile="sticky", without="app2")
-    runner = runner_of(run, goal_of(run))
-    server = runner.site.servers[0]
-    assert list(runner.plan.methods) == [method]
+    rollout = new_rollout(run)
+    server = rollout.site.servers[0]
+    assert list(rollout.plan.methods) == [method]
     assert re.search("/var/lib/shop/a .*side_by_side", server.obstacle or server.drawback)
 
 
@@ -100,7 +99,7 @@ def test_memory_for_a_second_jvm_follows_the_heap_options(hosts, options, variab
     hosts.all_facts["app1"] = [*sizes, *FRESH_HOST.splitlines(), *RUNNING]
     own = {"app_java_opts": options, "app_environment": {"JAVA_TOOL_OPTIONS": variable}}
     run = hosts.run(session_profile="sticky", without="app2", **own)
-    server = runner_of(run, goal_of(run)).site.servers[0]
+    server = new_rollout(run).site.servers[0]
     assert server.drawback.startswith(f"{250 + 128 + heap} MB of memory are needed")
 
 
@@ -188,7 +187,7 @@ def test_redis_password_is_not_read_for_sticky_sessions(
 
 def test_skipped_server_stays_in_the_upstream_out_of_rotation(hosts):
     run = hosts.run(without="app1")
-    backends = runner_of(run, goal_of(run)).plan.steps[-1].backends
+    backends = new_rollout(run).plan.steps[-1].backends
     assert [each.in_rotation for each in backends] == [False, True]
 
 

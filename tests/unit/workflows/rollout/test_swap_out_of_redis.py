@@ -17,7 +17,7 @@ from roles.lb.routes import routes_to_slots
 from roles.profile import Profile
 from session_cluster.rollout.plan.id_prefixes import ALL_PREFIXES, owner_of, reason_against_routing
 from session_cluster.rollout.plan.model import Goal, SessionList
-from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.mocked_rollout import rollout_for
 from tests.unit.workflows.rollout.model import LINGER, PORTS, Model
 from tests.unit.workflows.rollout.test_planner import plan, site_after
 
@@ -126,11 +126,13 @@ def swap_with_lists(*lists):
     """Run a swap in which Redis answers with these lists, the first one for the plan."""
     goal = Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)})
     site = site_after("clustered")
-    runner = runner_for(
+    rollout = rollout_for(
         goal, site.site, list_sessions=Mock(side_effect=lists), progress=MagicMock()
     )
-    runner.roll_out()
-    return [(call.args[0], call.kwargs.get("id_lines")) for call in runner.slots.act.call_args_list]
+    rollout.execute()
+    return [
+        (call.args[0], call.kwargs.get("id_lines")) for call in rollout.slots.act.call_args_list
+    ]
 
 
 def test_session_that_gets_a_new_id_during_the_move_follows_before_the_old_slot_stops():

@@ -10,10 +10,10 @@ from roles.agent.queries.inspect_slots import Inspections, SlotInspection
 from roles.agent.steps.slot import Actions
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
-from session_cluster.commands.deploy import rollout
+from session_cluster.commands.deploy.rollout import announce, new_rollout, shared_rollout_of
 from session_cluster.features.rehearsal.plan import RehearsalVerdict
 from session_cluster.rollout import outside_losses
-from session_cluster.rollout.checks import NOT_MIXABLE, Checks
+from session_cluster.rollout.checks import NOT_MIXABLE
 from session_cluster.rollout.goals import goal_of, recovery_goal
 from session_cluster.rollout.outside_losses import ALL_HOSTS_ARE_NEW, REDIS_STARTS_EMPTY
 from session_cluster.rollout.plan.losses import ENDS_SESSIONS, OUTDATED_COOKIES, loss_refusal
@@ -24,7 +24,7 @@ from session_cluster.rollout.returning.promises import reason_to_tolerate_loss
 from tests.advice import command_in, settings_in
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
-from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.mocked_rollout import checks_for, rollout_for
 from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.workflows.rollout.model import PORTS
@@ -52,7 +52,7 @@ def deploy(hosts, tmp_path):
         hosts.answers["inspect_slots"] = printed(Inspections(inspection))
         jar = str(write_app(tmp_path / "app.jar"))
         run = hosts.run(app_jar=jar, **{"session_profile": "sticky", **data})
-        rollout.announce(run)
+        announce(run)
         return run
 
     return planned
@@ -76,7 +76,7 @@ def test_deploy_is_refused_with_the_cause_and_a_way_out(deploy, facts, data, cau
 
 def test_restart_that_keeps_all_sessions_needs_no_permission(deploy):
     run = deploy(SMALL, SlotInspection(unsaveable=0))
-    assert Method.IN_PLACE in rollout.runner_of(run, goal_of(run)).plan.methods
+    assert Method.IN_PLACE in new_rollout(run).plan.methods
 
 
 def test_restart_of_a_jvm_whose_sessions_are_unknown_is_refused(deploy):
@@ -91,25 +91,27 @@ def test_plan_that_changes_after_its_confirmation_ends_no_session(
 ):
     run = deploy(["available_mb 9000", *SMALL], allow_session_loss=is_allowed)
     state = run.inventory.state
-    rollout._planned(run, StateStage.Prepare).get()
+    shared_rollout_of(run).planned(StateStage.Prepare)
     monkeypatch.setattr(state, "should_check_for_changes", lambda: True)
     state.current_stage = StateStage.Execute
     hosts.all_facts["app1"] = hosts.all_facts["app1"][1:]
     with pytest.raises(RefusedError, match="end sessions"):
-        rollout._roll_out(run, rollout.runner_of(run, goal_of(run)))
+        shared_rollout_of(run)._execute(new_rollout(run))
     assert "slot" not in hosts.given
 
 
 def test_plan_that_is_made_after_a_failure_is_checked_too():
     site = site_after("sticky")
     site.arrive(is_saveable=False)
-    runner = runner_for(Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)}), site.site)
+    rollout = rollout_for(
+        Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)}), site.site
+    )
     conflict = Problem("app1", "start", retry_with=Method.IN_PLACE, obstacle="its port is in use")
-    runner.slots.act.side_effect = lambda action, *_, **__: conflict
-    runner.observer.learn = lambda _: not site.objections.update(app1={"obstacle": "a port"})
+    rollout.slots.act.side_effect = lambda action, *_, **__: conflict
+    rollout.observer.learn = lambda _: not site.objections.update(app1={"obstacle": "a port"})
     with pytest.raises(StepError) as error:
-        runner.roll_out()
-    assert error.value.problems[0].reason == ENDS_SESSIONS and runner.slots.act.call_count == 1
+        rollout.execute()
+    assert error.value.problems[0].reason == ENDS_SESSIONS and rollout.slots.act.call_count == 1
 
 
 @pytest.mark.parametrize("is_allowed", [False, True])
@@ -117,16 +119,16 @@ def test_release_that_cannot_load_the_saved_sessions_goes_back_unless_allowed(is
     site = site_after("sticky", obstacle="files")
     site.allows_loss_when_asked, visitors = False, set(site.visitors)
     goal = Goal("run", PORTS, revisions={"app1": ("new", Profile.STICKY)})
-    runner = runner_for(replace(goal, may_end_sessions=is_allowed), site.site)
+    rollout = rollout_for(replace(goal, may_end_sessions=is_allowed), site.site)
     unloadable = Problem("app1", "start", retry_with=Method.BLUE_GREEN)
-    runner.slots.act.side_effect = lambda action, _, must_keep_sessions=False: (
+    rollout.slots.act.side_effect = lambda action, _, must_keep_sessions=False: (
         unloadable if action is Actions.start and must_keep_sessions else None
     )
     if is_allowed:
-        runner.roll_out()
+        rollout.execute()
         return
     with pytest.raises(StepError) as error:
-        runner.roll_out()
+        rollout.execute()
     assert error.value.problems[0].reason == UNLOADABLE
     site.deploy("sticky", ["app1"], loads_sessions=False)
     assert site.visitors.keys() == visitors
@@ -201,7 +203,7 @@ def test_replacing_all_hosts_is_refused_unless_the_old_servers_are_dead(hosts, a
     hosts.all_facts[LB] = [backend, "balancing round_robin", *FRESH_HOST.splitlines()]
     hosts.answers["connections"] = [f"{answer} 192.0.2.77/8080"] if answer else []
     run = hosts.run()
-    assert (ALL_HOSTS_ARE_NEW in rollout.runner_of(run, goal_of(run)).plan.refusal) == is_refused
+    assert (ALL_HOSTS_ARE_NEW in new_rollout(run).plan.refusal) == is_refused
 
 
 @pytest.mark.parametrize(("directive", "sessions"), [("dir", 4), ("dir", 0), ("logfile", 4)])
@@ -241,10 +243,10 @@ def test_release_that_renames_the_cookie_fails_unless_the_old_jvm_drains(
 ):
     revisions = {"app1": ("new", Profile(profile))}
     goal = Goal("run", PORTS, revisions=revisions, may_end_sessions=is_allowed)
-    runner = runner_for(goal, site_after(profile, **host).site)
-    runner.progress.record.candidate_cookies.add("SID")
+    rollout = rollout_for(goal, site_after(profile, **host).site)
+    rollout.progress.record.candidate_cookies.add("SID")
     with pytest.raises(StepError) if fails else nullcontext() as error:
-        runner.roll_out()
+        rollout.execute()
     assert not fails or "the new JVM reads SID" in error.value.problems[0].reason
 
 
@@ -261,16 +263,16 @@ def test_limit_below_what_redis_holds_is_a_loss(hosts, percent, is_loss):
 def test_old_app_is_not_forgotten_while_nginx_routes_visitors_to_it(hosts):
     hosts.all_facts[LB] = ["has_adopted_backends yes", *FRESH_HOST.splitlines()]
     run = hosts.run()
-    assert "adopt_apps no longer names it" in rollout.runner_of(run, goal_of(run)).plan.refusal
+    assert "adopt_apps no longer names it" in new_rollout(run).plan.refusal
 
 
 def test_release_goes_on_after_a_migration_has_broken_the_old_one():
     site = site_after("sticky")
     site.arrive(is_saveable=False)
     revisions = {"app1": ("new", Profile.STICKY)}
-    runner = runner_for(Goal("run", PORTS, revisions=revisions, migrates="compatible"), site.site)
-    runner.roll_out()
-    assert runner.goal.migrates == "breaking" and runner.plan.losses
+    rollout = rollout_for(Goal("run", PORTS, revisions=revisions, migrates="compatible"), site.site)
+    rollout.execute()
+    assert rollout.goal.migrates == "breaking" and rollout.plan.losses
 
 
 def test_swap_is_refused_while_the_only_jvm_that_uses_redis_is_down():
@@ -284,7 +286,7 @@ def test_command_that_installs_nginx_site_checks_the_start_page(hosts, work):
     for server in ("app1", "app2"):
         hosts.all_facts[server] = [*RUNNING, *KEPT, *FRESH_HOST.splitlines()]
     run = hosts.run(work, session_profile="sticky", redis_key_prefixes=["cache:"])
-    assert rollout.runner_of(run, goal_of(run)).start_pages
+    assert new_rollout(run).start_pages
 
 
 def test_jvm_starts_after_a_crash_although_its_last_start_had_to_load_sessions():
@@ -309,14 +311,15 @@ def test_app_that_was_killed_at_its_stop_is_replaced_all_the_same():
 def test_releases_that_cannot_share_sessions_never_serve_together(hosts, servers, host, fails):
     site = site_after("clustered", servers=servers, **host)
     revisions = dict.fromkeys(site.inventory, ("new", Profile.CLUSTERED))
-    runner, checks = (
-        runner_for(Goal("run", PORTS, revisions=revisions), site.site),
-        Checks(hosts.run()),
+    rollout, checks = (
+        rollout_for(Goal("run", PORTS, revisions=revisions), site.site),
+        checks_for(hosts.run()),
     )
     checks._verdict = RehearsalVerdict(breaks_old_release=True)
-    runner.rehearses, runner.checks.check_mixed_releases = True, checks.check_mixed_releases
+    rollout.check_policy.rehearses = True
+    rollout.checks.check_mixed_releases = checks.check_mixed_releases
     with pytest.raises(StepError) if fails else nullcontext() as error:
-        runner.roll_out()
+        rollout.execute()
     assert not fails or error.value.problems[0].reason == NOT_MIXABLE
 
 

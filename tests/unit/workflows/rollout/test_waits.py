@@ -8,7 +8,7 @@ from roles.profile import Profile
 from session_cluster.rollout.plan.model import Goal, Method, Problem, StepError, listed
 from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.possible_waits import possible_waits
-from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.mocked_rollout import rollout_for
 from tests.unit.workflows.rollout.model import PORTS, Model
 
 FIRST_TIME = {"may_fall_back": True}
@@ -68,7 +68,7 @@ def test_run_stops_rather_than_make_visitors_wait_unannounced(is_announced):
     model = site_with("sticky", may_fall_back=is_announced)
     observer = Mock(site=model.site)
     observer.learn = lambda found: model.objections.update(app1={"obstacle": found["app1"]}) or True
-    runner, started = runner_for(goal_for(model, "sticky"), None, observer=observer), []
+    rollout, started = rollout_for(goal_for(model, "sticky"), None, observer=observer), []
     conflict = Problem(
         "app1", "port in use", retry_with=Method.IN_PLACE, obstacle="it can't run twice"
     )
@@ -77,12 +77,12 @@ def test_run_stops_rather_than_make_visitors_wait_unannounced(is_announced):
         started.extend(slot.name for slot in step.slots if step.action == "start")
         return [conflict] if step.action == "start" and started == ["green"] else []
 
-    runner._take = take
+    rollout._take = take
     if is_announced:
-        runner.roll_out()
+        rollout.execute()
     else:
         with pytest.raises(StepError) as stopped:
-            runner.roll_out()
+            rollout.execute()
         assert "requests for app1 (blue) would have to wait" in stopped.value.problems[0].reason
     assert started == (["green", "blue"] if is_announced else ["green"])
 

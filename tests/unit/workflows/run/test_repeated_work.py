@@ -16,7 +16,7 @@ from lab.topology import PROJECT
 from roles.engine import pyinfra_internals
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps import run as engine_run
-from session_cluster.commands.deploy.rollout import _planned
+from session_cluster.commands.deploy.rollout import shared_rollout_of
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 
@@ -70,6 +70,6 @@ def test_plan_is_made_once_if_all_hosts_request_it_at_once(
 
     monkeypatch.setattr(engine_run, "run_script", answer_later)
     run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")))
-    requests = [gevent.spawn(lambda: _planned(run, run.stage).get()) for _ in range(5)]
+    requests = [gevent.spawn(lambda: shared_rollout_of(run).planned(run.stage)) for _ in range(5)]
     gevent.joinall(requests, raise_error=True)
     assert len({id(each.value) for each in requests}) == 1

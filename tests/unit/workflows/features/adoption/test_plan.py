@@ -6,15 +6,15 @@ from dataclasses import replace
 import pytest
 
 from roles.lb.steps import installed_files
-from session_cluster.commands.deploy import rollout
-from session_cluster.commands.deploy.rollout import runner_of
+from session_cluster.commands.deploy.printed_plan import _print_sections
+from session_cluster.commands.deploy.rollout import new_rollout
 from session_cluster.features.adoption import old_upstream
-from session_cluster.features.adoption import runner as adopting
+from session_cluster.features.adoption import rollout as adopting
 from session_cluster.features.adoption.state import adoption_errors, is_pending
 from session_cluster.features.adoption.steps import announced_open_ports
 from session_cluster.features.adoption.switch import announced_adoption
 from session_cluster.rollout.goals import goal_of
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.rollout import Rollout
 from session_cluster.rollout.visitor_plan import NONE_ENDS
 from session_cluster.shared.reports.record import record_of
 from tests.advice import settings_in
@@ -46,50 +46,48 @@ def adoption(hosts, tmp_path):
     return run
 
 
-def adopted(runner):
-    final = next(step for step in runner.plan.steps if step.is_final)
-    return [each.address for each in runner.routing(final).backends if each.state == "adopted"]
+def adopted(rollout):
+    final = next(step for step in rollout.plan.steps if step.is_final)
+    return [each.address for each in rollout.routing(final).backends if each.state == "adopted"]
 
 
 @pytest.mark.parametrize(("profile", "addresses"), [("sticky", OLD), ("clustered", [])])
 def test_only_sessions_in_memory_stay_with_the_old_apps(adoption, profile, addresses):
     run = adoption(session_profile=profile)
-    runner = runner_of(run, goal_of(run))
-    assert adopted(runner) == addresses and not runner.plan.losses
-    assert runner.plan.steps[-1].action == "watch"
+    rollout = new_rollout(run)
+    assert adopted(rollout) == addresses and not rollout.plan.losses
+    assert rollout.plan.steps[-1].action == "watch"
 
 
 def test_plan_says_what_visitors_notice_without_memory_for_both(adoption):
     run = adoption(server=["available_mb 200"])
-    runner = runner_of(run, goal_of(run))
-    said = " ".join(announced_adoption(run.settings, runner.old_site, run.decision.written))
+    rollout = new_rollout(run)
+    said = " ".join(announced_adoption(run.settings, rollout.old_site, run.decision.written))
     assert "503 MB of memory are needed, and 200 MB are available. Requests wait" in said
-    losses = {str(place): count for place, count in runner.plan.losses.items()}
+    losses = {str(place): count for place, count in rollout.plan.losses.items()}
     assert losses == {"in shop.service on app1": None, "in shop.service on app2": None}
-    assert adopted(runner) == []
+    assert adopted(rollout) == []
 
 
 def test_plan_says_where_one_jvm_replaces_two(adoption):
     second = ["available_mb 9000", "old_app 8001 300 shop2.service"]
     run = adoption(server=second, adopt_apps=[*OLD, "192.0.2.11:8001"])
     said = " ".join(
-        announced_adoption(
-            run.settings, runner_of(run, goal_of(run)).old_site, run.decision.written
-        )
+        announced_adoption(run.settings, new_rollout(run).old_site, run.decision.written)
     )
     assert "One JVM replaces the 2 on app1." in said and said.count("One JVM") == 1
 
 
 def test_sessions_of_an_app_that_the_kit_cannot_see_are_not_promised(adoption):
     run = adoption(adopt_apps=[])
-    assert list(runner_of(run, goal_of(run)).plan.losses.values()) == [None]
+    assert list(new_rollout(run).plan.losses.values()) == [None]
 
 
 def test_later_release_keeps_the_old_apps_unless_it_breaks_the_database(adoption):
     run = adoption(DRAINING, RUNNING)
-    assert not is_pending(run) and adopted(runner_of(run, goal_of(run))) == OLD
+    assert not is_pending(run) and adopted(new_rollout(run)) == OLD
     breaking = replace(goal_of(run), migrates="breaking")
-    refusal = runner_of(run, breaking).plan.refusal
+    refusal = Rollout(run, breaking).plan.refusal
     assert "still has visitors" in refusal
 
     advised = settings_in(refusal, after="`session-cluster drain INVENTORY")
@@ -99,8 +97,8 @@ def test_later_release_keeps_the_old_apps_unless_it_breaks_the_database(adoption
         "drain",
         **{"session_profile": "clustered"} | advised,
     )
-    assert adopted(runner_of(drain, goal_of(drain))) == []
-    assert not runner_of(adoption(["adoption done"], RUNNING), breaking).plan.refusal
+    assert adopted(new_rollout(drain)) == []
+    assert not Rollout(adoption(["adoption done"], RUNNING), breaking).plan.refusal
 
 
 def test_run_waits_for_a_host_that_is_bringing_the_old_site_back(adoption):
@@ -111,22 +109,24 @@ def test_run_waits_for_a_host_that_is_bringing_the_old_site_back(adoption):
 @pytest.mark.parametrize("risks", [[], ["Anyone may lose a session."]])
 def test_risk_of_the_old_upstream_is_announced_and_counted(adoption, monkeypatch, caplog, risks):
     monkeypatch.setattr(adopting, "read_old_upstreams", lambda _: ({}, risks))
-    monkeypatch.setattr(Runner, "_take", lambda *_: [])
+    monkeypatch.setattr(Rollout, "_take", lambda *_: [])
     caplog.set_level(logging.INFO, "pyinfra")
     run = adoption()
-    runner = runner_of(run, goal_of(run))
-    rollout._print_plan(run, runner)
+    rollout = new_rollout(run)
+    _print_sections(run, rollout)
     assert all(each in caplog.text for each in risks) and (NONE_ENDS in caplog.text) == (not risks)
 
-    runner._comparisons = []
-    runner._take(next(step for step in runner.plan.steps if step.is_final))
+    rollout._comparisons = []
+    rollout._take(next(step for step in rollout.plan.steps if step.is_final))
     assert len(record_of(run).other_losses) == len(risks)
 
 
 def test_later_release_keeps_the_copy_of_the_old_upstream(adoption, monkeypatch):
     def upstream(run):
-        runner = runner_of(run, goal_of(run))
-        return installed_files(run, run.cluster.lb[0], runner.routing(runner.plan.cutover))[0].text
+        rollout = new_rollout(run)
+        return installed_files(run, run.cluster.lb[0], rollout.routing(rollout.plan.cutover))[
+            0
+        ].text
 
     line = f"server {OLD[0]} weight=7;"
     monkeypatch.setattr(
@@ -147,5 +147,5 @@ def test_risk_is_announced_if_only_the_load_balancer_runs_old_apps(adoption, hos
     apps = ["127.0.0.1:8000", "127.0.0.1:8001"]
     run = adoption(["adoption trial 1", "old_app 8000 300"], adopt_apps=apps)
     hosts.all_facts |= dict.fromkeys(("app1", "app2"), FRESH_HOST.splitlines())
-    rollout._print_plan(run, runner_of(run, goal_of(run)))
+    _print_sections(run, new_rollout(run))
     assert old_upstream.ANY_VISITOR in caplog.text

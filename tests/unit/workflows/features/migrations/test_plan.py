@@ -9,11 +9,10 @@ import pytest
 from roles.engine.errors import RefusedError
 from roles.engine.scripts import script_text
 from roles.lb.steps import installed_files
-from session_cluster.commands.deploy.rollout import runner_of
+from session_cluster.commands.deploy.rollout import new_rollout
 from session_cluster.features.migrations.comparison import changes_of
 from session_cluster.features.migrations.stored import desired_migrations, render_list
 from session_cluster.features.migrations.wording import planned, unplanned_warnings
-from session_cluster.rollout.goals import goal_of
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -147,10 +146,10 @@ def test_release_with_a_list_is_searched_for_callbacks(tmp_path):
 def test_requests_wait_longer_only_while_a_breaking_migration_holds_them(run_with, hosts):
     run = run_with(CREATE, CREATE | RENAME, session_profile="sticky")
     hosts.all_facts["app1"] += RUNNING
-    runner, lb = runner_of(run, goal_of(run)), run.cluster.lb[0]
+    rollout, lb = new_rollout(run), run.cluster.lb[0]
     first, *_, last = (
-        installed_files(run, lb, runner.routing(step))[1].text
-        for step in runner.plan.steps
+        installed_files(run, lb, rollout.routing(step))[1].text
+        for step in rollout.plan.steps
         if step.action == "route"
     )
     limit = r"Host hold;[^}]*proxy_read_timeout (\d+)s"

@@ -37,23 +37,23 @@ class FailedRelease:
         """Return what the recovery says; `goals` then has the rollouts that have succeeded."""
         failed = Mock(goal=Goal("run", (8080,)), planned_migration=self.migrates, start_pages=None)
         error = StepError(Step(Action.WATCH), [Problem("app1", "it is worse")])
-        recovering = recovery.Recovery(self.hosts.run(journey=journey), self._runner_for)
+        recovering = recovery.Recovery(self.hosts.run(journey=journey), self._rollout_for)
         return " ".join(recovering.recover(failed, error))
 
-    def _runner_for(self, goal):
-        def roll_out():
+    def _rollout_for(self, goal):
+        def execute():
             if goal.revisions and not self.previous_release_starts:
                 raise StepError(Step(Action.CHECK), [Problem("app1", "no column title")])
             self.goals.append(goal)
 
-        runner = Mock(goal=goal, roll_out=roll_out, plan=Plan())
-        runner.site.slots = [
+        rollout = Mock(goal=goal, execute=execute, plan=Plan())
+        rollout.site.slots = [
             Slot(server, "blue", state="active", revision="0ld.1") for server in SERVERS
         ]
-        runner.checks.visitors.find_journey_error = lambda slot: (
+        rollout.checks.visitors.find_journey_error = lambda slot: (
             "status 500" if slot.server in self.failing_servers else None
         )
-        return runner
+        return rollout
 
 
 @pytest.fixture

@@ -1,32 +1,38 @@
-"""A real runner with mocked parts, whose steps succeed unless a test says otherwise."""
+"""A real rollout with mocked parts, whose steps succeed unless a test says otherwise."""
 
 from unittest.mock import Mock, patch
 
 from roles.engine.member import Member
+from session_cluster.rollout.checks import Checks
 from session_cluster.rollout.into_redis import IntoRedis
 from session_cluster.rollout.plan.model import SessionList
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.progress import Progress
+from session_cluster.rollout.rollout import Rollout
+from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.reports.record import RunRecord
 
 CHECKS = ("check", "check_shared_session", "check_old_releases", "watch", "watch_moved")
 
 
-def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
+def checks_for(run):
+    return Checks(run, Progress(run), SlotController(run).log)
+
+
+def rollout_for(goal, read_site, checks=None, is_recovery=False, **parts):
     observer = parts.pop("observer", Mock(site=read_site, has_crashed=lambda slot: False))
     slots = parts.pop("slots", Mock(**{"act.return_value": None}))
     progress = parts.pop("progress", Mock(record=RunRecord()))
     list_sessions = parts.pop("list_sessions", SessionList)
     history = parts.pop("history", Mock(losses=[]))
 
-    def into_redis(run, slots):
-        with patch("session_cluster.rollout.into_redis.redis_history_of", lambda run: history):
-            mover = IntoRedis(run, slots)
+    def into_redis(run, slots, _):
+        mover = IntoRedis(run, slots, history)
         mover.observe = lambda started: None
         return mover
 
     with (
         patch.multiple(
-            "session_cluster.rollout.runner",
+            "session_cluster.rollout.rollout",
             Observer=lambda *_: observer,
             SlotController=lambda *_: slots,
             IntoRedis=into_redis,
@@ -41,7 +47,6 @@ def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
         patch.multiple(
             "session_cluster.rollout.planning",
             with_serializer_known=lambda goal, run: goal,
-            Router=Mock(),
         ),
     ):
         run = Mock(
@@ -53,13 +58,13 @@ def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
                 "cluster.app": [Member("app1", "192.0.2.11")],
             }
         )
-        runner = Runner(run, goal, is_recovery=is_recovery)
-    runner.start_pages = None
-    runner.checks = checks or Mock(
+        rollout = Rollout(run, goal, is_recovery=is_recovery)
+    rollout.start_pages = None
+    rollout.checks = checks or Mock(
         **{f"{name}.return_value": [] for name in CHECKS},
         try_handover=lambda giver, receiver, offer: offer(),
         check_moved_session=lambda giver, receivers, try_move: try_move(),
     )
     for name, part in parts.items():
-        setattr(runner, name, part)
-    return runner
+        setattr(rollout, name, part)
+    return rollout

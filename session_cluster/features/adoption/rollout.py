@@ -48,7 +48,7 @@ from session_cluster.rollout.plan.model import (
 )
 from session_cluster.rollout.planning import Planning
 from session_cluster.rollout.proof.asking import ask_site
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.rollout import Rollout
 from session_cluster.rollout.start_page_check import problems_with
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.run.run import Run
@@ -85,7 +85,7 @@ class AdoptionPlanning(Planning):
         return plan
 
 
-class AdoptingRunner(Runner):
+class AdoptingRollout(Rollout):
     """A rollout in which the old site serves visitors until all new JVMs have passed the checks."""
 
     planning_type = AdoptionPlanning
@@ -138,7 +138,7 @@ class AdoptingRunner(Runner):
         backends = [*routing.backends, *old.backends]
         return replace(routing, backends=backends, old_upstreams=self._old_upstreams)
 
-    def roll_out(self) -> None:
+    def execute(self) -> None:
         """Roll out provisionally, then confirm the adoption on all hosts; raises StepError."""
         last = self.plan.steps[-1]
         self._comparisons = self._new_comparisons()
@@ -146,7 +146,7 @@ class AdoptingRunner(Runner):
             act(self.run, "begin", self._hosts)
             self._on_each(lambda comparison: comparison.ask_old_site(), "Ask the old site")
             self._create_probe_session()
-            super().roll_out()
+            super().execute()
             # Confirm on the load balancers last. The old app must remain available for as long as a
             # load balancer may roll back to it.
             act(self.run, "confirm", [each for each in self._hosts if each not in self._cluster.lb])
