@@ -4,6 +4,7 @@ Written for pyinfra 3.10. test_pyinfra_internals.py fails if pyinfra changes the
 another module patches either library.
 """
 
+import builtins
 import importlib
 import socket
 import sys
@@ -73,6 +74,19 @@ def after_connecting(state: State, act: Callable[[], None]) -> None:
             act()
 
     replace_stages(state, lambda set_stage: partial(begin, set_stage))
+
+
+def after_preparing(act: Callable[[], None]) -> None:
+    """Call `act` when pyinfra has all hosts' operations, and before it asks for confirmation."""
+    command_line = _module("pyinfra_cli.cli")
+    handle_commands = command_line._handle_commands
+
+    def prepare(*arguments: Any, **named: Any) -> Any:
+        prepared = handle_commands(*arguments, **named)
+        act()
+        return prepared
+
+    command_line._handle_commands = prepare
 
 
 def before_disconnecting(act: Callable[[], None]) -> None:
@@ -331,6 +345,28 @@ def replace_readers(
     _replaced.extend((command_line, inventory))
 
 
+def redirect_imports(redirect: Callable[[str, str], str]) -> None:
+    """Make each absolute import statement import the module that `redirect` names instead.
+
+    `redirect` receives the module's name and the importing file. pyinfra has no hook for the
+    imports of the operator's files, and Python's own hooks don't know the importing file.
+    """
+    usual_import = builtins.__import__
+
+    def redirected_import(
+        name: str,
+        globals: Mapping[str, Any] | None = None,
+        locals: Mapping[str, Any] | None = None,
+        fromlist: Sequence[str] | None = (),
+        level: int = 0,
+    ) -> Any:
+        if level == 0:
+            name = redirect(name, (globals or {}).get("__file__") or "")
+        return usual_import(name, globals, locals, fromlist, level)
+
+    builtins.__import__ = redirected_import
+
+
 def after_reading_inventory(complete: Callable[[Inventory], None]) -> None:
     """Call `complete` when the inventory's data is loaded, before any connector reads the data."""
     command_line = _module("pyinfra_cli.cli")
@@ -370,14 +406,11 @@ def cache_calculations() -> None:
     module. That module needlessly reads the source code of every frame. `_stack` and `_caller` are
     replacements that read no source code.
 
-    This function also caches the types of pyinfra's global arguments, and the search for connectors
-    in the installed packages.
+    This function also caches the types of pyinfra's global arguments.
     """
     util, arguments = _module("pyinfra.api.util"), _module("pyinfra.api.arguments")
     util.stack, util.getframeinfo = _stack, _caller
     arguments.all_global_arguments = cache(arguments.all_global_arguments)
-    connectors = _module("pyinfra.api.connectors")
-    connectors.entry_points = cache(connectors.entry_points)
 
 
 def _stack() -> list[tuple[FrameType]]:

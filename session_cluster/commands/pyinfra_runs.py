@@ -12,7 +12,6 @@ import click
 
 from roles.engine.command import Command
 from roles.engine.folders import KIT
-from session_cluster.shared.startup.own_roles import admit_own_functions
 from session_cluster.shared.startup.refusals import showing_refusals
 
 
@@ -47,6 +46,8 @@ def load_pyinfra() -> None:
 def run_pyinfra(arguments: Sequence[str], program: str = "pyinfra") -> None:
     load_pyinfra()
     from pyinfra_cli.main import main
+
+    from session_cluster.shared.startup.own_roles import admit_own_functions
 
     admit_own_functions()
     sys.argv = [program, "--config", str(KIT / "config.py"), *arguments]

@@ -15,7 +15,7 @@ from pyinfra import logger
 from pyinfra.api import Host
 from pyinfra.api.state import State, StateStage
 
-from roles.engine.pyinfra_internals import Stage, replace_stages
+from roles.engine.pyinfra_internals import Stage, after_preparing, replace_stages
 from roles.engine.steps.run import MEASURED, PHASE, PLAN
 from session_cluster.shared.output.phases import Phases, on_hosts, step_name
 
@@ -23,9 +23,6 @@ PACKAGES = Path(pyinfra.__path__[0]).parent
 # Informational messages are hidden if the code that logs them is in one of these folders. The
 # folder pyinfra/operations isn't listed, because its messages contain the output of --diff.
 PYINFRA_INTERNAL_FOLDERS = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
-# pyinfra logs one of these messages after collecting all hosts' operations, and before asking for
-# confirmation. At that point, the kit's plan is complete and can be printed.
-PREPARED = ("--> Detected changes:", "--> Skipping change detection")
 # These patterns match generic error messages, which are hidden because they name no cause.
 # STEP_ERROR matches the line after each failed step, and LAST_ERROR the last line of the output.
 STEP_ERROR = re.compile(r"Error: .*executed \d+ commands")
@@ -79,8 +76,6 @@ class QuietRun(logging.Filter):
                 # the kit is making a second plan. Print the new lines without buffering.
                 return True
             self.plan.append(message.removeprefix("    "))
-        elif message in PREPARED:
-            self._show_plan()
         elif record.levelno >= logging.ERROR:
             self.errors += [] if STEP_ERROR.search(message) else [message]
         elif record.module == "exceptions":
@@ -127,7 +122,7 @@ class QuietRun(logging.Filter):
             )
         return not is_vague
 
-    def _show_plan(self) -> None:
+    def show_plan(self) -> None:
         if self.state.check_for_changes:
             logger.info("--> The steps that change a host:")
             for line in _changes(self.state) or ["none"]:
@@ -159,6 +154,7 @@ def replace_output(state: State, command: str) -> None:
     log_filter = QuietRun(state, command)
     logger.addFilter(log_filter)
     replace_stages(state, lambda set_stage: partial(log_filter.begin, set_stage))
+    after_preparing(log_filter.show_plan)
     atexit.register(log_filter.flush)
     # pyinfra's spinner would overwrite the kit's spinner.
     os.environ["PYINFRA_PROGRESS"] = "off"

@@ -5,15 +5,14 @@ as roles.app. So the operator's package is loaded as `own_roles`, and import sta
 operator's files are redirected to it.
 """
 
-import builtins
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
-from typing import Any
 
 from roles.engine.folders import KIT, PACKAGES
+from roles.engine.pyinfra_internals import redirect_imports
 
 ALIAS = "own_roles"
 
@@ -23,23 +22,15 @@ def admit_own_roles() -> None:
     folder = Path.cwd() / "roles"
     if not folder.is_dir() or any(map(folder.samefile, PACKAGES)):
         return
-    usual_import = builtins.__import__
 
-    def own_import(
-        name: str,
-        globals: Mapping[str, Any] | None = None,
-        locals: Mapping[str, Any] | None = None,
-        fromlist: Sequence[str] | None = (),
-        level: int = 0,
-    ) -> Any:
+    def redirect(name: str, importer: str) -> str:
         package, *path = name.split(".")
-        is_roles = package == "roles" and level == 0
-        if is_roles and not _is_kits_file(globals or {}) and _has_module(folder, path):
-            _load_package(folder)
-            name = ".".join([ALIAS, *path])
-        return usual_import(name, globals, locals, fromlist, level)
+        if package != "roles" or _is_kits_file(importer) or not _has_module(folder, path):
+            return name
+        _load_package(folder)
+        return ".".join([ALIAS, *path])
 
-    builtins.__import__ = own_import
+    redirect_imports(redirect)
 
 
 def admit_own_functions() -> None:
@@ -54,8 +45,8 @@ def admit_own_functions() -> None:
     sys.modules["roles"].__path__.append("roles")
 
 
-def _is_kits_file(names: Mapping[str, Any]) -> bool:
-    file = Path(names.get("__file__") or "").absolute()
+def _is_kits_file(name: str) -> bool:
+    file = Path(name).absolute()
     return file.parent in (KIT, KIT / "group_data") or any(map(file.is_relative_to, PACKAGES))
 
 

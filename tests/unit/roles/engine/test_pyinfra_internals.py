@@ -27,6 +27,9 @@ INTERNALS = {
         "cwd",
         "group_data_directories",
     ),
+    "pyinfra_cli.cli:_handle_commands": (
+        *("state", "config", "command", "original_operations", "operations", "json_output"),
+    ),
     "pyinfra_cli.cli:disconnect_all": ("state",),
     "pyinfra_cli.exceptions:UnexpectedMixin.get_exception": ("self",),
     "gevent.hub:Hub.print_exception": ("self", "context", "t", "v", "tb"),
@@ -45,7 +48,6 @@ INTERNALS = {
     "pyinfra.api.util:stack": ("context",),
     "pyinfra.api.util:getframeinfo": ("frame", "context"),
     "pyinfra.api.arguments:all_global_arguments": (),
-    "pyinfra.api.connectors:entry_points": ("params",),
     "pyinfra.api.state:State.set_stage": ("self", "stage"),
     "pyinfra.api.state:State.fail_hosts": ("self", "hosts_to_fail", "activated_count"),
 }
@@ -96,6 +98,7 @@ def test_module_docstring_names_the_installed_pyinfra_version() -> None:
     assert f"Written for pyinfra {major_and_minor}." in str(pyinfra_internals.__doc__)
 
 
+PATCHED_MODULES = ("pyinfra", "paramiko", "gevent", "builtins")
 # The names that the kit gives to pyinfra's objects.
 OBJECTS = {"state", "host", "connector", "inventory"}
 # These are meant to be written to.
@@ -110,7 +113,7 @@ def patches_in(source):
         for node in nodes
         if isinstance(node, ast.Import | ast.ImportFrom)
         for alias in node.names
-        if (getattr(node, "module", None) or alias.name).startswith(("pyinfra", "paramiko"))
+        if (getattr(node, "module", None) or alias.name).startswith(PATCHED_MODULES)
     }
     for node in nodes:
         if not isinstance(node, ast.Attribute | ast.Subscript):
@@ -131,6 +134,7 @@ def patches_in(source):
     [
         "run.inventory.state.fail_hosts = stop",
         "host.connector.data['ssh_port'] = 22",
+        "import builtins\nbuiltins.__import__ = own_import",
         "import paramiko.file\nparamiko.file.u = str",
         "from pyinfra.operations import apt\napt.packages._inner()",
     ],
