@@ -23,6 +23,10 @@ from roles.agent.machine.machine import Machine, machine_of
 from roles.agent.replies import reply_line
 
 
+def main_of(entry: str) -> Any:
+    return import_module(f"roles.agent.{entry}").main
+
+
 def inputs_of(main: Callable[..., object]) -> list[Any]:
     """Return the named tuple classes of an entry point's parameters."""
     annotations = main.__annotations__.items()
@@ -35,7 +39,7 @@ def filled(kind: Any, variables: Mapping[str, str]) -> Any:
 
 def call(entry: str, machine: Machine, variables: Mapping[str, str]) -> int:
     """Run an entry point, such as "steps.slot"; return its exit code."""
-    main = import_module(f"roles.agent.{entry}").main
+    main = main_of(entry)
     try:
         reply = main(machine, *(filled(kind, variables) for kind in inputs_of(main)))
     except (FailedError, OSError) as error:

@@ -8,20 +8,21 @@ never calls agent code from another kit version. Only the agent's long-running s
 installed permanently on the hosts.
 """
 
-import ast
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache
+from importlib.machinery import SourceFileLoader
+from modulefinder import ModuleFinder
 from pathlib import Path
 from typing import Any, Concatenate, NamedTuple, ParamSpec
 
+from roles.agent.entry import inputs_of, main_of
 from roles.agent.machine.machine import Machine
+from roles.engine.folders import ROOT
 from roles.engine.templates import render
 
 # The distribution's Python, isolated from environment variables and from installed packages.
 PYTHON = "/usr/bin/python3 -I -S"
 PYTHON_PACKAGE = "python3"
-# The types to which roles/agent/entry.py can convert a variable.
-INPUT_TYPES = ("str", "int", "bool", "Profile")
 Inputs = ParamSpec("Inputs")
 
 
@@ -57,7 +58,12 @@ def _as_text(value: object) -> str:
 
 def module_file(name: str) -> Path:
     """Return the file of a module such as "roles.agent.steps.slot"."""
-    return Path(__file__).parents[2] / f"{name.replace('.', '/')}.py"
+    return ROOT / f"{name.replace('.', '/')}.py"
+
+
+@cache
+def is_module(name: str) -> bool:
+    return module_file(name).exists()
 
 
 @cache
@@ -66,35 +72,17 @@ def _source(name: str) -> str:
 
 
 @cache
-def _statements(module: str) -> list[ast.stmt]:
-    """Parse a module's imports and named tuples. Parsing the rest would slow down every run."""
-    # The formatter puts two empty lines before each class and function.
-    head, *definitions = _source(module).split("\n\n\n")
-    return ast.parse("\n".join([head, *(d for d in definitions if "(NamedTuple):" in d)])).body
-
-
-@cache
 def _imported(module: str) -> list[str]:
-    """Return the kit's modules that `module` imports with `from`."""
+    """Return the kit's modules that `module` imports."""
+    # Scan the cached bytecode, because parsing the source would slow down every run.
+    code = SourceFileLoader(module, str(module_file(module))).get_code(module)
+    assert code
     imported = []
-    for each in _statements(module):
-        if isinstance(each, ast.ImportFrom) and (origin := each.module or "").startswith("roles."):
-            is_module = module_file(origin).exists()
-            imported += [origin] if is_module else [f"{origin}.{n.name}" for n in each.names]
+    for kind, arguments in ModuleFinder().scan_opcodes(code):
+        if kind == "absolute_import" and arguments[1].startswith("roles."):
+            names, origin = arguments
+            imported += [origin] if is_module(origin) else [f"{origin}.{name}" for name in names]
     return imported
-
-
-@cache
-def _fields(module: str) -> list[str]:
-    """Return the fields of a module's named tuples that could be filled from variables."""
-    classes = (each for each in _statements(module) if isinstance(each, ast.ClassDef))
-    return [
-        name
-        for each in classes
-        for field in each.body
-        if isinstance(field, ast.AnnAssign) and getattr(field.annotation, "id", "") in INPUT_TYPES
-        if (name := getattr(field.target, "id", ""))
-    ]
 
 
 def sources(entries: Iterable[str]) -> dict[str, str]:
@@ -109,14 +97,14 @@ def sources(entries: Iterable[str]) -> dict[str, str]:
     return dict(sorted(found.items()))
 
 
-def program(entries: Iterable[str], variables: Mapping[str, str]) -> str:
+def program(entries: Sequence[str], variables: Mapping[str, str]) -> str:
     """Return the source of a program that contains the entry points `entries` and their inputs.
 
     The host starts the program as `python3 FILE ENTRY`. An entry point receives its inputs as named
-    tuples, and each field is filled from the variable of the same name. Variables that match no
-    field in the bundled modules are left out of the program.
+    tuples, and each field is filled from the variable of the same name. The program contains no
+    other variables.
     """
-    modules = sources(entries)
-    fields = {field for module in modules for field in _fields(module)}
+    inputs = (kind for entry in entries for kind in inputs_of(main_of(entry)))
+    fields = {field for kind in inputs for field in kind._fields}
     used = {name: variables[name] for name in sorted(fields & variables.keys())}
-    return render("agent/program.py.j2", sources=modules, variables=ascii(used))
+    return render("agent/program.py.j2", sources=sources(entries), variables=ascii(used))

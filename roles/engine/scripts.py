@@ -17,7 +17,7 @@ from paramiko import ChannelException, SSHException
 from pyinfra.api import Host, StringCommand
 from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, ConnectorArguments, pop_global_arguments
 
-from roles.engine.agent import PYTHON, module_file, program
+from roles.engine.agent import PYTHON, is_module, program
 from roles.engine.facts import lines_after
 from roles.engine.folders import PACKAGES
 from roles.engine.pyinfra_internals import is_disconnected
@@ -100,7 +100,7 @@ def _words(body: str) -> frozenset[str]:
 
 def _body(script: str) -> str:
     for folder, wrapper_text in ENTRY_WRAPPERS.items():
-        if module_file(f"roles.agent.{folder}.{script}").exists():
+        if is_module(f"roles.agent.{folder}.{script}"):
             return _with_parts(wrapper_text.format(script))
     return _read(script_file(f"{script}.sh"))
 

@@ -8,7 +8,6 @@ import sys
 import pytest
 
 from roles.app.paths import AppPaths
-from roles.engine import agent
 from roles.engine.agent import PYTHON, program, sources
 from roles.engine.without_python import with_query_results
 from tests.unit.doubles.role import PROJECT
@@ -87,22 +86,3 @@ def test_lost_connection_is_not_taken_for_a_missing_file():
     variables = {"adopted": "/adopted", "old_ports": "8080"}
     with pytest.raises(ConnectionError, match="no answer to `stat`"):
         list(with_query_results(["without_python queries.old_apps"], variables, lambda script: []))
-
-
-def test_program_finds_fields_and_imports_however_they_are_written(monkeypatch):
-    text = """from roles.agent import (
-    limits,  # a comment
-    replies,
-)
-
-
-class Inputs(NamedTuple):
-    a: str
-    b: int  # seconds
-    c: int = 0
-"""
-    source = agent._source
-    monkeypatch.setattr(agent, "_source", lambda name: text if "made_up" in name else source(name))
-    assert {"roles.agent.limits", "roles.agent.replies"} < sources(["made_up"]).keys()
-    variables = {"a": "1", "b": "2", "c": "3", "d": "4"}
-    assert "{'a': '1', 'b': '2', 'c': '3'}" in program(["made_up"], variables)
