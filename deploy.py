@@ -5,7 +5,6 @@ pyinfra -y INVENTORY deploy.py [--data session_profile=sticky]
 
 from roles.app import steps as app
 from roles.engine.member import Member
-from roles.engine.steps import locking
 from roles.lb import needrestart
 from roles.redis import steps as redis
 from roles.redis.sentinel_steps import follow_redis
@@ -46,7 +45,7 @@ def deploy(run: Run, member: Member) -> None:
 
 
 def lock_and_check(run: Run, member: Member) -> None:
-    locking.take(run, member)
+    run.lock.take(member)
     rollout.print_new_plan(run, member)
     hosts.check(run, member)
 
@@ -125,8 +124,9 @@ def secure_and_monitor(run: Run, member: Member) -> None:
 def prove_sessions_and_unlock(run: Run, member: Member) -> None:
     """Check the test sessions. `session-cluster verify` can check the whole site afterwards."""
     session_check.finish(run, member)
-    locking.release(run, member)
-    network.show_site_at_end(run)
+    run.lock.release(member)
+    if member == run.members[0]:
+        network.show_site_at_end(run)
 
 
 deploy(*begin(DEPLOY))

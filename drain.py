@@ -4,7 +4,6 @@ pyinfra -y INVENTORY drain.py
 pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop the old JVMs instead
 """
 
-from roles.engine.steps import locking
 from session_cluster.commands.deploy import hosts, rollout, session_check
 from session_cluster.features.adoption import steps as adoption
 from session_cluster.features.firewall import steps as firewall
@@ -14,7 +13,7 @@ from session_cluster.shared.catalog import DRAIN
 
 run, member = begin(DRAIN)
 
-locking.take(run, member)
+run.lock.take(member)
 rollout.print_new_plan(run, member)
 hosts.check_host(run, member)
 hosts.install_python(run, member)
@@ -25,4 +24,4 @@ rollout.apply(run, member)
 adoption.end_old_app(run, member)
 firewall.block_former_redis_clients(run, member)
 session_check.finish(run, member)
-locking.release(run, member)
+run.lock.release(member)

@@ -3,7 +3,6 @@
 pyinfra -y INVENTORY drill.py [--data drill_confirm=APP_NAME]
 """
 
-from roles.engine.steps import locking
 from session_cluster.commands.deploy import hosts
 from session_cluster.commands.drill import steps as drill
 from session_cluster.runs import begin
@@ -12,7 +11,7 @@ from session_cluster.shared.catalog import DRILL
 run, member = begin(DRILL)
 
 drill.refuse_unconfirmed(run)
-locking.take(run, member)
+run.lock.take(member)
 hosts.check_host(run, member)
 drill.apply(run, member)
-locking.release(run, member)
+run.lock.release(member)

@@ -3,7 +3,6 @@
 pyinfra -y INVENTORY patch.py [--data patch_updates=security] [--data patch_window=02:00-04:00]
 """
 
-from roles.engine.steps import locking
 from session_cluster.commands.deploy import hosts
 from session_cluster.commands.patch import steps as patching
 from session_cluster.features.firewall import steps as firewall
@@ -13,11 +12,11 @@ from session_cluster.shared.catalog import PATCH
 
 run, member = begin(PATCH)
 
-locking.take(run, member)
+run.lock.take(member)
 hosts.check_host(run, member)
 hosts.install_python(run, member)
 firewall.allow_redis_clients(run, member)
 load_balancers.prepare(run, member)
 slots.prepare(run, member)
 patching.apply(run, member)
-locking.release(run, member)
+run.lock.release(member)

@@ -7,7 +7,6 @@ pyinfra -y INVENTORY rollback.py --data release=original   # restore the hand-ma
 from roles.app import copying
 from roles.app import steps as app
 from roles.app.revisions import ORIGINAL
-from roles.engine.steps import locking
 from session_cluster.commands.deploy import hosts, rollout, session_check
 from session_cluster.features.adoption import way_back
 from session_cluster.features.firewall import steps as firewall
@@ -18,7 +17,7 @@ from session_cluster.shared.hooks import steps as hooks
 
 run, member = begin(ROLLBACK)
 
-locking.take(run, member)
+run.lock.take(member)
 if run.settings.release == ORIGINAL:
     way_back.apply(run, member)
 else:
@@ -37,4 +36,4 @@ else:
     rollout.apply(run, member)
     firewall.block_former_redis_clients(run, member)
 session_check.finish(run, member)
-locking.release(run, member)
+run.lock.release(member)

@@ -3,7 +3,6 @@
 pyinfra -y INVENTORY rotate.py
 """
 
-from roles.engine.steps import locking
 from roles.redis import password_rotation
 from session_cluster.commands.deploy import hosts, rollout, session_check
 from session_cluster.features.firewall import steps as firewall
@@ -14,7 +13,7 @@ from session_cluster.shared.hooks import steps as hooks
 
 run, member = begin(ROTATE)
 
-locking.take(run, member)
+run.lock.take(member)
 rollout.print_new_plan(run, member)
 hosts.check(run, member)
 hosts.install_python(run, member)
@@ -34,4 +33,4 @@ if member in run.cluster.redis:
 
 firewall.block_former_redis_clients(run, member)
 session_check.finish(run, member)
-locking.release(run, member)
+run.lock.release(member)

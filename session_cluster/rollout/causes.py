@@ -11,7 +11,6 @@ from session_cluster.rollout.plan.actions import Trait
 from session_cluster.rollout.plan.model import StepError
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.evidence import crashed_jvms
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.reports.redis_history import EVICTED, ObservedRedis, redis_history_of
 from session_cluster.shared.run.run import Run
 
@@ -53,7 +52,7 @@ def _on_host(run: Run, member: Member, error: StepError) -> Iterator[str]:
         for jvm in (each for each in crashed_jvms(before, now) if each.name in earlier):
             yield f"The JVM that ran on {member.name} ({jvm.slot}) before the run has crashed"
     if folder := next(_full_folders(now), None):
-        record_of(run).full_disks.add(member.name)
+        run.record.full_disks.add(member.name)
         yield full_disk_message(member.name, folder)
 
 

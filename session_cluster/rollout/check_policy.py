@@ -25,7 +25,7 @@ from session_cluster.rollout.plan.model import (
 )
 from session_cluster.rollout.planning import Planning, rehearsed_slots
 from session_cluster.rollout.slots import SlotController
-from session_cluster.shared.reports.record import RunRecord
+from session_cluster.shared.run.record import RunRecord
 from session_cluster.shared.run.run import Run
 
 if TYPE_CHECKING:

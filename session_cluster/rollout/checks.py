@@ -34,7 +34,6 @@ from session_cluster.shared.visits.followed_session import (
 )
 from session_cluster.shared.visits.health_checks import HealthChecks
 from session_cluster.shared.visits.in_redis import clear_caches
-from session_cluster.shared.visits.journeys import journeys_of
 from session_cluster.shared.visits.orders import move_session_first
 from session_cluster.shared.visits.retrying import Verdict
 from session_cluster.shared.visits.visitor import Visitor
@@ -291,7 +290,7 @@ class Visitors:
 
     def __init__(self, run: Run, progress: Progress) -> None:
         self.run, self.cluster, self.facts = run, run.cluster, run.facts
-        self.progress, self.journeys = progress, journeys_of(run)
+        self.progress, self.journeys = progress, run.journeys
         self._prepared: dict[Slot, HealthChecks] = {}
         self._has_check_timed_out = False
         # The revisions that already failed the configured journey before this deploy migrated the

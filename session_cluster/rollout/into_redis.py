@@ -12,7 +12,6 @@ from roles.agent.steps.slot import Actions
 from session_cluster.rollout.plan.model import Problem, Slot, Step, problems_of
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster.redis_sessions import configured_store
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.reports.redis_history import EVICTED, RedisHistory
 from session_cluster.shared.run.run import Run
 
@@ -22,7 +21,7 @@ class IntoRedis:
 
     def __init__(self, run: Run, slots: SlotController, history: RedisHistory) -> None:
         self._run, self._slots = run, slots
-        self._history, self._record = history, record_of(run)
+        self._history, self._record = history, run.record
 
     def observe_running_slots(self) -> None:
         self._history.follow_running_slots()

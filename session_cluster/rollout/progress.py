@@ -14,7 +14,7 @@ from session_cluster.rollout.migration_log import outcomes, summary
 from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Plan, Slot, Step, listed
-from session_cluster.shared.reports.record import HealthCheckResult, RunRecord, Serving, record_of
+from session_cluster.shared.run.record import HealthCheckResult, RunRecord, Serving
 from session_cluster.shared.run.run import Run
 
 # A method of `Actions`, which runs on the app server.
@@ -64,7 +64,7 @@ class Progress:
     """Prints a rollout's events, and adds them to the record from which the report is written."""
 
     def __init__(self, run: Run) -> None:
-        self.record, self.host_named = record_of(run), run.inventory.get_host
+        self.record, self.host_named = run.record, run.inventory.get_host
 
     def say(self, host: str, lines: Iterable[str]) -> None:
         for line in lines:

@@ -18,7 +18,6 @@ from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.model import Goal, StepError
 from session_cluster.rollout.rollout import Rollout
 from session_cluster.shared.cluster.journey import proves_sessions
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import fresh_caches
 
@@ -45,7 +44,7 @@ class Recovery:
 
     def __init__(self, run: Run, rollout_for: Callable[[Goal], Rollout]) -> None:
         self.run, self.settings, self.rollout_for = run, run.settings, rollout_for
-        self.record, self.observer = record_of(run), Observer(run)
+        self.record, self.observer = run.record, Observer(run)
 
     def recover(self, failed: Rollout, error: StepError) -> Iterator[str]:
         """Restore a state that serves visitors, and yield sentences that describe the state.

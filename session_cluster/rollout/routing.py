@@ -24,7 +24,6 @@ from session_cluster.features.certificates.steps import tls_files
 from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.model import AFTER_LINGER, Plan, Slot, Step
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 Timed = TypeVar("Timed", Slot, Backend)
@@ -72,7 +71,7 @@ class Router:
         self.tls_files, self.is_recovery = partial(tls_files, run), is_recovery
         # The name of the session cookie, by slot ID, for the slots that have passed their health
         # checks since the hosts' facts were read.
-        self.accepted_cookies = record_of(run).cookies
+        self.accepted_cookies = run.record.cookies
         self._linger_ends = 0
 
     def begin_linger(self, route: Step, plan: Plan) -> None:

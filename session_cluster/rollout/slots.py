@@ -34,7 +34,6 @@ from roles.engine.steps.changes import change, lost_lock_message
 from roles.profile import Profile
 from roles.redis.app_environment import redis_connection
 from roles.system.steps import mark_format
-from session_cluster.features.migrations.stored import desired_migrations, running_locations
 from session_cluster.features.migrations.wording import unplanned_warnings
 from session_cluster.rollout.migration_log import LINES
 from session_cluster.rollout.missing_library import NOT_LOADED, missing_library_error
@@ -78,7 +77,7 @@ class SlotController:
     def __init__(self, run: Run, is_recovery: bool = False) -> None:
         self.run, self.progress = run, Progress(run)
         self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
-        self.locations = running_locations(run)
+        self.locations = run.migrations.running
         self.how: RevisionChangeKind = "deploy" if run.command.installs_jar else "rollback"
         if is_recovery:
             self.how = "restore"
@@ -192,7 +191,7 @@ class SlotController:
 
         After `timeout`, wait only as long as the hosts still renew the deploy lock.
         """
-        count = len(desired_migrations(self.run).planned())
+        count = len(self.run.migrations.planned())
         step = spawn(send, timeout + count * silence_limit(self.cluster.settings.readiness_timeout))
         try:
             step.join(timeout)
@@ -221,7 +220,7 @@ class SlotController:
             return self._with_kept_secrets(member)
         if self.how != "deploy" or action not in (Actions.start, Actions.accept):
             return NewRevision(release)
-        files = desired_migrations(self.run).files(member.name)
+        files = self.run.migrations.files(member.name)
         if action is Actions.accept:
             return NewRevision(release, **files)
         return NewRevision(
@@ -307,7 +306,7 @@ class SlotController:
         if not self.facts(member).revision or locations != self.locations:
             self.progress.say(slot.server, [described(app.server, app.sessions, locations)])
         self.progress.warn(slot.server, store_warnings(slot.profile, app.sessions))
-        desired_migrations(self.run).reported[slot.server] = locations
+        self.run.migrations.reported[slot.server] = locations
         self.progress.warn(slot.server, unplanned_warnings(self.run, member))
 
     def _loses_session_store(self, slot: Slot, app: Description) -> bool:

@@ -1,9 +1,9 @@
 """The pyinfra steps that take and release the deploy lock for a run (one execution of a command).
 
-A script such as deploy.py calls `take` first and `release` last, once for each host.
+A script such as deploy.py calls `run.lock.take` first and `run.lock.release` last, on each host.
 """
 
-from functools import cache
+from functools import cached_property, partial
 
 from pyinfra import host
 from pyinfra.api import FunctionCommand, Host
@@ -18,7 +18,7 @@ from roles.engine.steps.failures import stop_run
 from roles.engine.steps.holding import HeldLocks
 from roles.engine.steps.interruption import at_interruption
 from roles.engine.steps.lock import ABANDONED, HELD, read_lock, refusal
-from roles.engine.steps.once import once
+from roles.engine.steps.once import Once
 from roles.engine.steps.run import LockedRun
 from roles.engine.steps.waiting import LockAcquirer, LockTimeout, wait_until_free
 
@@ -92,73 +92,80 @@ class ReleaseOnFailure(RunCallbacks):
         self.holding.release(state, masked_failure(reason))
 
 
-# The following functions are called once per host. Caching gives all hosts of a run the same
-# object.
+class DeployLock:
+    """A run's deploy lock on all of its hosts.
 
-
-@cache
-def _held_locks_of(run: LockedRun) -> HeldLocks:
-    holding = HeldLocks(run)
-    at_interruption(holding.give_up)
-    release = ReleaseOnFailure(holding)
-    run.inventory.state.add_callback_handler(release)
-    on_failed_hosts(run.inventory.state, release.stop)
-    return holding
-
-
-@cache
-def _abandoned_locks(run: LockedRun) -> dict[str, str]:
-    """Return a dictionary from host name to the ID of the lock that a dead run has left behind.
-
-    `take` fills the dictionary. The ID is "" for a host without a lock.
+    The properties are built on first use, because they depend on pyinfra's options or change its
+    callbacks.
     """
-    return {}
 
+    def __init__(self, run: LockedRun) -> None:
+        self._run = run
+        self._timeout = LockTimeout(run.lock_wait)
+        self._wait_before_plan: Once[None] | None = None
+        # The ID of the lock that a dead run has left behind, by host name; "" without a lock.
+        self.abandoned: dict[str, str] = {}
 
-@cache
-def _lock_timeout_of(run: LockedRun) -> LockTimeout:
-    return LockTimeout(run.lock_wait)
+    def take(self, member: Member) -> None:
+        """Queue the step that takes the deploy lock. Call this before a host's other steps.
 
+        Raises RefusedError if another run still holds the lock after `lock_wait` seconds.
+        """
+        run = self._run
+        run.found_lock(member)
+        if run.lock_wait:
+            if self._wait_before_plan is None:
+                self._wait_before_plan = Once(partial(wait_until_free, run, self._timeout))
+            self._wait_before_plan.get()
+        found = run.found_lock(member)
+        if found.holder:
+            reason = refusal(found.holder, self._timeout.timed_out_after)
+            raise RefusedError(f"{member.name}: {reason}")
+        self.abandoned[member.name] = found.lock.id if found.lock else ""
+        take_lock(self, member)
 
-@once
-def _wait_before_plan(run: LockedRun) -> None:
-    wait_until_free(run, _lock_timeout_of(run))
+    def release(self, member: Member) -> None:
+        """Queue the step that releases the deploy lock. Call this after a host's other steps."""
+        release_lock(self)
+        self.due_steps.check(member)
 
+    @property
+    def has_waited(self) -> bool:
+        """Whether the run has waited for its lock after it printed its plan."""
+        return self.acquirer.waited
 
-@cache
-def _lock_acquirer_of(run: LockedRun) -> LockAcquirer:
-    holding = _held_locks_of(run)
-    # If the user has confirmed a plan, fail at once instead of waiting for the lock. The run that
-    # holds the lock could change the hosts, and so invalidate the confirmed plan.
-    was_confirmed = run.inventory.state.should_check_for_changes()
-    return LockAcquirer(
-        run,
-        holding,
-        LockTimeout(0) if was_confirmed else _lock_timeout_of(run),
-        _abandoned_locks(run),
-    )
+    @cached_property
+    def due_steps(self) -> DueSteps:
+        return DueSteps(self._run)
 
+    @cached_property
+    def held(self) -> HeldLocks:
+        held, state = HeldLocks(self._run), self._run.inventory.state
+        at_interruption(held.give_up)
+        release = ReleaseOnFailure(held)
+        state.add_callback_handler(release)
+        on_failed_hosts(state, release.stop)
+        return held
 
-@cache
-def _due_steps_of(run: LockedRun) -> DueSteps:
-    return DueSteps(run)
-
-
-def has_waited(run: LockedRun) -> bool:
-    """Return whether a run has waited for its lock after it printed its plan."""
-    return _lock_acquirer_of(run).waited
+    @cached_property
+    def acquirer(self) -> LockAcquirer:
+        # If the user has confirmed a plan, fail at once instead of waiting for the lock. The run
+        # that holds the lock could change the hosts, and so invalidate the confirmed plan.
+        was_confirmed = self._run.inventory.state.should_check_for_changes()
+        timeout = LockTimeout(0) if was_confirmed else self._timeout
+        return LockAcquirer(self._run, self.held, timeout, self.abandoned)
 
 
 @step("Take the deploy lock")
-def take_lock(run: LockedRun, member: Member) -> Commands:
+def take_lock(deploy_lock: DeployLock, member: Member) -> Commands:
     """Take the deploy lock, or refuse the run; skip all steps if there is nothing to do."""
     if host.state.current_stage != StateStage.Execute:
         return
-    if _due_steps_of(run).none_due:
+    if deploy_lock.due_steps.none_due:
         skip_steps(host)
-        _held_locks_of(run).release(host.state)
+        deploy_lock.held.release(host.state)
         return
-    result = _lock_acquirer_of(run).take(member)
+    result = deploy_lock.acquirer.take(member)
     if result is None:
         # This host was skipped, because the run's first host couldn't be locked. The call of
         # `take_lock` for the first host reports the error.
@@ -168,7 +175,7 @@ def take_lock(run: LockedRun, member: Member) -> Commands:
         if lock and line.startswith(ABANDONED):
             host.log(f"the previous run ended without releasing the lock ({lock.sentence()})")
         elif lock:
-            reason = refusal(lock, _lock_acquirer_of(run).waiting.timed_out_after)
+            reason = refusal(lock, deploy_lock.acquirer.waiting.timed_out_after)
             yield FunctionCommand(refuse, (reason,), {})
             return
     if not result.succeeded:
@@ -177,30 +184,8 @@ def take_lock(run: LockedRun, member: Member) -> Commands:
 
 
 @step("Release the deploy lock")
-def release_lock(run: LockedRun, member: Member) -> Commands:
+def release_lock(deploy_lock: DeployLock) -> Commands:
     """Release the lock on all hosts, and write the audit log. Only the first call has an effect."""
     if host.state.current_stage == StateStage.Execute:
-        _held_locks_of(run).release(host.state)
+        deploy_lock.held.release(host.state)
     yield from ()
-
-
-def take(run: LockedRun, member: Member) -> None:
-    """Queue the step that takes the deploy lock. Call this before a host's other steps.
-
-    Raises RefusedError if another run still holds the lock after `lock_wait` seconds.
-    """
-    run.found_lock(member)
-    if run.lock_wait:
-        _wait_before_plan(run)
-    found = run.found_lock(member)
-    if found.holder:
-        reason = refusal(found.holder, _lock_timeout_of(run).timed_out_after)
-        raise RefusedError(f"{member.name}: {reason}")
-    _abandoned_locks(run)[member.name] = found.lock.id if found.lock else ""
-    take_lock(run, member)
-
-
-def release(run: LockedRun, member: Member) -> None:
-    """Queue the step that releases the deploy lock. Call this after a host's other steps."""
-    release_lock(run, member)
-    _due_steps_of(run).check(member)

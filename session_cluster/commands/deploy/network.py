@@ -1,7 +1,7 @@
 """Checks connectivity between the hosts before a rollout, and to the site after the deploy."""
 
 from collections.abc import Mapping
-from functools import cache, partial
+from functools import partial
 
 from gevent.pool import Group
 from pyinfra import logger
@@ -98,7 +98,6 @@ def _show_site(run: Run) -> None:
         (logger.info if works else logger.warning)(f"--> {line}")
 
 
-@cache
 def show_site_at_end(run: Run) -> None:
     """Request the site and print its URL after a successful deploy, even if nothing changed."""
 

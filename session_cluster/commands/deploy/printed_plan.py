@@ -5,7 +5,6 @@ from collections.abc import Sequence
 from pyinfra import logger
 
 from roles.engine.errors import RefusedError
-from roles.engine.steps.locking import has_waited
 from roles.engine.steps.run import PLAN
 from roles.redis.password_rotation import rotation_messages
 from roles.redis.steps import announced_restart, mixed_version_warnings
@@ -44,7 +43,9 @@ def print_plan(run: Run, rollout: Rollout) -> None:
 def print_changed_plan(run: Run, rollout: Rollout, announced: Rollout) -> None:
     """Print the plan again if it has changed; raises RefusedError if that needs a confirmation."""
     has_new_waits = not rollout.planning.announced_waits <= announced.planning.announced_waits
-    if has_waited(run) or (rollout.plan.outline == announced.plan.outline and not has_new_waits):
+    if run.lock.has_waited or (
+        rollout.plan.outline == announced.plan.outline and not has_new_waits
+    ):
         return
     logger.warning("The hosts have changed since the plan was made. The rollout's new plan:")
     _print_sections(run, rollout)

@@ -16,7 +16,6 @@ from pyinfra.api.state import State, StateStage
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, step
-from roles.engine.steps.locking import has_waited
 from roles.engine.steps.once import Once
 from session_cluster.commands.deploy.failed_rollout import explain_and_recover
 from session_cluster.commands.deploy.hosts import preflight_refusal
@@ -29,7 +28,6 @@ from session_cluster.rollout.preloading import preload_visitors
 from session_cluster.rollout.proof.start_pages import start_pages_of
 from session_cluster.rollout.rollout import Rollout
 from session_cluster.rollout.start_page_check import record_start_pages
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import fresh_caches
 
@@ -108,9 +106,9 @@ class SharedRollout:
                 rollout.execute()
         except StepError as error:
             raise RefusedError(explain_and_recover(run, rollout, error)) from None
-        record_of(run).is_loss_planned = run.command.rolls_back and rollout.plan.risks_sessions
+        run.record.is_loss_planned = run.command.rolls_back and rollout.plan.risks_sessions
         if run.command.installs_jar and losses_by_replacement(run.cluster, run.first_facts):
-            record_of(run).note_uncounted_loss("all app servers are new")
+            run.record.note_uncounted_loss("all app servers are new")
         if not rollout.start_pages:
             record_start_pages(start_pages_of(run), rollout.progress)
 
@@ -141,7 +139,7 @@ def print_new_plan(run: Run, member: Member) -> Commands:
     # `preflight_refusal(run)` returns the cached preflight errors from before the lock was taken.
     # If there were errors, `apply` printed no plan. With -y (no confirmation prompt), the command
     # still takes the lock and repeats the checks. If the checks now pass, the user needs a plan.
-    if not has_waited(run) and not preflight_refusal(run):
+    if not run.lock.has_waited and not preflight_refusal(run):
         return
     try:
         # Plan with a temporary Run object, because each Run caches its plan. The real `run` must

@@ -19,7 +19,6 @@ from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import IN_REDIS, Plan
 from session_cluster.shared.reports.harm import unplanned_harm
 from session_cluster.shared.reports.measuring import expired_requests, losses_so_far
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.reports.redis_history import ObservedRedis, redis_history_of
 from session_cluster.shared.run.run import Run
 
@@ -71,7 +70,7 @@ def require_sessions(run: Run) -> None:
 
 
 def _unplanned_harm(run: Run) -> str:
-    record = record_of(run)
+    record = run.record
     losses = losses_so_far(run)
     if run.settings.allow_session_loss:
         return ""
@@ -92,7 +91,7 @@ def _failure_of_redis(run: Run) -> tuple[str, str] | None:
                 "Visitors whose sessions are in Redis get errors. The run's changes stay. See "
                 "`session-cluster status`."
             )
-    if reason := record_of(run).stopped_move:
+    if reason := run.record.stopped_move:
         return "The sessions have not all moved into Redis", (
             f"{reason}. Until then, the old JVM serves the others, and new visitors use Redis."
         )
@@ -142,6 +141,6 @@ def finish(run: Run, member: Member) -> Commands:
     if _is_executing_on_first_host(run, member):
         try:
             require_sessions(run)
-            record_of(run).has_final_facts = True
+            run.record.has_final_facts = True
         except RefusedError as error:
             yield FunctionCommand(refuse, (str(error),), {})

@@ -15,7 +15,6 @@ from session_cluster.commands.drill.exercises import Exercise, exercises
 from session_cluster.commands.drill.visitors import VisitorImpact, visitors_with_sessions, watching
 from session_cluster.commands.status.health import refuse_unhealthy
 from session_cluster.shared.cluster.staging import is_staging
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 
@@ -44,7 +43,7 @@ def _practise(state: State, host: Host, run: Run, exercise: Exercise) -> bool:
     except RefusedError as error:
         result, passed = str(error), False
     outcome = {"passed": passed, "result": result, "seconds": round(monotonic() - began)}
-    record_of(run).exercises.append({"exercise": exercise.name, **outcome, **asdict(noticed)})
+    run.record.exercises.append({"exercise": exercise.name, **outcome, **asdict(noticed)})
     line = (
         f"{result} {noticed.failed} of {noticed.requests} requests failed, {noticed.sessions_lost} "
         f"sessions were lost, and the longest wait was {noticed.longest_wait_seconds} s."
@@ -74,6 +73,6 @@ def apply(run: Run, member: Member) -> None:
             skipped = f": skipped, {exercise.skipped}" if exercise.skipped else ""
             logger.info(f"    {exercise.name}{skipped}.", extra={PLAN: True})
             if exercise.skipped:
-                record_of(run).note_skipped_check("", exercise.name, exercise.skipped)
+                run.record.note_skipped_check("", exercise.name, exercise.skipped)
         if not exercise.skipped:
             practise(name=exercise.name, run=run, member=member, exercise=exercise)

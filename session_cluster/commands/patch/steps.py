@@ -1,8 +1,8 @@
 """`patch`: finds the package updates for all hosts, and patches one host at a time."""
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from functools import cache, partial
+from functools import partial
 from itertools import chain
 
 from pyinfra import host, logger
@@ -24,10 +24,12 @@ from session_cluster.rollout.rollout import Rollout
 from session_cluster.shared.run.run import Run
 
 
-@cache
-def _failures(run: Run) -> dict[Member, list[str]]:
-    """Return the shared dict that collects each host's errors; `check_result` reports them."""
-    return {}
+@dataclass(frozen=True)
+class PatchJob:
+    """The hosts to patch, in order, and each host's errors, which `check_result` reports."""
+
+    due: dict[Member, Updates]
+    failures: dict[Member, list[str]]
 
 
 def _up_to_date(run: Run) -> str:
@@ -39,8 +41,8 @@ def _up_to_date(run: Run) -> str:
 
 
 @once
-def _plan(run: Run) -> dict[Member, Updates]:
-    """Print the plan, and return the hosts to patch, in order; raises RefusedError."""
+def _plan(run: Run) -> PatchJob:
+    """Find the hosts to patch, and print the plan; raises RefusedError."""
     cluster = run.cluster
     update_queries = {each: Once(partial(find_updates, run, each)) for each in run.members}
     updates = {each: job.get() for each, job in update_queries.items()}
@@ -64,18 +66,16 @@ def _plan(run: Run) -> dict[Member, Updates]:
         lines.append(f"All hosts are {_up_to_date(run)}.")
     for each, found in updates.items():
         lines += notes(each.name, found)
-        _failures(run)[each] = [*obstacles(each.name, found)]
-    failures = [*chain(*_failures(run).values())]
-    lines += failures
-    if failures and not order:
+    failures = {each: [*obstacles(each.name, found)] for each, found in updates.items()}
+    lines += chain(*failures.values())
+    if any(failures.values()) and not order:
         raise RefusedError("\n".join(lines))
     for line in lines:
         logger.info(f"    {line}", extra={PLAN: True})
-    return {each: updates[each] for each in order}
+    return PatchJob({each: updates[each] for each in order}, failures)
 
 
-def _patch_member(state: State, host: Host, run: Run, member: Member) -> bool:
-    plan = _plan(run)
+def _patch_member(state: State, host: Host, run: Run, job: PatchJob, member: Member) -> bool:
     try:
         if outside_window := run.settings.window_error(datetime.now(UTC)):
             raise RefusedError(outside_window)
@@ -83,13 +83,13 @@ def _patch_member(state: State, host: Host, run: Run, member: Member) -> bool:
         # audit log needs the revision at the end of the command, when this host may be unreachable
         # after a failed reboot.
         _ = run.decision.revision
-        after = HostPatch(run, member, plan[member]).patch()
+        after = HostPatch(run, member, job.due[member]).patch()
     except RefusedError as error:
-        names = [each.name for each in plan]
+        names = [each.name for each in job.due]
         left = ", ".join(names[names.index(member.name) :])
         stop = f"{error} Left to patch: {left}. The same command continues."
-        return refuse(state, host, "\n".join([*chain(*_failures(run).values()), stop]))
-    _failures(run)[member] = [
+        return refuse(state, host, "\n".join([*chain(*job.failures.values()), stop]))
+    job.failures[member] = [
         *obstacles(member.name, after),
         *pending_work_errors(member.name, after),
     ]
@@ -101,19 +101,20 @@ def _patch_member(state: State, host: Host, run: Run, member: Member) -> bool:
 
 
 @operation()
-def patch_host(run: Run, member: Member, due: Member) -> Commands:
+def patch_host(run: Run, job: PatchJob, member: Member, due: Member) -> Commands:
     if member == due:
-        yield FunctionCommand(_patch_member, (run, member), {})
+        yield FunctionCommand(_patch_member, (run, job, member), {})
 
 
 @step("Check that no update is missing")
-def check_result(run: Run, member: Member) -> Commands:
-    if failures := _failures(run)[member]:
+def check_result(job: PatchJob, member: Member) -> Commands:
+    if failures := job.failures[member]:
         yield FunctionCommand(refuse, ("\n".join(failures),), {})
 
 
 def apply(run: Run, member: Member) -> None:
     """Patch the hosts one after the other; called once per host."""
-    for due in host.loop(list(_plan(run))):
-        patch_host(name=f"Patch {due.name}", run=run, member=member, due=due)
-    check_result(run, member)
+    job = _plan(run)
+    for due in host.loop(list(job.due)):
+        patch_host(name=f"Patch {due.name}", run=run, job=job, member=member, due=due)
+    check_result(job, member)

@@ -25,7 +25,6 @@ from session_cluster.features.adoption.state import (
 )
 from session_cluster.rollout.plan.advice import stop_draining_command
 from session_cluster.shared.output.plan import ToDo
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 
@@ -38,7 +37,7 @@ def end_old_app(run: Run, member: Member) -> Commands:
     if drains and facts.old_apps.keys() <= set(facts.old_draining):
         return
     if not drains and facts.old_draining and run.stage == StateStage.Execute:
-        record_of(run).note_uncounted_loss(OLD_APP_UNCOUNTED)
+        run.record.note_uncounted_loss(OLD_APP_UNCOUNTED)
     # Import late, because this loads the adoption's part of the agent.
     from session_cluster.features.adoption.actions import call_for
 

@@ -16,7 +16,6 @@ from session_cluster.features.adoption.switch import restore_old_site
 from session_cluster.rollout.observing import RESERVE_MB
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.comparison.guards import destruction_error
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 
@@ -55,7 +54,7 @@ def _sentences(run: Run) -> Iterator[str]:
 
 def _go_back(state: State, host: Host, run: Run) -> bool:
     hosts, crowded = _adopted_hosts(run), _hosts_without_room(run)
-    record_of(run).is_loss_planned = True
+    run.record.is_loss_planned = True
     try:
         restore_old_site(run, hosts, crowded)
     except RefusedError as error:

@@ -30,7 +30,6 @@ from session_cluster.features.migrations.analysis.migration import (
 )
 from session_cluster.features.migrations.stored import (
     StoredMigrations,
-    desired_migrations,
     read_list,
 )
 from session_cluster.shared.run.run import Run
@@ -158,7 +157,7 @@ def _replaced(run: Run) -> dict[str, Member]:
 
 
 def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Changes:
-    desired, setting = desired_migrations(run).planned(), run.settings.migrations
+    desired, setting = run.migrations.planned(), run.settings.migrations
     changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
     configuration = Configuration(artifact, run.settings, run.decision.secrets)
     if schema_drops(artifact, configuration) or any(
@@ -180,7 +179,7 @@ def _of_first_deploy(run: Run) -> Changes:
     """
     if any(run.facts(server).revision for server in run.cluster.app):
         return Changes()
-    placeholders = (each for each in desired_migrations(run).planned() if each.is_opaque)
+    placeholders = (each for each in run.migrations.planned() if each.is_opaque)
     return Changes(doubts=tuple(dict.fromkeys(each.doubt for each in placeholders if each.doubt)))
 
 

@@ -1,19 +1,16 @@
-"""Lists the database migrations of a deploy's JAR, and of the revisions on the servers.
+"""Lists the database migrations of the revisions on the servers.
 
 A server stores a list of migrations with each revision.
 """
 
 import json
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
-from functools import cache
+from collections.abc import Sequence
+from dataclasses import dataclass
 
 from roles.agent.facts import facts_in
-from roles.app.configuration import Configuration
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from session_cluster.features.migrations.analysis.migration import Migration
-from session_cluster.features.migrations.analysis.reading import Locations, read_migrations
 from session_cluster.shared.run.run import Run
 
 LIST_SECONDS = 60
@@ -33,12 +30,6 @@ class StoredMigrations:
     @property
     def checksums(self) -> dict[str, str]:
         return {key: each.checksum for each in self.migrations for key in each.keys}
-
-
-def render_list(migrations: Sequence[Migration]) -> str:
-    return "".join(
-        f"{json.dumps([each.key, each.name, each.file, each.checksum])}\n" for each in migrations
-    )
 
 
 def read_list(
@@ -72,61 +63,3 @@ def read_list(
         has_callbacks = any(each.is_callback for each in listed)
         return StoredMigrations(listed if has_callbacks else listed + contained)
     return StoredMigrations(contained, is_estimate=bool(contained))
-
-
-@dataclass(frozen=True)
-class DesiredMigrations:
-    """The migrations in the JAR that is being deployed.
-
-    `read` searches the JAR at the given Flyway or Liquibase locations. An app reports its locations
-    only after it has started, but the deploy is planned before the new release starts. This class
-    therefore keeps two sets of locations:
-
-    - `running` has the locations of the old release. The plan is based on these locations.
-    - `reported` has the locations of the new release by server name, once that release has started.
-      The list that is stored with the revision is based on these locations.
-    """
-
-    read: Callable[[Locations], Sequence[Migration]]
-    running: Locations = ()
-    reported: dict[str, Locations] = field(default_factory=dict)
-
-    def planned(self) -> Sequence[Migration]:
-        return self.read(self.running)
-
-    def unplanned(self, server: str) -> list[Migration]:
-        """Return the migrations that are missing from the plan.
-
-        The plan covers only the old release's locations. The new release on `server` may have
-        reported additional locations.
-        """
-        known = {each.file for each in self.planned()}
-        found = self.read(self.reported.get(server, self.running))
-        return [each for each in found if each.file not in known and not each.doubt]
-
-    def files(self, server: str) -> dict[str, str]:
-        """Return the files to store with the new revision on `server`, as contents by file name."""
-        locations = self.reported.get(server, self.running)
-        return {
-            "migrations": render_list(self.read(locations)),
-            "locations": "".join(f"{each}\n" for each in locations),
-        }
-
-
-@cache
-def running_locations(run: Run) -> tuple[str, ...]:
-    """Return the locations of the migrations that the apps used when the run was planned."""
-    running = (each for server in run.cluster.app for each in run.facts(server).locations)
-    return tuple(dict.fromkeys(running))
-
-
-@cache
-def desired_migrations(run: Run) -> DesiredMigrations:
-    @cache
-    def read(locations: Locations) -> Sequence[Migration]:
-        if not (artifact := run.decision.artifact):
-            return ()
-        configuration = Configuration(artifact, run.settings, run.decision.secrets)
-        return read_migrations(artifact, configuration, locations)
-
-    return DesiredMigrations(read, running_locations(run))

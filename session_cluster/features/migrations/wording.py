@@ -5,7 +5,6 @@ from collections.abc import Iterator, Sequence
 from roles.engine.member import Member
 from session_cluster.features.migrations.analysis.migration import Judgement
 from session_cluster.features.migrations.comparison import Changes, changes_of
-from session_cluster.features.migrations.stored import desired_migrations
 from session_cluster.shared.output.plan import names
 from session_cluster.shared.run.run import Run
 
@@ -57,7 +56,7 @@ def planned(changes: Changes, introduction: str = "") -> Iterator[str]:
 
 
 def unplanned_warnings(run: Run, server: Member) -> Iterator[str]:
-    if run.facts(server).revision and (unplanned := desired_migrations(run).unplanned(server.name)):
+    if run.facts(server).revision and (unplanned := run.migrations.unplanned(server.name)):
         yield (
             f"the app has migrations that the plan has not judged: {names(unplanned)}. The next "
             "plan knows their location"

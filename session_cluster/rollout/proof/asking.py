@@ -10,7 +10,6 @@ from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
-from session_cluster.shared.reports.record import reported_cookie_names
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.sessions import session_cookie_names, session_keys
@@ -46,7 +45,7 @@ def _keys_in_redis(run: Run, responses: Iterable[ProbeResponse]) -> set[str]:
     The kit's Java library inside the app normally prevents such sessions from being saved. They do
     reach Redis if the app lacks the current library, or doesn't use Tomcat.
     """
-    names = session_cookie_names(run.settings) | reported_cookie_names(run)
+    names = session_cookie_names(run.settings) | run.reported_cookie_names()
     keys = set[str]()
     for cookie in (cookie for each in responses for cookie in each.cookies):
         name, _, value = cookie.partition("=")

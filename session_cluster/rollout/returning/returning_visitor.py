@@ -19,7 +19,7 @@ from session_cluster.shared.visits.orders import keep_session, log_out
 from session_cluster.shared.visits.retrying import error_of, keep_trying, within
 from session_cluster.shared.visits.sessions import session_keys
 from session_cluster.shared.visits.visitor import Visitor
-from session_cluster.shared.visits.visits import Visits, shared_user_of
+from session_cluster.shared.visits.visits import Visits
 from session_cluster.shared.visits.walk import HttpsRequiredError, StepFailedError, UserRefusedError
 
 # The steps that reroute or move sessions. The test sessions are checked before and after each.
@@ -145,7 +145,7 @@ class ReturningVisitor:
 
     def _note_success(self) -> None:
         self._session.cookies, self._seen_at = self._visitor.cookies, monotonic()
-        self._seen_steps, self._seen_logins = len(self.steps), shared_user_of(self._run).logins
+        self._seen_steps, self._seen_logins = len(self.steps), self._run.shared_user.logins
         self._run.test_sessions.update(session_keys(self._run.settings, self._session.cookies))
 
     # Diagnosing what has happened to the session.
@@ -186,7 +186,7 @@ class ReturningVisitor:
     @property
     def other_logins(self) -> int:
         """How many test visitors may have logged in since the session last worked."""
-        return shared_user_of(self._run).logins - self._seen_logins
+        return self._run.shared_user.logins - self._seen_logins
 
     @property
     def _is_only_on_original_jvm(self) -> bool:

@@ -40,11 +40,9 @@ from session_cluster.rollout.returning.returning_visitor import (
     place_of,
 )
 from session_cluster.rollout.returning.visitor_routes import Routes
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.accepted_loss import is_loss_accepted, way_to_accept_loss
 from session_cluster.shared.visits.followed_session import RETURNING
-from session_cluster.shared.visits.visits import shared_user_of
 from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
 # Reasons that complete the message "Sessions were not checked: …".
@@ -77,7 +75,7 @@ class ReturningVisitors:
     """
 
     def __init__(self, run: Run) -> None:
-        self._run, self._routes, self._record = run, Routes(run), record_of(run)
+        self._run, self._routes, self._record = run, Routes(run), run.record
         self._results = self._record.returning
         self._site, self._plan = Site((), (), 0), Plan()
         self._sessions: list[ReturningVisitor] = []
@@ -428,7 +426,7 @@ class ReturningVisitors:
 @cache
 def returning_visitors_of(run: Run) -> ReturningVisitors:
     visitors = ReturningVisitors(run)
-    shared_user_of(run).free_sessions = visitors.free_test_user
+    run.shared_user.free_sessions = visitors.free_test_user
     at_interruption(visitors.log_out)
     # Insert at the front, so that the test visitors log out before the run's report counts the
     # sessions.

@@ -30,7 +30,6 @@ from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
 from session_cluster.rollout.watch.witness import SlotWitness, Watched, look_at
 from session_cluster.shared.catalog import ROLLBACK
 from session_cluster.shared.cluster.facts import PastRun
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 WATCH_POLL_SECONDS, JOURNEY_SECONDS = 1, 10
@@ -142,7 +141,7 @@ class Watch:
         # in place (`previous` is empty). Both releases then have the same upstream address, so
         # their requests can't be told apart.
         during_run = _to(previous, self._read()) if previous and not cutover else []
-        record = record_of(run)
+        record = run.record
         has_ended_sessions = record.has_ended_sessions or record.returning.is_loss_accepted
         self.requests = TrafficComparison(
             self.slots, before_run + during_run, run.settings.removed_pages, has_ended_sessions
@@ -205,7 +204,7 @@ class Watch:
             seconds = time() - self.began
             self.suspect = instance
             self._crash = self._crash or f"{instance} has crashed after {seconds:.0f} s"
-            record_of(self.run).has_crashed = True
+            self.run.record.has_crashed = True
 
     def _find_journey_error(self, wait: float) -> str | None:
         gevent.sleep(wait)
@@ -229,7 +228,7 @@ class Watch:
         stays = None
         if not self.find_harm:
             stays = "all visitors have moved to it"
-        elif record_of(self.run).migrations:
+        elif self.run.record.migrations:
             stays = "it has migrated the database. `session-cluster drain` moves the visitors"
         return found and replace(found, fault=f"{found.fault}. {SHARED_DATA}", stays=stays)
 
@@ -330,7 +329,7 @@ class Watch:
             return harm
         if reason := self.judge.reason_not_to_compare:
             watched = "moved sessions" if self._emptied else "release"
-            record_of(self.run).note_skipped_check("", f"error rates of the {watched}", reason)
+            self.run.record.note_skipped_check("", f"error rates of the {watched}", reason)
         log = logger.warning if self.judge.new.errors else logger.info
         for line in self.judge.summary():
             log(line)

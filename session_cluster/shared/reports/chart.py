@@ -8,15 +8,15 @@ from typing import Any
 from roles.app.versions import with_version
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.measuring import Measured
-from session_cluster.shared.reports.record import Phase, Serving, record_of
 from session_cluster.shared.reports.requests import timeline
 from session_cluster.shared.reports.transcript import FinishedStep
+from session_cluster.shared.run.record import Phase, Serving
 from session_cluster.shared.run.run import Run
 
 
 def requests_over_time(run: Run, measured: Measured, began: float, seconds: int) -> dict[str, Any]:
     """Count the requests by release, and by revision, because a swap keeps the release."""
-    servings = [*_at_first(run, measured), *record_of(run).releases]
+    servings = [*_at_first(run, measured), *run.record.releases]
     labels = revision_labels(servings, run.versions())
     by_release = [(each.since, each.address, each.release) for each in servings]
     by_revision = [(each.since, each.address, labels[each.revision]) for each in servings]

@@ -12,7 +12,6 @@ from roles.engine.steps.holding import lock_script
 from roles.engine.steps.joining import join_within
 from roles.engine.steps.lock import LockAction
 from roles.engine.steps.run import Outcome
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 STORE_SECONDS = 3
@@ -20,7 +19,7 @@ STORE_SECONDS = 3
 
 def store_effect(run: Run, outcome: Outcome) -> None:
     """Store the run's last line on each host that responds. An interrupted run has no time."""
-    lock, effect = outcome.lock, record_of(run).summary
+    lock, effect = outcome.lock, run.record.summary
     if outcome.is_interrupted or not effect:
         return
     line = json.dumps({"began": lock.since, "who": lock.holder, "effect": effect})

@@ -15,20 +15,9 @@ from roles.lb.backends import Backend
 from roles.profile import Profile
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.redis_history import ObservedRedis
+from session_cluster.shared.run.record import Unknown
 
 Readings = Mapping[Member, HostFacts | UnreadableError]
-
-
-@dataclass(frozen=True)
-class Unknown:
-    """Sessions may have ended. `reason` completes "…, because".
-
-    `is_accident` is true for an event during the run, such as a crash. It is false for a count that
-    the site doesn't provide, and for a loss that the plan's check has dealt with.
-    """
-
-    reason: str
-    is_accident: bool = False
 
 
 Loss = int | Unknown

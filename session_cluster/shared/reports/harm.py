@@ -2,8 +2,9 @@
 
 from collections.abc import Iterable
 
-from session_cluster.shared.reports.evidence import Loss, Unknown
+from session_cluster.shared.reports.evidence import Loss
 from session_cluster.shared.reports.redis_history import RESTARTED
+from session_cluster.shared.run.record import Unknown
 
 
 def unplanned_harm(losses: Iterable[Loss], is_loss_expected: bool, has_redis_kept: bool) -> str:

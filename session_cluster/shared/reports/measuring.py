@@ -25,12 +25,10 @@ from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
 from session_cluster.shared.reports.evidence import (
     Loss,
     Readings,
-    Unknown,
     crashed_jvms,
     losses_on_hosts,
     readable,
 )
-from session_cluster.shared.reports.record import ReturningResults, record_of
 from session_cluster.shared.reports.redis_history import RedisState, redis_history_of
 from session_cluster.shared.reports.requests import (
     ClassifiedRequests,
@@ -38,6 +36,7 @@ from session_cluster.shared.reports.requests import (
     counts_of,
     needs_earlier_requests,
 )
+from session_cluster.shared.run.record import ReturningResults, Unknown
 from session_cluster.shared.run.run import Run
 
 # The timeout for reading the hosts at the end of the run. The timeout is needed because the run may
@@ -97,9 +96,9 @@ def _read_log(
         gaps.append(f"for {count} still open on {lb.name}")
     if first.upstream and unfinished.nginx_seconds < int(time() - began) - 1:
         gaps.append(f"while nginx was down on {lb.name}")
-    if lb.name in record_of(run).full_disks:
+    if lb.name in run.record.full_disks:
         gaps.append(f"while the disk of {lb.name} was full")
-    refusing = record_of(run).refusing
+    refusing = run.record.refusing
     return classify_requests(requests, earlier, began, settings.removed_pages, refusing), gaps
 
 
@@ -125,7 +124,7 @@ def expired_requests(run: Run) -> int:
 
     Only a migration lets such a start succeed.
     """
-    record, limit = record_of(run), run.settings.readiness_timeout
+    record, limit = run.record, run.settings.readiness_timeout
     if not any(each.check == "readiness" and each.seconds > limit for each in record.checks):
         return 0
     logs = (_read_log(run, lb, record.phases[0].began, OPEN_SECONDS) for lb in run.cluster.lb)
@@ -151,7 +150,7 @@ def measure(run: Run, outcome: Outcome, began: float) -> Measured:
         return Measured(before, before, {})
     patience = 0 if outcome.is_interrupted else OPEN_SECONDS
     reading_logs = {lb: spawn(_read_log, run, lb, began, patience) for lb in run.cluster.lb}
-    for member in () if record_of(run).has_final_facts else run.members:
+    for member in () if run.record.has_final_facts else run.members:
         run.forget(member)
     reading_facts = {member: spawn(run.facts_or_error, member) for member in run.members}
     history = redis_history_of(run)
@@ -248,7 +247,7 @@ def _left_in_redis(run: Run, measured: Measured) -> Loss:
 
 
 def _losses(run: Run, measured: Measured) -> list[Loss]:
-    cluster, record, observed = run.cluster, record_of(run), redis_history_of(run).observed
+    cluster, record, observed = run.cluster, run.record, redis_history_of(run).observed
     on_hosts = losses_on_hosts(cluster.app, cluster.lb, measured.before, measured.after, observed)
     losses = [*on_hosts, *record.other_losses]
     if record.has_left_redis:
@@ -268,7 +267,7 @@ def _sessions(run: Run, measured: Measured) -> str:
     if any(slot.profile.in_redis for each in after or before for slot in each.slots):
         counts.append(f"{_format_total([in_redis(run, measured.after)])} in Redis")
     if profiles != {Profile.CLUSTERED} or any(each.has_old_app for each in after):
-        record = record_of(run)
+        record = run.record
         moved = None if record.has_uncounted_moves else sum(record.moved_sessions.values())
         counts.append(f"{_format_total([moved])} moved")
         counts.append(f"{_format_total(_on_old_release(run, measured))} still on the old release")
@@ -309,7 +308,7 @@ def returning_sentences(results: ReturningResults) -> Iterator[str]:
 
 def sentence(run: Run, measured: Measured) -> str:
     """Return the summary of requests and sessions that is printed at the end of a run."""
-    record = record_of(run)
+    record = run.record
     before = [each for each in measured.before.values() if isinstance(each, HostFacts)]
     if _is_new_site(measured.before):
         return NEW_SITE

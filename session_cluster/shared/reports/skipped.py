@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
-from session_cluster.shared.reports.record import SkippedCheck, record_of
+from session_cluster.shared.run.record import SkippedCheck
 from session_cluster.shared.run.run import Run
 
 
 def skipped_checks(run: Run) -> list[SkippedCheck]:
-    record = record_of(run)
+    record = run.record
     gaps = (
         SkippedCheck("", "returning visitor", reason) for reason in record.returning.gaps.values()
     )
@@ -16,7 +16,7 @@ def skipped_checks(run: Run) -> list[SkippedCheck]:
 
 def _turned_off(run: Run) -> Iterator[SkippedCheck]:
     """Yield the checks that the settings have turned off, if they would have applied."""
-    settings, accepted = run.settings, record_of(run).releases
+    settings, accepted = run.settings, run.record.releases
     for host in sorted(run.cluster.without):
         yield SkippedCheck(host, "all checks", "the host is listed in `without`")
     replaced = [facts for facts in run.first_facts.values() if facts.release]

@@ -23,7 +23,6 @@ from session_cluster.shared.reports.measuring import (
     measure,
     sentence,
 )
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.reports.requests import counts_of, failed_pages
 from session_cluster.shared.reports.skipped import skipped_checks
 from session_cluster.shared.reports.transcript import transcript_of
@@ -37,7 +36,7 @@ def _revision(facts: HostFacts | UnreadableError) -> str | None:
 
 
 def _tables(run: Run, measured: Measured, began: float) -> dict[str, list[Row]]:
-    before, after, record = measured.before, measured.after, record_of(run)
+    before, after, record = measured.before, measured.after, run.record
     has_redis = run.cluster.redis or run.settings.uses_redis
     sessions = {
         **({"Redis": [in_redis(run, before), in_redis(run, after)]} if has_redis else {}),
@@ -74,7 +73,7 @@ def _tables(run: Run, measured: Measured, began: float) -> dict[str, list[Row]]:
 
 
 def _story(run: Run, outcome: Outcome, measured: Measured, began: float) -> dict[str, object]:
-    printed, phases = transcript_of(run.inventory.state), record_of(run).phases
+    printed, phases = transcript_of(run.inventory.state), run.record.phases
     return {
         "interrupted": outcome.is_interrupted,
         # Asking Git would slow down a run that has nothing to do.
@@ -101,7 +100,7 @@ def write_report(run: Run, outcome: Outcome) -> None:
     measured = measure(run, outcome, began.timestamp())
     seconds, summary = int((datetime.now(UTC) - began).total_seconds()), sentence(run, measured)
     if changed_or_failed:
-        record_of(run).summary = summary
+        run.record.summary = summary
         logger.info(summary, extra={MEASURED: not outcome.is_interrupted})
     if not settings.report_folder:
         return

@@ -2,7 +2,9 @@
 
 from collections.abc import Mapping
 from contextlib import suppress
+from functools import cached_property
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from gevent import Timeout
 from pyinfra.api import Inventory
@@ -16,6 +18,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.origin import project_commit
 from roles.engine.steps.lock import FoundLock
+from roles.engine.steps.locking import DeployLock
 from roles.engine.steps.run import RoleRun
 from roles.engine.version import HOST_FORMAT
 from roles.lb.static_files import read_static_folder
@@ -35,6 +38,12 @@ from session_cluster.shared.cluster.secrets import (
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.decision import Decision
 from session_cluster.shared.run.hosts import ClusterHosts
+from session_cluster.shared.run.record import RunRecord
+from session_cluster.shared.run.shared_user import SharedUser
+
+if TYPE_CHECKING:
+    from session_cluster.features.migrations.desired import DesiredMigrations
+    from session_cluster.shared.run.journeys import Journeys
 
 # The timeout for fetching the app servers' facts for the audit log, if they aren't cached yet.
 AUDIT_SECONDS = 20
@@ -89,6 +98,23 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         )
         stays = command.changes_hosts and not command.changes_revision
         self.decision = Decision(self, self.redis, artifact, secrets, stays)
+        self.shared_user = SharedUser()
+        self.record = RunRecord()
+        self.lock = DeployLock(self)
+
+    # These are imported late, because all imports of this module delay the request for the facts.
+
+    @cached_property
+    def migrations(self) -> "DesiredMigrations":
+        from session_cluster.features.migrations.desired import DesiredMigrations
+
+        return DesiredMigrations(self, self.decision)
+
+    @cached_property
+    def journeys(self) -> "Journeys":
+        from session_cluster.shared.run.journeys import Journeys
+
+        return Journeys(self, self.command, self.decision)
 
     @property
     def description(self) -> str:
@@ -150,6 +176,11 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         if not (has_redis and (self.settings.uses_redis or self.decision.restores_redis)):
             return []
         return sorted(data.caches) if (data := self._own_data()) else []
+
+    def reported_cookie_names(self) -> set[str]:
+        """Return the session cookie's names as JVMs have reported them, before or during a run."""
+        slots = (slot for facts in self.first_facts.values() for slot in facts.slots)
+        return {slot.cookie for slot in slots} | self.record.candidate_cookies
 
     def needs_update(self, server: Member) -> bool:
         """Return whether this run must start the desired revision on `server`.

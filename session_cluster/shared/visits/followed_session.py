@@ -11,7 +11,6 @@ from typing import Self
 
 from roles.agent.machine.network import TEST_HEADER
 from session_cluster.shared.cluster.journey import StartPageStep, may_have_session, proves_sessions
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits.retrying import Verdict, error_of, keep_trying, within
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.visits import Visits
@@ -118,7 +117,7 @@ class FollowedSession:
                 self.visitor.client.headers.update(AS_MOVING)
                 verdict = retry(partial(self._use_with_either_journey, visits))
                 verdict.reason = verdict.reason or self._server_error(seconds)
-        record_of(visits.run).note_check(visits.member.name, check, began, not verdict.failed)
+        visits.run.record.note_check(visits.member.name, check, began, not verdict.failed)
         return verdict
 
     def end(self) -> None:

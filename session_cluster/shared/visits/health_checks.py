@@ -10,11 +10,9 @@ from time import monotonic
 
 from roles.app.dependencies import missing_session_starters
 from session_cluster.shared.cluster.journey import may_have_session
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits.followed_session import SESSIONS, FollowedSession
 from session_cluster.shared.visits.https_only import https_advice
 from session_cluster.shared.visits.in_redis import SessionDeletionResult, refused_sessions
-from session_cluster.shared.visits.journeys import journeys_of
 from session_cluster.shared.visits.retrying import Verdict, within
 from session_cluster.shared.visits.sessions import session_keys
 from session_cluster.shared.visits.visitor import Visitor
@@ -63,7 +61,7 @@ class HealthChecks:
         except StepFailedError as error:
             reason = f"no test session from the running release: {error}"
             visits.said.append(reason)
-            record_of(self._run).note_skipped_check(visits.member.name, SESSIONS, reason)
+            self._run.record.note_skipped_check(visits.member.name, SESSIONS, reason)
             return
         # Close the connection, because the server is drained next, and draining waits for open
         # connections.
@@ -95,7 +93,7 @@ class HealthChecks:
         forgotten = visits.forget()
         if keeps_in_redis and new:
             smoke.reason = self._redis_check(new.cookies, forgotten)
-        record_of(self._run).note_check(visits.member.name, SMOKE, began, not smoke.failed)
+        self._run.record.note_check(visits.member.name, SMOKE, began, not smoke.failed)
         return smoke if smoke.failed else sessions
 
     def _advice(self, error: StepFailedError) -> str:
@@ -108,7 +106,7 @@ class HealthChecks:
         if isinstance(error, UserRefusedError) and not refused:
             is_new = not any(run.facts(server).healthy for server in run.cluster.app)
             advice = f". {CHECK_THE_USER}{f'. {NO_USER_YET}' if is_new else ''}"
-        if run.command.rolls_back and journeys_of(run).may_have_wrong_journey(member, revision):
+        if run.command.rolls_back and run.journeys.may_have_wrong_journey(member, revision):
             return f"{advice}. {OTHER_JOURNEY}"
         return advice
 

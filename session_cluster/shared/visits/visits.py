@@ -4,8 +4,8 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, closing, contextmanager
 from copy import copy
-from dataclasses import dataclass, replace
-from functools import cache, partial
+from dataclasses import replace
+from functools import partial
 
 import httpx
 
@@ -14,11 +14,9 @@ from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
 from session_cluster.shared.cluster.journey import JourneyStep
 from session_cluster.shared.cluster.secrets import journey_secrets
-from session_cluster.shared.reports.record import reported_cookie_names
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import server_client
 from session_cluster.shared.visits.in_redis import SessionDeletionResult, clear_caches, forget
-from session_cluster.shared.visits.journeys import journeys_of
 from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.retrying import Verdict, error_of, keep_trying, within
 from session_cluster.shared.visits.sessions import session_cookies, session_keys
@@ -27,27 +25,6 @@ from session_cluster.shared.visits.walk import StepFailedError
 
 # The name of the check in which a new visitor completes the journey.
 SMOKE = "smoke"
-
-
-@dataclass
-class SharedUser:
-    """The state that all test visitors share, because they all log in as the same user.
-
-    An app may limit each user's sessions, as with Spring Security's maximumSessions. A further
-    login is then refused, or ends the oldest session.
-    """
-
-    # The number of journeys started so far. Each journey may include a login. If this number has
-    # grown since a session last worked, another visitor's login may have ended that session.
-    logins: int = 0
-    # Logs out the test visitors that monitor their sessions throughout a rollout, so that the app
-    # accepts another login. Returns True if there were any visitors to log out.
-    free_sessions: Callable[[], bool] = lambda: False
-
-
-@cache
-def shared_user_of(run: Run) -> SharedUser:
-    return SharedUser()
 
 
 class Visits(AbstractContextManager["Visits"]):
@@ -82,14 +59,14 @@ class Visits(AbstractContextManager["Visits"]):
 
     @property
     def journeys(self) -> list[list[JourneyStep]]:
-        return journeys_of(self.run).of(self.member, self.revision)
+        return self.run.journeys.of(self.member, self.revision)
 
     def session_cookies(self, cookies: Mapping[str, str]) -> dict[str, str]:
         """Return the entries of `cookies` that are session cookies.
 
         A session cookie has a default name, a configured name, or a name that a JVM has reported.
         """
-        reported = reported_cookie_names(self.run)
+        reported = self.run.reported_cookie_names()
         named = {name: value for name, value in cookies.items() if name in reported}
         return named | session_cookies(self.settings, cookies)
 
@@ -189,14 +166,14 @@ class Visits(AbstractContextManager["Visits"]):
             if first == self.settings.journey:
                 passed, failed = "its stored journey", "the configured journey"
             line = f"{self.revision or 'the release'} passes {passed}, but not {failed}: {error}"
-            journeys_of(self.run).say_once(self.member, line)
+            self.run.journeys.say_once(self.member, line)
             return visitor
 
     def attempt_configured_journey(
         self, arrive: Callable[[Visitor], None], seconds: int
     ) -> Visitor | None:
         """Return a visitor of an older revision, if that revision passes the configured journey."""
-        journeys = journeys_of(self.run)
+        journeys = self.run.journeys
         if not journeys.is_today_worth_a_try(self.member, self.revision):
             return None
         try:
@@ -213,7 +190,7 @@ class Visits(AbstractContextManager["Visits"]):
         port: int,
     ) -> Visitor:
         """Return a new visitor who has completed `journey` on `port`; raises StepFailedError."""
-        visitor, user = self.visitor(port, seconds, journey), shared_user_of(self.run)
+        visitor, user = self.visitor(port, seconds, journey), self.run.shared_user
         user.logins += 1
         try:
             within(seconds, partial(arrive, visitor))
@@ -243,7 +220,7 @@ class Visits(AbstractContextManager["Visits"]):
         seconds, passed = self.settings.smoke_timeout, list[Visitor]()
         # Load the stored journey first, so that loading doesn't count against the attempts'
         # timeout.
-        journeys_of(self.run).read(self.member, self.revision)
+        self.run.journeys.read(self.member, self.revision)
 
         def arrive() -> None:
             passed.append(self.attempt(Visitor.arrive_and_reject_error_pages, seconds))

@@ -43,7 +43,7 @@ def prepared(run: LockedRun) -> list[str]:
 
 def _prepare(run: LockedRun, name: str) -> str:
     try:
-        locking.take(run, run.members[NAMES.index(name)])
+        run.lock.take(run.members[NAMES.index(name)])
     except RefusedError as error:
         return str(error)
     return ""
@@ -56,7 +56,7 @@ def taken(run: LockedRun) -> list[str]:
 
 def take(run: LockedRun, name: str) -> str:
     """Take the lock on one host; return why it refuses the run, or ""."""
-    for command in locking.take_lock._inner(run=run, member=run.members[NAMES.index(name)]):
+    for command in locking.take_lock._inner(run.lock, run.members[NAMES.index(name)]):
         assert isinstance(command, FunctionCommand)
         return str(command.args[0])
     return ""
@@ -65,7 +65,7 @@ def take(run: LockedRun, name: str) -> str:
 def release(run: LockedRun) -> None:
     """Release the lock on all hosts."""
     with ctx_host.use(run.host(run.members[0])):
-        list(locking.release_lock._inner(run=run, member=run.members[0]))
+        list(locking.release_lock._inner(run.lock))
 
 
 def wait_until(condition: Callable[[], object]) -> None:

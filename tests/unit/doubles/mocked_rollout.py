@@ -9,7 +9,7 @@ from session_cluster.rollout.plan.model import SessionList
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.rollout import Rollout
 from session_cluster.rollout.slots import SlotController
-from session_cluster.shared.reports.record import RunRecord
+from session_cluster.shared.run.record import RunRecord
 
 CHECKS = ("check", "check_shared_session", "check_old_releases", "watch", "watch_moved")
 
@@ -50,13 +50,14 @@ def rollout_for(goal, read_site, checks=None, is_recovery=False, **parts):
         ),
     ):
         run = Mock(
+            record=RunRecord(),
             **{
                 "command.installs_jar": False,
                 "command.rolls_back": False,
                 "settings.rehearsal_sessions": 0,
                 "settings.adopt_apps": [],
                 "cluster.app": [Member("app1", "192.0.2.11")],
-            }
+            },
         )
         rollout = Rollout(run, goal, is_recovery=is_recovery)
     rollout.start_pages = None

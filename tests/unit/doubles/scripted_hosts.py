@@ -11,6 +11,7 @@ from roles.engine.scripts import ScriptResult
 from roles.engine.steps import changes, holding
 from roles.engine.steps import run as engine_run
 from roles.engine.steps.lock import FoundLock, read_holder
+from roles.engine.steps.locking import DeployLock
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.role import FRESH_HOST, OneRole
 
@@ -51,4 +52,5 @@ class ScriptedHosts:
     def run(self, lock_wait: int = 0) -> LockedRun:
         run = BareRun(SimpleNamespace(app_name="site"), {Member(name, ""): None for name in NAMES})
         run.lock_wait = lock_wait
+        run.lock = DeployLock(run)
         return run

@@ -82,8 +82,8 @@ class TwoReleases:
         stored = stored_text(read_journey(own)).strip() if own else ""
         self.hosts.answers["read_journey"] = printed(StoredJourney(stored))
         self.run = self.hosts.run(journey=today, smoke_timeout=1, session_gate_timeout=1)
-        self.checks = checks_for(self.run)
         self.run.command = command_for(work)
+        self.checks = checks_for(self.run)
         return self.checks.visitors
 
     def hand_over(self, own, today=BASKET):

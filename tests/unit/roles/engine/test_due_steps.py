@@ -11,7 +11,6 @@ from pyinfra.api.state import State, StateStage
 from pyinfra.context import ctx_host, ctx_state, host
 
 from roles.engine.errors import RefusedError
-from roles.engine.steps import locking
 from roles.engine.steps.changes import refuse
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.locked_hosts import LockedHosts
@@ -48,9 +47,9 @@ class Site:
             for member in run.members:
                 state.activate_host(run.host(member))
                 with ctx_host.use(run.host(member)):
-                    locking.take(run, member)
+                    run.lock.take(member)
                     add_op(state, change, run, host=run.host(member))
-                    locking.release(run, member)
+                    run.lock.release(member)
 
     def execute(self, run: LockedRun) -> None:
         """Run the steps of all hosts."""

@@ -4,7 +4,6 @@ import gevent
 import pytest
 from pyinfra.context import ctx_host
 
-from roles.engine.steps import locking
 from roles.engine.steps.run import LockedRun
 from tests.phrases import LOCK_IS_HELD
 from tests.unit.doubles.locked_hosts import LockedHosts
@@ -43,7 +42,7 @@ def test_two_runs_that_wait_for_the_same_lock_both_finish(
         assert taken(run) == WELL
         assert locked.holders(run) == {run.lease.id}
         if not ended:
-            held = locking._held_locks_of(run).lock.sentence()
+            held = run.lock.held.lock.sentence()
             wait_until(lambda: f"{WAITS}{held}" in caplog.text)
         ended.append(run)
         release(run)
@@ -59,7 +58,7 @@ def test_two_runs_that_wait_for_the_same_lock_both_finish(
     locked.free(runs[0], *NAMES[1:])
     gevent.joinall(jobs, timeout=20, raise_error=True)
     assert len(ended) == 2 and set(ended) == set(runs)
-    assert locked.holders(runs[0]) == {None} and all(map(locking.has_waited, runs))
+    assert locked.holders(runs[0]) == {None} and all(run.lock.has_waited for run in runs)
 
 
 def test_run_is_refused_once_lock_wait_is_over(locked: LockedHosts) -> None:
@@ -92,7 +91,7 @@ def test_run_does_not_wait_after_the_users_confirmation(locked: LockedHosts) -> 
     locked.hold(run, OTHER, *NAMES)
     refusal, *others = taken(run)
     assert refusal.endswith("`session-cluster unlock` frees it at once.") and others == ["", "", ""]
-    assert not locking.has_waited(run)
+    assert not run.lock.has_waited
 
 
 def test_no_other_host_is_locked_if_the_first_one_fails(locked: LockedHosts) -> None:

@@ -9,7 +9,8 @@ from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.profile import Profile
 from session_cluster.shared.cluster.facts import HostFacts
-from session_cluster.shared.reports.evidence import Unknown, losses_on_hosts
+from session_cluster.shared.reports.evidence import losses_on_hosts
+from session_cluster.shared.run.record import Unknown
 from tests.unit.doubles.lone_server import LINGER, LoneServer
 from tests.unit.doubles.tomcat import App
 

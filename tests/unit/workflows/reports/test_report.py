@@ -17,9 +17,9 @@ from roles.engine.steps.run import Outcome
 from session_cluster.commands.drill.visitors import VisitorImpact
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.reports.measuring import Measured, sentence
-from session_cluster.shared.reports.record import HealthCheckResult, record_of
 from session_cluster.shared.reports.requests import classify_requests, timeline
 from session_cluster.shared.reports.steps import write_report
+from session_cluster.shared.run.record import HealthCheckResult
 from tests.unit.doubles.access_logs import requests
 from tests.unit.doubles.held_lock import HELD
 from tests.unit.doubles.replies import printed
@@ -51,10 +51,10 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     caplog.set_level(logging.INFO, "pyinfra")
     read_hosts(run)
     hosts.all_facts["redis1"] = ["sessions_in_redis 8"]
-    record_of(run).checks.append(HealthCheckResult("app1", "readiness", 2.5, False))
-    record_of(run).begin_phase("Start")
-    record_of(run).fail_phase()
-    record_of(run).note_uncounted_loss("a server has left")
+    run.record.checks.append(HealthCheckResult("app1", "readiness", 2.5, False))
+    run.record.begin_phase("Start")
+    run.record.fail_phase()
+    run.record.note_uncounted_loss("a server has left")
     hosts.all_facts["app1"] = [*SERVER, 'account [1, "green", [], 2, "", ""]']
     write_report(
         run, Outcome(replace(HELD, since=now), "the page <script>", changed_or_failed=True)
@@ -88,7 +88,7 @@ def test_last_line_of_a_drill_says_that_it_leaves_out_the_drills_visitors(hosts,
     hosts.all_facts["app1"], hosts.answers["open_requests"] = SERVER, []
     caplog.set_level(logging.INFO, "pyinfra")
     exercise = {"exercise": "Kill a JVM", "passed": True, "result": "It is back.", "seconds": 9}
-    record_of(run).exercises.append(exercise | asdict(VisitorImpact(700, 605)))
+    run.record.exercises.append(exercise | asdict(VisitorImpact(700, 605)))
     read_hosts(run)
     write_report(run, Outcome(HELD, None, changed_or_failed=True))
     assert "ended. That leaves out the drill's own visitors." in caplog.text
@@ -111,7 +111,7 @@ def test_last_line_counts_the_sessions_on_the_old_release(hosts, caplog, drainin
     hosts.all_facts["app1"], hosts.all_facts["app2"] = ["release r1", *lines], ["release r1"]
     hosts.answers["open_requests"] = []
     caplog.set_level(logging.INFO, "pyinfra")
-    record_of(run).moved_sessions["app1"] = 7
+    run.record.moved_sessions["app1"] = 7
     read_hosts(run)
     write_report(run, Outcome(HELD, None, changed_or_failed=True))
     assert f"Sessions: 7 moved, {staying} still on the old release, 0 ended." in caplog.text
@@ -159,7 +159,7 @@ def test_last_line_counts_the_visitors_of_the_old_jvms(hosts, profile, draining,
 )
 def test_sessions_that_end_in_redis_are_counted_after_the_run(hosts, redis_after, ended):
     run = hosts.run()
-    record_of(run).has_left_redis = True
+    run.record.has_left_redis = True
     before, after = slots(blue="active clustered old 7"), slots(blue="active sticky new 8")
     assert f", {ended} ended." in last_line(run, before, after, redis_after)
 
@@ -199,7 +199,7 @@ def test_requests_are_unknown_if_the_disk_of_the_log_was_full(hosts, caplog):
     hosts.answers["open_requests"] = printed(OpenRequests([], 0, 9999))
     caplog.set_level(logging.INFO, "pyinfra")
     read_hosts(run)
-    record_of(run).full_disks.add("192.0.2.1")
+    run.record.full_disks.add("192.0.2.1")
     write_report(run, Outcome(HELD, None, changed_or_failed=True))
     assert "unknown while the disk of 192.0.2.1 was full" in caplog.text
 
@@ -228,5 +228,5 @@ def test_folder_that_cannot_be_written_fails_no_run(hosts, caplog):
 
 def test_failed_run_that_has_begun_to_give_up_redis_has_an_unknown_loss(hosts):
     run, server = hosts.run(), slots(blue="active clustered old 7")
-    record_of(run).has_begun_to_leave_redis = True
+    run.record.has_begun_to_leave_redis = True
     assert ", an unknown number ended." in last_line(run, server, server)

@@ -31,9 +31,9 @@ from session_cluster.shared.output.transcribing import Transcriber
 from session_cluster.shared.reports.changes import changes
 from session_cluster.shared.reports.chart import revision_labels
 from session_cluster.shared.reports.folder import store_report
-from session_cluster.shared.reports.record import Serving, record_of
 from session_cluster.shared.reports.steps import write_report
 from session_cluster.shared.reports.transcript import PlanLine, transcript_of
+from session_cluster.shared.run.record import Serving
 from tests.browser.accessible import assert_accessible
 from tests.browser.chromium import chromium
 from tests.unit.doubles.held_lock import HELD
@@ -138,8 +138,8 @@ def test_failed_run_has_its_error_once_and_not_as_a_warning(run, tmp_path):
 
 
 def test_interrupted_step_has_not_passed(run, tmp_path):
-    record_of(run).begin_phase("Start")
-    record_of(run).begin_phase("Cut over")
+    run.record.begin_phase("Start")
+    run.record.begin_phase("Cut over")
     report, page = written(run, tmp_path, failure=INTERRUPTED)
     assert [each["passed"] for each in report["steps"]] == [True, None]
     assert "Interrupted: " in page and "Why it failed" not in page
@@ -154,8 +154,8 @@ def test_run_with_nothing_to_do_asks_neither_hosts_nor_git(run, hosts, tmp_path)
 
 
 def test_skipped_checks_have_their_reasons(run, tmp_path):
-    record_of(run).note_skipped_check("app1", "rehearsal", "Redis has no live sessions.")
-    record_of(run).returning.gaps = dict.fromkeys("ab", "the journey has no session")
+    run.record.note_skipped_check("app1", "rehearsal", "Redis has no live sessions.")
+    run.record.returning.gaps = dict.fromkeys("ab", "the journey has no session")
     assert (
         "Skipped checks Rehearsal on app1: Redis has no live sessions. "
         "Returning visitor: the journey has no session. Requests"

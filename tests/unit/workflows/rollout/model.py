@@ -31,9 +31,10 @@ from session_cluster.rollout.possible_waits import possible_waits, waiting_slots
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.routing import Router
 from session_cluster.shared.cluster.facts import HostFacts
-from session_cluster.shared.reports.evidence import Unknown, losses_on_hosts
+from session_cluster.shared.reports.evidence import losses_on_hosts
 from session_cluster.shared.reports.harm import unplanned_harm
 from session_cluster.shared.reports.redis_history import ObservedRedis, RedisState
+from session_cluster.shared.run.record import RunRecord, Unknown
 from tests.unit.doubles.app_machine import SESSION_SECONDS
 from tests.unit.doubles.balancer import SETTINGS
 from tests.unit.doubles.examples import site_of
@@ -514,6 +515,7 @@ class Model(RunningSite):
             facts=lambda member: (self.facts | self._lb_facts)[member],
             cluster=Mock(app=self.inventory, lb=self.lbs, settings=SITE_SETTINGS),
             decision=Mock(profile=Profile(profile), actuator=""),
+            record=RunRecord(),
         )
         self._router, self._progress = Router(run), Progress(run)
         self.started, self._announced_waits = [], None

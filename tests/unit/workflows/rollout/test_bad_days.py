@@ -15,7 +15,6 @@ from session_cluster.rollout.plan import model
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import Goal, Problem, Step, StepError
 from session_cluster.shared.reports import measuring
-from session_cluster.shared.reports.record import HealthCheckResult, record_of
 from session_cluster.shared.reports.redis_history import (
     EMPTIED,
     EVICTED,
@@ -24,6 +23,7 @@ from session_cluster.shared.reports.redis_history import (
 )
 from session_cluster.shared.reports.requests import ClassifiedRequests
 from session_cluster.shared.run import hosts as cluster_hosts
+from session_cluster.shared.run.record import HealthCheckResult
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.mocked_rollout import rollout_for
 from tests.unit.doubles.role import FRESH_HOST
@@ -63,12 +63,12 @@ def test_no_session_moves_into_a_redis_that_has_lost_keys(sign, is_recovery):
     goal = Goal("run", PORTS, revisions={"app1": ("new", Profile.CLUSTERED)})
     history = Mock(losses=[EVICTED] if sign == "eviction" else [])
     rollout = rollout_for(goal, site.site, is_recovery=is_recovery, slots=slots, history=history)
-    record_of(rollout.run).returning.has_lost_in_redis = sign == "test session"
+    rollout.run.record.returning.has_lost_in_redis = sign == "test session"
     rollout.execute()
     actions = {call.args[0] for call in slots.act.call_args_list}
     is_safe = sign == "none"
     assert (Actions.move in actions, Actions.stop in actions) == (is_safe, is_safe)
-    assert (Actions.pause_move in actions) == bool(record_of(rollout.run).stopped_move) != is_safe
+    assert (Actions.pause_move in actions) == bool(rollout.run.record.stopped_move) != is_safe
 
 
 @pytest.fixture
@@ -110,7 +110,7 @@ def test_accident_is_not_blamed_on_the_release(run, hosts, monkeypatch, facts, r
     changed = "\n".join(facts.get(line, line) for line in hosts.all_facts["app1"])
     hosts.all_facts["app1"], hosts.answers["redis_state_here"] = changed.splitlines(), redis
     assert explanation(run, monkeypatch).startswith(headline)
-    assert ("app1" in record_of(run).full_disks) == ("is full" in headline)
+    assert ("app1" in run.record.full_disks) == ("is full" in headline)
 
 
 def test_crash_of_the_old_jvm_explains_a_failed_move(run, hosts, monkeypatch):
@@ -136,7 +136,7 @@ def test_run_fails_if_redis_is_down_at_its_end(run, hosts):
 
 
 def test_run_fails_if_redis_has_stopped_the_move(run):
-    record_of(run).stopped_move = "Redis is full"
+    run.record.stopped_move = "Redis is full"
     with pytest.raises(RefusedError, match="Redis is full"):
         session_check.require_sessions(run)
 
@@ -192,7 +192,7 @@ def harm_of(hosts, before, after=(), redis=WELL, work="deploy", prepare=None, **
     hosts.all_facts["app1"] = [*after, *hosts.all_facts["app1"]]
     hosts.answers["redis_state_here"] = redis
     if prepare:
-        prepare(record_of(run))
+        prepare(run.record)
     try:
         session_check.require_sessions(run)
     except RefusedError as error:

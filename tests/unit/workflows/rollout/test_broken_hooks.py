@@ -20,7 +20,7 @@ IN_REDIS = ["revision 0ld.1", "profile clustered"]
 
 def test_deploy_warns_of_the_hook_that_a_start_has_reported():
     started = SlotReply(started=StartedApp(1, 2, broken_hooks=("handover",)))
-    with patch.multiple(slots, Progress=Mock(), running_locations=Mock()):
+    with patch.multiple(slots, Progress=Mock()):
         controller = slots.SlotController(MagicMock())
     with patch.multiple(controller, _run=Mock(return_value=started), _facts_of=Mock()):
         assert controller.act(Actions.start, Slot("app1", "blue")) is None

@@ -12,6 +12,7 @@ from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.visitor_plan import NO_OTHERS_END, sessions
 from session_cluster.shared.catalog import DEPLOY
+from session_cluster.shared.run.record import RunRecord
 from tests.unit.workflows.rollout.model import KEEP_RELEASES, LINGER, PORTS, SITE_SETTINGS, Model
 
 HOSTS = pytest.mark.parametrize("host", [{}, {"obstacle": "memory"}], ids=["two JVMs", "in place"])
@@ -104,7 +105,7 @@ def test_sessions_that_begin_in_an_empty_redis_after_the_plan_are_announced_and_
     site.deploy("clustered")
     plan, lines = planned_swap_to_sticky(site, hands_over=False)
     assert lines[0].startswith("Redis has no sessions now") and lines[-1] == NO_OTHERS_END
-    progress = Progress(Mock())
+    progress = Progress(Mock(record=RunRecord()))
     progress.plan_completed(plan)
     assert progress.record.has_left_redis
 

@@ -1,6 +1,6 @@
 """The run waits for a start that outlasts its usual timeout, because the app is migrating."""
 
-from unittest.mock import MagicMock, Mock, patch
+from unittest.mock import MagicMock
 
 import gevent
 import pytest
@@ -20,7 +20,6 @@ def test_wait_lasts_as_long_as_the_hosts_renew_the_lock(lost_on, succeeds):
         gevent.sleep(0.05)
         return ScriptResult(True, [])
 
-    two = Mock(return_value=Mock(planned=lambda: ["V1", "V2"]))
-    with patch.multiple(slots, Progress=Mock(), running_locations=Mock(), desired_migrations=two):
-        result = slots.SlotController(run)._allowing_for_migrations(send, 0)
+    run.migrations.planned.return_value = ["V1", "V2"]
+    result = slots.SlotController(run)._allowing_for_migrations(send, 0)
     assert result.succeeded == succeeds and limits == [2 * MIGRATION_SECONDS]

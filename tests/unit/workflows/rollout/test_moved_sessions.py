@@ -10,7 +10,7 @@ from roles.agent.steps.slot import Actions
 from roles.app.facts import SlotFacts
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.progress import Progress, count_moved_sessions
-from session_cluster.shared.reports.record import RunRecord
+from session_cluster.shared.run.record import RunRecord
 
 BLUE, GREEN = (Slot("app1", name, state="active") for name in ("blue", "green"))
 DRAINING = Slot("app1", "green", state="draining")
@@ -43,7 +43,7 @@ def test_sessions_count_only_once_their_new_jvm_is_accepted():
 
 
 def test_all_rounds_of_a_move_out_of_redis_count():
-    progress = Progress(Mock())
+    progress = Progress(Mock(record=RunRecord()))
     with progress.counting_imports([BLUE]):
         for count in (7, 2):
             progress.action_replied(Actions.move_out, BLUE, SlotFacts(), SlotReply(moved=count))
@@ -51,7 +51,7 @@ def test_all_rounds_of_a_move_out_of_redis_count():
 
 
 def test_sessions_that_keep_a_slot_from_stopping_have_not_moved():
-    progress = Progress(Mock())
+    progress = Progress(Mock(record=RunRecord()))
     declined = SlotReply(ActionFailure("open requests", is_refusal=True, staying=2))
     progress.action_replied(Actions.stop, BLUE, SlotFacts(sessions=5), declined)
     assert progress.record.moved_sessions == {"app1": 3}
@@ -59,7 +59,7 @@ def test_sessions_that_keep_a_slot_from_stopping_have_not_moved():
 
 @pytest.mark.parametrize("action", [Actions.move, Actions.move_out])
 def test_move_without_a_reply_or_a_count_has_moved_an_unknown_number(action):
-    unanswered, uncounted = Progress(Mock()), Progress(Mock())
+    unanswered, uncounted = Progress(Mock(record=RunRecord())), Progress(Mock(record=RunRecord()))
     unanswered.action_unanswered(action)
     uncounted.action_replied(action, BLUE, SlotFacts(), SlotReply(moved=None))
     assert unanswered.record.has_uncounted_moves and uncounted.record.has_uncounted_moves
@@ -68,6 +68,6 @@ def test_move_without_a_reply_or_a_count_has_moved_an_unknown_number(action):
 @pytest.mark.parametrize(("counts", "lines"), [((0, 0), 0), ((3, 0), 1), ((0, 3), 1)])
 def test_stop_reports_sessions_only_if_the_slot_had_any(counts, lines):
     host, reply = Mock(), SlotReply(sessions=SessionCounts(*counts))
-    progress = Progress(Mock(**{"inventory.get_host.return_value": host}))
+    progress = Progress(Mock(record=RunRecord(), **{"inventory.get_host.return_value": host}))
     progress.action_replied(Actions.stop, BLUE, SlotFacts(), reply)
     assert len(host.method_calls) == lines

@@ -9,7 +9,6 @@ from pyinfra.api.command import FunctionCommand
 from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host
 
-from roles.engine.steps import locking
 from roles.engine.steps.lock import new_lock
 from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.deploy.rollout import announce, print_new_plan, roll_out
@@ -35,8 +34,8 @@ class WaitingSite(LockedSite):
         if waits:
             self.hold(run, new_lock("deploy"), LB)
         with ctx_host.use(run.inventory.get_host(LB)):
-            job = gevent.spawn(locking._lock_acquirer_of(run).take, run.cluster.members[0])
-            wait_until(lambda: job.ready() or locking.has_waited(run))
+            job = gevent.spawn(run.lock.acquirer.take, run.cluster.members[0])
+            wait_until(lambda: job.ready() or run.lock.has_waited)
             self.change_hosts(changed)
             if waits:
                 self.free(run, LB)

@@ -11,7 +11,6 @@ from roles.lb.backends import Backend
 from roles.lb.steps import Routing, installed_files
 from roles.profile import Profile
 from session_cluster.rollout.routing import Router
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.decision import ANY_SERVER
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
@@ -109,5 +108,5 @@ def test_cookie_names_come_from_the_hosts_and_from_the_slots_that_the_run_accept
     router = Router(run)
     assert router.proxied_app(True).cookies.of_profiles == {"clustered": "NEWER"}
     assert router.proxied_app(True).cookies.of_slots["1"] == "BEFORE"
-    record_of(run).cookies["1"] = "AFTER"
+    run.record.cookies["1"] = "AFTER"
     assert router.proxied_app(True).cookies.of_slots["1"] == "AFTER"

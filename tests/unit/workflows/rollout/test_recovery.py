@@ -24,16 +24,13 @@ BACK = {"app1": ("old", Profile.STICKY)}
 @pytest.fixture
 def rolled_back(monkeypatch):
     """Return a function that recovers from a failed step, and returns the revisions to restore."""
-    monkeypatch.setattr(
-        recovery, "record_of", lambda run: Mock(started=False, moved_sessions={"app1": 3})
-    )
     monkeypatch.setattr(recovery, "fresh_caches", MagicMock())
 
     def recover(action, facts=UPDATED, scope="fleet", stays=None, danger=None, others=()):
         server = Mock()
         server.name = "app1"
         run = Mock(cluster=Mock(app=[server], lb=[]), facts=lambda member: facts, unreadable={})
-        run.disconnected = set()
+        run.disconnected, run.record = set(), Mock(started=False, moved_sessions={"app1": 3})
         run.decision.revision, run.settings.rollback_on_failure = "new", scope
         failed, rollout_for = Mock(goal=Goal("run", PORTS), start_pages=None), Mock()
         moving = Slot("app1", "blue", takes_saved=danger is not None)

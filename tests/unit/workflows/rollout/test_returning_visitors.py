@@ -37,15 +37,13 @@ from session_cluster.rollout.returning import returning_visitor, visitor_routes
 from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.comparison.front import desired_front
 from session_cluster.shared.reports.measuring import returning_sentences
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.decision import Decision
+from session_cluster.shared.run.journeys import Journeys
 from session_cluster.shared.visits import retrying, through_nginx, visits
 from session_cluster.shared.visits.followed_session import MOVED, SESSIONS
 from session_cluster.shared.visits.health_checks import HealthChecks
 from session_cluster.shared.visits.in_redis import SessionDeletionResult
-from session_cluster.shared.visits.journeys import Journeys
 from session_cluster.shared.visits.retrying import Verdict
-from session_cluster.shared.visits.visits import shared_user_of
 from tests.advice import settings_in
 from tests.phrases import SESSIONS_NOT_CHECKED
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
@@ -148,10 +146,10 @@ class Rollout:
         self.hosts.all_facts["app1"] = [*lines, f"blue_cookie {self.app.cookie}"]
         timeouts = dict.fromkeys(("smoke_timeout", "session_gate_timeout", "readiness_timeout"), 1)
         self.run = self.hosts.run(**{"journey": LOGIN, "session_profile": new, **timeouts, **data})
+        self.run.command = command_for(work)
         self.checks = checks_for(self.run)
         self.checks.log, self.checks.watch = lambda *_: (), Mock(return_value=[])
         self.checks.watch_moved = Mock(return_value=[])
-        self.run.command = command_for(work)
         members = self.run.cluster.app[:servers]
         revisions = {each.name: ("new", Profile(new)) for each in members}
         goal = Goal("run", ports, revisions=revisions, watches=True)
@@ -179,7 +177,7 @@ class Rollout:
 
     @property
     def last_line(self):
-        return " ".join(returning_sentences(record_of(self.run).returning))
+        return " ".join(returning_sentences(self.run.record.returning))
 
 
 def site_of(members, profile, visitors):
@@ -226,8 +224,8 @@ def test_loss_in_the_cutover_stops_the_run_and_lets_it_go_back(rollout, old, new
     problem = rollout.plan(old, new).failure()
     assert "fails through nginx at step 2 (GET /me)" in problem.reason and not problem.stays
     assert rollout.done[-1] == "cutover" and rollout.last_line == LOST
-    assert record_of(rollout.run).other_losses
-    assert record_of(rollout.run).returning.has_lost_in_redis == (old == "clustered")
+    assert rollout.run.record.other_losses
+    assert rollout.run.record.returning.has_lost_in_redis == (old == "clustered")
 
 
 @pytest.fixture
@@ -261,7 +259,7 @@ def test_app_that_issues_one_token_a_second_may_revoke_it_too(rollout, with_toke
         return log_in(place)
 
     def revoke():
-        shared_user_of(rollout.run).logins += 1
+        rollout.run.shared_user.logins += 1
         rollout.app.lose_sessions()
         rollout.app.log_in = log_in_unless_the_token_exists
 
@@ -327,7 +325,7 @@ def test_other_journey_excuses_a_failure_only_if_the_release_lacks_its_pages(
 @pytest.mark.usefixtures("other_stored_journey")
 def test_swap_tries_a_moved_session_after_an_earlier_deploy_has_changed_the_journey(rollout):
     assert rollout.plan("sticky", "clustered").go() == []
-    assert MOVED in [each.check for each in record_of(rollout.run).checks]
+    assert MOVED in [each.check for each in rollout.run.record.checks]
 
 
 @pytest.mark.parametrize(
@@ -383,7 +381,7 @@ def test_site_that_allows_losses_gets_the_verdict_on_sessions_that_the_plan_keep
 ):
     rollout.events["cutover"] = rollout.app.lose_sessions
     assert rollout.plan(old, new, allow_session_loss=True).failure()
-    assert not record_of(rollout.run).returning.is_loss_accepted
+    assert not rollout.run.record.returning.is_loss_accepted
 
 
 def test_printed_id_accepts_the_loss_of_this_release_only(rollout, monkeypatch):
@@ -391,7 +389,7 @@ def test_printed_id_accepts_the_loss_of_this_release_only(rollout, monkeypatch):
     rollout.events["cutover"] = rollout.app.lose_sessions
     advised = settings_in(rollout.plan().failure().lines[-1], after="may end, add `")
     assert rollout.plan(**advised).go() == [] and rollout.last_line == LOST
-    assert record_of(rollout.run).returning.is_loss_accepted
+    assert rollout.run.record.returning.is_loss_accepted
     assert rollout.plan(new="clustered", **advised).failure()
     monkeypatch.setattr(Decision, "release", "1.1")
     assert rollout.plan(**advised).failure()
@@ -404,7 +402,7 @@ def test_same_id_accepts_a_release_that_cannot_read_the_old_sessions(rollout, mo
     problem = rollout.plan("clustered", "clustered", allow_session_loss=True).failure()
     advised = settings_in(problem.lines[-1], after="may end, add `")
     assert rollout.plan("clustered", "clustered", **advised).go() == []
-    assert record_of(rollout.run).returning.is_loss_accepted
+    assert rollout.run.record.returning.is_loss_accepted
 
 
 @pytest.mark.parametrize(
@@ -426,7 +424,7 @@ def test_uncounted_move_out_of_redis_excuses_a_loss_only_if_losses_are_allowed(r
     site = rollout.plan("clustered", "clustered", allow_session_loss=is_allowed).rollout.site
     returning, slots = rollout.checks.returning, tuple(site.slots[:1])
     returning.arrive(site, Plan())
-    record_of(rollout.run).lost_by_candidate[slots[0].key] = None
+    rollout.run.record.lost_by_candidate[slots[0].key] = None
     returning.note(Step(Action.START, slots, owners=slots))
     rollout.app.lose_sessions()
     assert bool(returning.finish()) != is_allowed

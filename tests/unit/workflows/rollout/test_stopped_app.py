@@ -9,7 +9,8 @@ from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import Goal
 from session_cluster.rollout.plan.planner import plan_rollout
-from session_cluster.shared.reports.evidence import Unknown, losses_in_jvms
+from session_cluster.shared.reports.evidence import losses_in_jvms
+from session_cluster.shared.run.record import Unknown
 from tests.unit.roles.agent.test_resuming import Server
 from tests.unit.workflows.rollout.test_planner import site_after
 from tests.unit.workflows.rollout.test_unallowed_losses import PORTS, refusal

@@ -8,7 +8,7 @@ import gevent
 import pytest
 
 from roles.agent.limits import LEASE_SECONDS
-from roles.engine.steps import locking, waiting
+from roles.engine.steps import waiting
 from roles.engine.steps.lock import new_lock
 from tests.phrases import LOCK_IS_HELD
 from tests.unit.doubles.answering_hosts import LockedSite
@@ -86,7 +86,7 @@ def test_run_stops_waiting_once_the_holders_lock_has_expired(
     for name in NAMES:
         os.utime(locked.lock_file(run, name), (expired, expired))
     assert preparing.get(timeout=20) == WELL
-    assert locking._abandoned_locks(run) == dict.fromkeys(NAMES, OTHER.id)
+    assert run.lock.abandoned == dict.fromkeys(NAMES, OTHER.id)
 
 
 def test_host_that_stops_responding_during_the_wait_is_reported(
@@ -109,7 +109,7 @@ def test_rollback_reads_no_facts_while_it_takes_the_lock(
     locked.asked.clear()
     assert taken(run) == WELL
     assert not any(locked.asked[name, "facts"] for name in NAMES)
-    purpose = locking._held_locks_of(run).lock.what
+    purpose = run.lock.held.lock.what
     assert purpose == f"rollback of image-studio to {release_id or 'what ran before'}"
     release(run)
 

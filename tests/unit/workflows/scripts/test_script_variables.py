@@ -41,7 +41,6 @@ from session_cluster.shared.cluster.connections import opening_advice
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.history.reading import read_history
 from session_cluster.shared.visits import in_redis
-from session_cluster.shared.visits.journeys import journeys_of
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.lb import backends
@@ -132,7 +131,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         archive.execute(host.state, host, {})
     hosts.script_text("addresses", {})
     look_at(run, Watched(server, "blue", 8080))
-    journeys_of(run).read(server, "0ld.1")
+    run.journeys.read(server, "0ld.1")
     AccessLog(run, lb1, "0 0").read()
     monkeypatch.setattr(streaming, "streaming_script", hosts.streaming_script)
     Stream(host, pytest.fail).run(Log("site", ""), Search())

@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 from session_cluster.shared.cluster.journey import StartPageStep
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits import health_checks, sessions, visits
 from session_cluster.shared.visits.followed_session import FollowedSession, unreadable
@@ -227,7 +226,7 @@ def test_session_of_another_release_is_tried_once(site: Site, behaviour: str, is
 def test_session_is_checked_if_only_the_jvm_knows_the_name_of_its_cookie(site, monkeypatch):
     monkeypatch.setattr(sessions, "SESSION_COOKIES", ())
     checks = site.checks(journey=[])
-    record_of(checks.visits.run).candidate_cookies.add("SESSION")
+    checks.visits.run.record.candidate_cookies.add("SESSION")
     checks.create_test_session()
     site.play("r2", "forgets")
     assert "expected the same session" in checks.verdict(keeps_in_redis=False).failed

@@ -5,7 +5,6 @@ from dataclasses import replace
 import pytest
 
 from session_cluster.rollout.watch.witness import Watched
-from session_cluster.shared.reports.record import record_of
 from tests.unit.doubles.two_releases import BASKET, CART
 
 REASON = "a test visitor's session fails on the new release at "
@@ -84,7 +83,7 @@ def test_moved_visitor_continues_on_the_new_release(site, pages, reason):
     assert site.old_app.marks == site.new_app.marks == {"moving"}
     # The old release has first failed the configured journey, whose visitor logs out too.
     assert (site.old_app.orders, site.new_app.orders) == (["end", "end"], ["end"])
-    (check,) = record_of(site.run).checks
+    (check,) = site.run.record.checks
     assert (check.check, check.passed) == ("moved session", not reason)
 
 

@@ -11,7 +11,7 @@ from roles.agent.queries.look_at_slot import SlotSnapshot
 from session_cluster.rollout.watch import watching
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.facts import HostFacts
-from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.record import RunRecord
 from tests.unit.doubles.access_logs import requests
 
 SERVER = Mock(url_address="192.0.2.11")
@@ -61,9 +61,10 @@ def test_crash_between_two_looks_is_named(monkeypatch, symptom, fault, crashes):
     monkeypatch.setattr(watching, "AccessLog", lambda _, lb, end: Mock(lb=lb, read=release.read))
     monkeypatch.setattr(watching, "WATCH_POLL_SECONDS", 0)
     run = Mock(first_facts={LB: HostFacts()}, cluster=Mock(lb=[LB]), lease=Mock(lost_on=None))
+    run.record = RunRecord()
     run.settings.removed_pages = []
 
     verdict = watching.Watch(run, [NEW], [OLD]).verdict(0)
 
     assert verdict.fault.startswith("app1 (green) has crashed" if crashes else fault)
-    assert record_of(run).has_crashed == crashes
+    assert run.record.has_crashed == crashes

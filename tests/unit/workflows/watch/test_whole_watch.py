@@ -10,7 +10,7 @@ from roles.engine.replies import NoReply
 from session_cluster.rollout.watch import watching
 from session_cluster.rollout.watch.witness import SlotWitness, Watched
 from session_cluster.shared.cluster.facts import HostFacts, PastRun
-from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.record import RunRecord
 from tests.unit.doubles.access_logs import requests
 
 SERVER = Mock(url_address="192.0.2.11")
@@ -47,6 +47,7 @@ class Site:
     def watch(self, cutover=0, move=None):
         facts = {self.lb: HostFacts(past_runs=self.past_runs)}
         run = Mock(first_facts=facts, cluster=Mock(lb=[self.lb]), lease=Mock(lost_on=None))
+        run.record = RunRecord()
         run.settings.configure_mock(removed_pages=self.removed_pages, read_timeout=60)
         return watching.Watch(run, [NEW], [] if move else [OLD], cutover, move)
 
@@ -157,7 +158,7 @@ def test_watch_fails_without_a_rollback_if_it_has_no_answer(site, monkeypatch, s
 def test_errors_on_the_old_jvm_fail_the_release(site, monkeypatch, has_visitors, migrations, stays):
     monkeypatch.setattr(SlotWitness, "fails", lambda *_: (False, True))
     watch = site.watch()
-    record_of(watch.run).migrations = migrations
+    watch.run.record.migrations = migrations
     watch.find_harm = (lambda: None) if has_visitors else None
     site.later = answered(500, OLD.address)
     verdict = watch.verdict(0)

@@ -16,7 +16,6 @@ from session_cluster.features.adoption.switch import announced_adoption
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.rollout import Rollout
 from session_cluster.rollout.visitor_plan import NONE_ENDS
-from session_cluster.shared.reports.record import record_of
 from tests.advice import settings_in
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
@@ -118,7 +117,7 @@ def test_risk_of_the_old_upstream_is_announced_and_counted(adoption, monkeypatch
 
     rollout._comparisons = []
     rollout._take(next(step for step in rollout.plan.steps if step.is_final))
-    assert len(record_of(run).other_losses) == len(risks)
+    assert len(run.record.other_losses) == len(risks)
 
 
 def test_later_release_keeps_the_copy_of_the_old_upstream(adoption, monkeypatch):

@@ -6,7 +6,8 @@ import pytest
 
 from session_cluster.features.migrations.analysis.migration import Migration
 from session_cluster.features.migrations.comparison import Changes, compare
-from session_cluster.features.migrations.stored import StoredMigrations, render_list
+from session_cluster.features.migrations.desired import render_list
+from session_cluster.features.migrations.stored import StoredMigrations
 from tests.unit.doubles.migrations import migrations_of
 from tests.unit.workflows.features.migrations.analysis.test_liquibase import (
     DROP,

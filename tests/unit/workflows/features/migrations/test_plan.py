@@ -11,7 +11,7 @@ from roles.engine.scripts import script_text
 from roles.lb.steps import installed_files
 from session_cluster.commands.deploy.rollout import new_rollout
 from session_cluster.features.migrations.comparison import changes_of
-from session_cluster.features.migrations.stored import desired_migrations, render_list
+from session_cluster.features.migrations.desired import render_list
 from session_cluster.features.migrations.wording import planned, unplanned_warnings
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
@@ -33,7 +33,7 @@ def run_with(hosts, tmp_path_factory):
         return str(path)
 
     def run(running, desired, properties="", has_list=True, work="deploy", **data):
-        listed = render_list(desired_migrations(hosts.run(app_jar=jar(running))).planned())
+        listed = render_list(hosts.run(app_jar=jar(running)).migrations.planned())
         lines = [f"listed {line}" for line in listed.splitlines()]
         found = [f"contains db/migration/{name}" for name in running]
         hosts.answers["list_migrations"] = lines if has_list else found
@@ -91,9 +91,9 @@ def test_stored_list_follows_the_locations_that_the_new_release_reports(run_with
     run = run_with(CREATE, CREATE)
     with ZipFile(run.settings.jar, "a") as archive:
         archive.writestr("BOOT-INF/classes/more/V4__d.sql", "drop table loan;")
-    migrations = desired_migrations(run)
+    migrations = run.migrations
     assert "V4__d.sql" not in migrations.files("app1")["migrations"]
-    desired_migrations(run).reported[run.cluster.app[0].name] = ("flyway classpath:more",)
+    run.migrations.reported[run.cluster.app[0].name] = ("flyway classpath:more",)
     (warning,) = unplanned_warnings(run, run.cluster.app[0])
     stored = migrations.files("app1")
     assert "V4__d.sql" in stored["migrations"] and stored["locations"] == "flyway classpath:more\n"

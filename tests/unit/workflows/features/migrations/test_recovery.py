@@ -25,11 +25,10 @@ class FailedRelease:
         self.previous_release_starts, self.failing_servers = True, set()
         self.migrates = "compatible"
         migrations = {("app1", "V2__change.sql"): RAN}
-        record = Mock(started=True, releases={"app1": "2ew"}, migrations=migrations)
+        self.record = Mock(started=True, releases={"app1": "2ew"}, migrations=migrations)
         observer = Mock()
         observer.previous_revisions.return_value = PREVIOUS
         observer.releases.return_value = dict.fromkeys(SERVERS, "0ld")
-        patch.setattr(recovery, "record_of", lambda run: record)
         patch.setattr(recovery, "Observer", lambda run: observer)
         patch.setattr(recovery, "fresh_caches", lambda run: nullcontext())
 
@@ -37,7 +36,9 @@ class FailedRelease:
         """Return what the recovery says; `goals` then has the rollouts that have succeeded."""
         failed = Mock(goal=Goal("run", (8080,)), planned_migration=self.migrates, start_pages=None)
         error = StepError(Step(Action.WATCH), [Problem("app1", "it is worse")])
-        recovering = recovery.Recovery(self.hosts.run(journey=journey), self._rollout_for)
+        run = self.hosts.run(journey=journey)
+        run.record = self.record
+        recovering = recovery.Recovery(run, self._rollout_for)
         return " ".join(recovering.recover(failed, error))
 
     def _rollout_for(self, goal):

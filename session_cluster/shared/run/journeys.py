@@ -4,10 +4,9 @@ A revision is a release plus its settings. The choice is between the journey tha
 stored with the revision, and the currently configured journey (`today`).
 """
 
-from functools import cache
-
 from roles.agent.queries import read_journey as query
 from roles.engine.agent import call_of
+from roles.engine.command import Command
 from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
 from session_cluster.shared.cluster.journey import (
@@ -17,7 +16,8 @@ from session_cluster.shared.cluster.journey import (
     variables,
 )
 from session_cluster.shared.cluster.stored_journey import UnusableJourneyError, restored
-from session_cluster.shared.run.run import Run
+from session_cluster.shared.run.decision import Decision
+from session_cluster.shared.run.hosts import ClusterHosts
 
 READING_SECONDS = 20
 
@@ -25,8 +25,9 @@ READING_SECONDS = 20
 class Journeys:
     """The journeys for one command. A stored journey is read from its host when first needed."""
 
-    def __init__(self, run: Run) -> None:
-        self._run, self.today = run, run.settings.journey
+    def __init__(self, hosts: ClusterHosts, command: Command, decision: Decision) -> None:
+        self._hosts, self._command, self._decision = hosts, command, decision
+        self.today = hosts.settings.journey
         self._own: dict[tuple[Member, str], list[JourneyStep] | None] = {}
         self._settled: dict[str, list[JourneyStep]] = {}
         # The revisions that have failed `today` when a test session was to begin with it.
@@ -57,7 +58,7 @@ class Journeys:
         test of a move. The running revision often passes it, because a deploy that changes only the
         journey stores nothing.
         """
-        if not self._run.command.installs_jar or revision in self._unfit_for_today:
+        if not self._command.installs_jar or revision in self._unfit_for_today:
             return False
         return proves_sessions(self.today) and self.of(member, revision)[0] != self.today
 
@@ -91,32 +92,31 @@ class Journeys:
 
         If no usable journey is stored, the test requests only the start page.
         """
-        start_page = StartPageStep.model_validate({"get": f"{self._run.settings.actuator.site}/"})
+        start_page = StartPageStep.model_validate({"get": f"{self._hosts.settings.actuator.site}/"})
         self._settled[revision] = self._own_journey(member, revision) or [start_page]
 
     def say_once(self, member: Member, line: str) -> None:
         if (member, line) not in self._logged_lines:
             self._logged_lines.add((member, line))
-            self._run.host(member).log(line)
+            self._hosts.host(member).log(line)
 
     def _own_journey(self, member: Member, revision: str) -> list[JourneyStep] | None:
         """Return the journey that belongs to a revision; None if no usable journey is stored.
 
         An empty `revision` means the revision that the server should run after this command.
         """
-        run = self._run
-        if run.command.installs_jar and (
-            not revision or revision == run.decision.revision_of(member)
+        if self._command.installs_jar and (
+            not revision or revision == self._decision.revision_of(member)
         ):
             return self.today
-        revision = revision or run.decision.revision_of(member)
+        revision = revision or self._decision.revision_of(member)
         if (member, revision) not in self._own:
             self._own[member, revision] = self._read(member, revision)
         return self._own[member, revision]
 
     def _read(self, member: Member, revision: str) -> list[JourneyStep] | None:
-        call = call_of(query.main, self._run.paths.layout, query.JourneyQuery(revision))
-        stored = reply_in(query.StoredJourney, self._run.ask(member, *call, READING_SECONDS))
+        call = call_of(query.main, self._hosts.paths.layout, query.JourneyQuery(revision))
+        stored = reply_in(query.StoredJourney, self._hosts.ask(member, *call, READING_SECONDS))
         try:
             if isinstance(stored, NoReply):
                 raise UnusableJourneyError("it can't be read from this host")
@@ -141,8 +141,3 @@ class Journeys:
                 "doesn't use"
             )
         return journey
-
-
-@cache
-def journeys_of(run: Run) -> Journeys:
-    return Journeys(run)

@@ -2,12 +2,9 @@
 
 from collections.abc import Hashable
 from dataclasses import dataclass, field
-from functools import cache
 from time import monotonic, time
 
 from roles.profile import Profile
-from session_cluster.shared.reports.evidence import Unknown
-from session_cluster.shared.run.run import Run
 
 
 @dataclass(frozen=True)
@@ -38,6 +35,18 @@ class Serving:
     release: str
     revision: str
     profile: Profile
+
+
+@dataclass(frozen=True)
+class Unknown:
+    """Sessions may have ended. `reason` completes "…, because".
+
+    `is_accident` is true for an event during the run, such as a crash. It is false for a count that
+    the site doesn't provide, and for a loss that the plan's check has dealt with.
+    """
+
+    reason: str
+    is_accident: bool = False
 
 
 @dataclass
@@ -155,14 +164,3 @@ class RunRecord:
     def fail_phase(self) -> None:
         for each in self.phases[-1:]:
             each.passed = False
-
-
-@cache
-def record_of(run: Run) -> RunRecord:
-    return RunRecord()
-
-
-def reported_cookie_names(run: Run) -> set[str]:
-    """Return the session cookie's names as JVMs have reported them, before or during a run."""
-    slots = (slot for facts in run.first_facts.values() for slot in facts.slots)
-    return {slot.cookie for slot in slots} | record_of(run).candidate_cookies
