@@ -20,7 +20,7 @@ from roles.x509.certificate import (
     read_certificate,
 )
 from roles.x509.local_files import read_pair
-from roles.x509.pem import public_key_of
+from roles.x509.pem import UnusableKeyError, public_key_of
 
 BEGIN = b"-----BEGIN CERTIFICATE-----"
 END = b"-----END CERTIFICATE-----"
@@ -50,12 +50,15 @@ def _errors(group: RedisGroup, pem: bytes, key: bytes) -> Iterator[str]:
     if error := certificate_error(what, pem, None, (), datetime.now(UTC)):
         yield error
         return
-    certificate, found = read_certificate(pem), public_key_of(key)
+    certificate = read_certificate(pem)
     assert certificate is not None
-    if isinstance(found, str):
-        yield f"redis_tls_key is {settings.redis_tls_key!r}: {found}. Use the certificate's key."
-    elif found != certificate.key:
-        yield f"{what} does not match redis_tls_key: use the key that belongs to it."
+    try:
+        if public_key_of(key) != certificate.key:
+            yield f"{what} does not match redis_tls_key: use the key that belongs to it."
+    except UnusableKeyError as unusable:
+        yield (
+            f"redis_tls_key is {settings.redis_tls_key!r}: {unusable}. Use the certificate's key."
+        )
     if group.replicates and not has_root(pem):
         yield (
             f"{what} lacks the root certificate of its chain, with which several Redis hosts "

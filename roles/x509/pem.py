@@ -19,14 +19,18 @@ from roles.engine.text_files import ascii_text
 BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----.+?-----END \1-----", re.DOTALL)
 
 
-def public_key_of(pem: bytes) -> bytes | str:
-    """Return the public key (DER) of a PEM private key, or an error message as a str."""
+class UnusableKeyError(Exception):
+    """A private key can't be used. The message says why."""
+
+
+def public_key_of(pem: bytes) -> bytes:
+    """Return the public key (DER) of a PEM private key; raises UnusableKeyError."""
     try:
         key = load_pem_private_key(pem, password=None).public_key()
     except TypeError:
-        return "the key has a password, which can't be entered at boot"
+        raise UnusableKeyError("the key has a password, which can't be entered at boot") from None
     except (ValueError, UnsupportedAlgorithm):
-        return "not a readable PEM key"
+        raise UnusableKeyError("not a readable PEM key") from None
     return key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
 
 
@@ -55,8 +59,11 @@ def chain_in(content: bytes, key: bytes) -> bytes:
         rest = x509.load_pem_x509_certificates(b"".join(blocks))
     except ValueError:
         return b"".join(blocks) or content
-    wanted = public_key_of(key)
-    leaf = next((each for each in rest if certified_key(each) == wanted), rest[0])
+    try:
+        wanted = public_key_of(key)
+        leaf = next((each for each in rest if certified_key(each) == wanted), rest[0])
+    except UnusableKeyError:
+        leaf = rest[0]
     chain, rest = [leaf], [each for each in rest if each != leaf and _is_ca(each)]
     while next_issuer := next((each for each in rest if has_issued(each, chain[-1])), None):
         chain.append(next_issuer)

@@ -11,6 +11,7 @@ from gevent.pool import Group
 from roles.app.log import ROOT_CAUSE
 from session_cluster.features.rehearsal.plan import AppAddress, RehearsalVerdict
 from session_cluster.features.rehearsal.steps import rehearse
+from session_cluster.rollout.handover import BrokenCopyError
 from session_cluster.rollout.plan.advice import unfit_for_redis
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_of
@@ -198,17 +199,19 @@ class Checks:
 
     def try_handover(
         self, giver: Slot, receiver: Slot, offer: Callable[[], Problem | None]
-    ) -> Problem | str | None:
+    ) -> Problem | None:
         """Check that an in-memory session from the slot `giver` works on the slot `receiver`.
 
         This creates a test session, and calls `offer` to copy it to `receiver`. Return a Problem if
-        `offer` fails, an error message if the copy doesn't work, and None otherwise.
+        `offer` fails. Raises BrokenCopyError if the copy doesn't work.
         """
         with self.visitors.session_on(giver) as session:
             if (problem := offer()) or session is None:
                 return problem
             error = self.visitors.failed_return(session, receiver, MOVED)
-        return error and f"a test visitor's session fails on the new release at {error}"
+        if error:
+            raise BrokenCopyError(f"a test visitor's session fails on the new release at {error}")
+        return None
 
     def try_login(self, old: Slot, new: Slot) -> Problem | None:
         """Check that a login from the slot `old` works on `new` without a move; else refuse."""

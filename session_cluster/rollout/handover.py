@@ -13,6 +13,10 @@ if TYPE_CHECKING:
     from session_cluster.rollout.checks import Checks
 
 
+class BrokenCopyError(Exception):
+    """A test session has been copied to the active JVM, but doesn't work there."""
+
+
 @dataclass(frozen=True)
 class Handover:
     """Executes the steps "hand_over" and "try_login"."""
@@ -34,23 +38,25 @@ class Handover:
         """
         receivers = self._active_before(step)
         # For each pair of revisions: why the moved test session failed, or None if it worked.
-        verdicts: dict[tuple[str, str], str | None] = {}
+        verdicts: dict[tuple[str, str], BrokenCopyError | None] = {}
 
         def revisions(giver: Slot) -> tuple[str, str]:
             return giver.revision, receivers[giver.server].revision
 
         def conclude(giver: Slot) -> Problem | None:
-            if reason := verdicts[revisions(giver)]:
-                refusal = Problem(giver.server, reason, is_refusal=True)
+            if error := verdicts[revisions(giver)]:
+                refusal = Problem(giver.server, str(error), is_refusal=True)
                 return self.slots.act(Actions.withdraw, giver) or refusal
             return self.slots.act(Actions.share, giver)
 
         def test_and_hand_over(giver: Slot) -> Problem | None:
             offer = partial(self.slots.act, Actions.offer, giver)
-            result = self.checks.try_handover(giver, receivers[giver.server], offer)
-            if isinstance(result, Problem):
-                return result
-            verdicts[revisions(giver)] = result
+            try:
+                if problem := self.checks.try_handover(giver, receivers[giver.server], offer):
+                    return problem
+                verdicts[revisions(giver)] = None
+            except BrokenCopyError as error:
+                verdicts[revisions(giver)] = error
             return conclude(giver)
 
         def reuse_test_result(giver: Slot) -> Problem | None:

@@ -6,7 +6,7 @@ from roles.engine.errors import RefusedError
 from roles.lb.tls_settings import TlsSettings
 from roles.x509.certificate import certificate_error
 from roles.x509.local_files import read_pair
-from roles.x509.pem import public_key_of
+from roles.x509.pem import UnusableKeyError, public_key_of
 
 
 def supplied_certificate(settings: TlsSettings) -> bytes | None:
@@ -29,9 +29,12 @@ def check_certificate(settings: TlsSettings) -> None:
     if settings.tls != "files" or settings.has_certificate_on_hosts:
         return
     certificate, key = read_pair(settings, "tls")
-    found = public_key_of(key)
-    if isinstance(found, str):
-        raise RefusedError(f"tls_key is {settings.tls_key!r}: {found}. Use the certificate's key.")
+    try:
+        found = public_key_of(key)
+    except UnusableKeyError as unusable:
+        raise RefusedError(
+            f"tls_key is {settings.tls_key!r}: {unusable}. Use the certificate's key."
+        ) from None
     what = f"The certificate of {settings.tls_certificate!r} (tls_certificate)"
     now = datetime.now(UTC)
     if error := certificate_error(what, certificate, found, settings.server_names, now):

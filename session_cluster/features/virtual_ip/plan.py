@@ -24,18 +24,20 @@ class VrrpInterfaces:
     to_visitors: str
 
 
+class NoInterfaceError(Exception):
+    """A load balancer lacks an interface that keepalived needs. The message says what to do."""
+
+
 def router_id(address: str) -> int:
     """Return the VRRP router ID of a virtual address; neighbouring addresses have different IDs."""
     return int(ip_address(address)) % ROUTERS + 1
 
 
-def find_vrrp_interfaces(
-    virtual_ip: str, member: Member, facts: VirtualIpFacts
-) -> VrrpInterfaces | str:
-    """Return the interfaces for VRRP and for the virtual address, or an error message."""
+def find_vrrp_interfaces(virtual_ip: str, member: Member, facts: VirtualIpFacts) -> VrrpInterfaces:
+    """Return the interfaces for VRRP and for the virtual address; raises NoInterfaceError."""
     own = [each.interface for each in facts.addresses if str(each.network.ip) == member.address]
     if not own:
-        return (
+        raise NoInterfaceError(
             f"none of its interfaces has {member.address}, which keepalived needs: set `address` "
             "in the inventory to one of the host's own addresses, or remove virtual_ip."
         )
@@ -47,7 +49,7 @@ def find_vrrp_interfaces(
     ]
     if not in_network:
         networks = ", ".join(str(each.network) for each in facts.addresses)
-        return (
+        raise NoInterfaceError(
             f"virtual_ip {virtual_ip} is in none of its networks ({networks}): choose a free "
             "address in a network that all load balancers share."
         )
@@ -58,9 +60,10 @@ def virtual_address_error(address: str, member: Member, facts: VirtualIpFacts) -
     """Report why a load balancer can't have the virtual address, and what to do; None if it can."""
     if not address:
         return None
-    interfaces_or_error = find_vrrp_interfaces(address, member, facts)
-    if isinstance(interfaces_or_error, str):
-        return interfaces_or_error
+    try:
+        find_vrrp_interfaces(address, member, facts)
+    except NoInterfaceError as error:
+        return str(error)
     if facts.keepalived.conf == "others":
         return (
             f"{VirtualIpPaths.keepalived_conf} is not the kit's and is left unchanged: add "

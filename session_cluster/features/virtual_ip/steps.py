@@ -18,7 +18,11 @@ from session_cluster.features.virtual_ip.answering import unanswered
 from session_cluster.features.virtual_ip.facts import FoundKeepalived
 from session_cluster.features.virtual_ip.files import keepalived_files
 from session_cluster.features.virtual_ip.paths import VirtualIpPaths
-from session_cluster.features.virtual_ip.plan import address_in_use_error, find_vrrp_interfaces
+from session_cluster.features.virtual_ip.plan import (
+    NoInterfaceError,
+    address_in_use_error,
+    find_vrrp_interfaces,
+)
 from session_cluster.shared.run.run import Run
 
 # A function that requests the site at the virtual address, and returns an error message or None.
@@ -28,8 +32,11 @@ Visit = Callable[[], str | None]
 def desired_files(run: Run, member: Member, lbs: Sequence[Member]) -> dict[str, str]:
     """Return keepalived's files by path; raises RefusedError if the host's facts are missing."""
     address, facts = run.settings.virtual_ip, run.facts(member)
-    links = find_vrrp_interfaces(address, member, facts) if address else ""
-    if isinstance(links, str):
+    if not address:
+        return {}
+    try:
+        links = find_vrrp_interfaces(address, member, facts)
+    except NoInterfaceError:
         return {}
     texts = keepalived_files(address, lbs, member, links)
     if facts.keepalived.conf == "joined":

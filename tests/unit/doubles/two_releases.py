@@ -9,6 +9,7 @@ from pyinfra.api.host import Host
 from roles.agent.machine.network import TEST_HEADER
 from roles.agent.queries.read_journey import StoredJourney
 from roles.profile import Profile
+from session_cluster.rollout.handover import BrokenCopyError
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import Goal, Plan, Slot, Step
 from session_cluster.rollout.plan.model import Site as Servers
@@ -87,13 +88,18 @@ class TwoReleases:
         return self.checks.visitors
 
     def hand_over(self, own, today=BASKET):
+        """Return why the test session fails on the new release, or None."""
+
         def assert_no_connection_is_open():
             assert all(each.closed for each in self.hosts.transport.channels)
 
         self.visitors(own, today)
-        found = self.checks.try_handover(self.old, self.new, assert_no_connection_is_open)
-        assert_no_connection_is_open()
-        return found
+        try:
+            return self.checks.try_handover(self.old, self.new, assert_no_connection_is_open)
+        except BrokenCopyError as error:
+            return str(error)
+        finally:
+            assert_no_connection_is_open()
 
     def recheck(self, own, migrated, migrates="compatible"):
         """Return the problems after a migration that changes the old release's pages."""

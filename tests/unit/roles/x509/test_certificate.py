@@ -7,7 +7,7 @@ import pytest
 import trustme
 
 from roles.x509.certificate import certificate_error, covers, read_certificate
-from roles.x509.pem import public_key, public_key_of
+from roles.x509.pem import UnusableKeyError, public_key, public_key_of
 from tests.unit.doubles.certificates import AUTHORITY, NOW, SUBJECT, make_certificate
 
 NAME = "shop.example"
@@ -15,12 +15,6 @@ NAME = "shop.example"
 
 def find_error(certificate: bytes, key: bytes | None = None, *names: str) -> str | None:
     return certificate_error("It", certificate, key, names or (NAME,), NOW)
-
-
-def key_of(pem: bytes) -> bytes:
-    found = public_key_of(pem)
-    assert isinstance(found, bytes)
-    return found
 
 
 @pytest.mark.parametrize(
@@ -44,7 +38,7 @@ def test_wildcard_covers_exactly_one_label(name: str, server_name: str, covered:
 
 def test_suitable_certificate_has_no_error() -> None:
     made = make_certificate(NAME, f"*.{NAME}")
-    assert find_error(made.certificate, key_of(made.key), NAME, f"www.{NAME}") is None
+    assert find_error(made.certificate, public_key_of(made.key), NAME, f"www.{NAME}") is None
     assert find_error(made.certificate) is None
 
 
@@ -54,7 +48,7 @@ def test_file_without_certificate_is_reported() -> None:
 
 
 def test_key_of_other_certificate_is_reported() -> None:
-    other = key_of(make_certificate(NAME).key)
+    other = public_key_of(make_certificate(NAME).key)
     assert find_error(make_certificate(NAME).certificate, other) == (
         "It does not match the key of tls_key: set both to files that belong together."
     )
@@ -104,11 +98,11 @@ def test_chain_must_list_each_certificate_before_its_issuer() -> None:
 def test_key_is_read_unless_it_has_password() -> None:
     made = make_certificate(NAME)
     found = read_certificate(made.certificate)
-    assert found and found.key == key_of(made.key)
-    assert public_key_of(made.encrypted_key) == (
-        "the key has a password, which can't be entered at boot"
-    )
-    assert public_key_of(made.certificate) == "not a readable PEM key"
+    assert found and found.key == public_key_of(made.key)
+    with pytest.raises(UnusableKeyError, match="has a password, which can't be entered at boot"):
+        public_key_of(made.encrypted_key)
+    with pytest.raises(UnusableKeyError, match="not a readable PEM key"):
+        public_key_of(made.certificate)
     assert public_key(made.certificate) is None
 
 

@@ -8,6 +8,7 @@ import pytest
 from roles.agent.slots.reasons import Code
 from roles.agent.steps.slot import HAVE_OPEN_REQUESTS, Actions
 from roles.profile import Profile
+from session_cluster.rollout.handover import BrokenCopyError
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import (
     Goal,
@@ -112,8 +113,12 @@ def test_slot_that_is_needed_stops_for_open_requests_but_ends_no_uncounted_sessi
 
 @pytest.mark.parametrize(("failure", "last"), [(None, "share"), (REASON, "withdraw")])
 def test_one_moved_test_session_decides_for_all_servers(failure, last):
-    events = Mock(**{"act.return_value": None})
-    events.try_handover.side_effect = lambda giver, receiver, offer: offer() or failure
+    def try_handover(giver, receiver, offer):
+        offer()
+        if failure:
+            raise BrokenCopyError(failure)
+
+    events = Mock(**{"act.return_value": None, "try_handover.side_effect": try_handover})
     names = ("app1", "app2")
     givers = tuple(Slot(name, "blue", state="draining", revision="old") for name in names)
     servers = tuple(

@@ -21,6 +21,7 @@ from session_cluster.commands.deploy import session_check
 from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
+from session_cluster.rollout.handover import BrokenCopyError
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import (
     Abilities,
@@ -525,4 +526,5 @@ def test_handover_is_tried_with_a_test_session(rollout, is_lost):
     rollout.plan()
     (server,) = site_of(rollout.run.cluster.app[:1], Profile.STICKY, 3).servers
     offer = rollout.app.lose_sessions if is_lost else lambda: None
-    assert bool(rollout.checks.try_handover(server.slots[0], server.slots[0], offer)) == is_lost
+    with pytest.raises(BrokenCopyError) if is_lost else nullcontext():
+        assert not rollout.checks.try_handover(server.slots[0], server.slots[0], offer)
