@@ -4,7 +4,7 @@ Read the package in this order:
 
 plan/model.py       defines the slots, the goal, and a plan's steps
 plan/planner.py     decides the steps, as a pure function
-planning.py         reads the hosts for the planner, and plans again after a failure
+current_plan.py     reads the hosts for the planner, and plans again after a failure
 rollout.py          builds the objects of a rollout, and follows the plan step by step
 runner.py           executes a step, using slots.py, load_balancers.py and handover.py
 check_policy.py     chooses a step's checks, which checks.py runs

@@ -11,7 +11,7 @@ from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Goal, Method, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.possible_waits import possible_waits
-from session_cluster.rollout.visitor_plan import by_reason, redis_test, sessions, waits
+from session_cluster.rollout.visitor_effects import by_reason, redis_test, sessions, waits
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.settings import Settings

@@ -9,6 +9,7 @@ from gevent import spawn
 from gevent.pool import Group
 
 from roles.agent.steps.slot import Actions
+from session_cluster.rollout.current_plan import CurrentPlan, rehearsed_slots
 from session_cluster.rollout.load_balancers import LoadBalancers
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.losses import renamed_cookie
@@ -23,7 +24,6 @@ from session_cluster.rollout.plan.model import (
     keys_of,
     problems_of,
 )
-from session_cluster.rollout.planning import Planning, rehearsed_slots
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.run.record import RunRecord
 from session_cluster.shared.run.run import Run
@@ -41,7 +41,7 @@ class CheckPolicy:
     run: Run
     is_recovery: bool
     rehearses: bool
-    planning: Planning
+    current: CurrentPlan
     checks: "Checks"
     slots: SlotController
     lbs: LoadBalancers
@@ -152,7 +152,7 @@ class CheckPolicy:
         cutover. nginx can't be the cause, because the journey bypasses nginx.
         """
         errors = Group().map(
-            self.checks.visitors.find_journey_error, self.planning.final_slots(self.plan)
+            self.checks.visitors.find_journey_error, self.current.final_slots(self.plan)
         )
         if not errors or not all(errors):
             return None
@@ -199,12 +199,12 @@ class CheckPolicy:
 
     @property
     def site(self) -> Site:
-        return self.planning.site
+        return self.current.site
 
     @property
     def goal(self) -> Goal:
-        return self.planning.goal
+        return self.current.goal
 
     @property
     def plan(self) -> Plan:
-        return self.planning.plan
+        return self.current.plan

@@ -5,8 +5,8 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from roles.agent.steps.slot import Actions
+from session_cluster.rollout.current_plan import CurrentPlan
 from session_cluster.rollout.plan.model import Plan, Problem, Slot, Step, problems_of
-from session_cluster.rollout.planning import Planning
 from session_cluster.rollout.slots import SlotController
 
 if TYPE_CHECKING:
@@ -21,7 +21,7 @@ class BrokenCopyError(Exception):
 class Handover:
     """Executes the steps "hand_over" and "try_login"."""
 
-    planning: Planning
+    current: CurrentPlan
     checks: "Checks"
     slots: SlotController
 
@@ -87,6 +87,6 @@ class Handover:
         return list(filter(None, map(try_on_server, step.slots)))
 
     def _active_before(self, step: Step) -> dict[str, Slot]:
-        steps = self.planning.plan.steps
+        steps = self.current.plan.steps
         earlier = Plan(steps[: steps.index(step)])
-        return {slot.server: slot for slot in self.planning.final_slots(earlier)}
+        return {slot.server: slot for slot in self.current.final_slots(earlier)}

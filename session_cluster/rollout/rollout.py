@@ -1,8 +1,8 @@
 """Defines `Rollout`, which builds the objects of one rollout and follows its plan.
 
-If a step fails, planning.py makes a new plan. If no plan can reach the goal, the rollout raises
-StepError. recovery.py then starts a recovery, which is a second rollout that restores a working
-site.
+If a step fails, current_plan.py makes a new plan. If no plan can reach the goal, the rollout
+raises StepError. recovery.py then starts a recovery, which is a second rollout that restores a
+working site.
 """
 
 from collections.abc import Callable, Iterable
@@ -16,6 +16,7 @@ from roles.lb.steps import Routing
 from session_cluster.features.adoption import steps as adoption
 from session_cluster.rollout.capacity import capacity_refusal
 from session_cluster.rollout.check_policy import CheckPolicy
+from session_cluster.rollout.current_plan import CurrentPlan
 from session_cluster.rollout.goals import sessions_to_rehearse
 from session_cluster.rollout.handover import Handover
 from session_cluster.rollout.into_redis import IntoRedis
@@ -24,7 +25,6 @@ from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.out_of_redis import OutOfRedis, list_sessions
 from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.model import Goal, Plan, Problem, Site, Step, StepError
-from session_cluster.rollout.planning import Planning
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.proof.start_pages import start_pages_of
 from session_cluster.rollout.routing import Router
@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 class Rollout:
     """One rollout. The constructor makes the plan, and `execute` carries it out."""
 
-    planning_type = Planning
+    current_plan_type = CurrentPlan
     visit_failure = "The start page failed on {}."
 
     def __init__(self, run: Run, goal: Goal, is_recovery: bool = False) -> None:
@@ -62,7 +62,7 @@ class Rollout:
         if not (is_recovery or run.command.rolls_back or run.command is PATCH):
             pages = partial(start_pages_of, run)
             self.start_pages = StartPageCheck(pages, self.observer, self.progress)
-        self.planning = self.planning_type(
+        self.current = self.current_plan_type(
             run=run,
             goal=goal,
             is_recovery=is_recovery,
@@ -88,7 +88,7 @@ class Rollout:
             run=self.run,
             is_recovery=self.is_recovery,
             rehearses=copies > 0 and not self.is_recovery,
-            planning=self.planning,
+            current=self.current,
             checks=self.checks,
             slots=self.slots,
             lbs=self.lbs,
@@ -99,7 +99,7 @@ class Rollout:
     def runner(self) -> Runner:
         return Runner(
             is_recovery=self.is_recovery,
-            planning=self.planning,
+            current=self.current,
             observer=self.observer,
             progress=self.progress,
             slots=self.slots,
@@ -108,7 +108,7 @@ class Rollout:
             lbs=self.lbs,
             into_redis=self.into_redis,
             out_of_redis=self.out_of_redis,
-            handover=Handover(self.planning, self.checks, self.slots),
+            handover=Handover(self.current, self.checks, self.slots),
             check_policy=self.check_policy,
         )
 
@@ -137,7 +137,7 @@ class Rollout:
             elif step.action.has(Trait.REFUSABLE):
                 # A server may refuse to move its sessions. Make a new plan without that move. The
                 # new plan still begins with the completed steps, so `done` remains valid.
-                self.planning.after_refusal(step, problems)
+                self.current.after_refusal(step, problems)
                 # If the step succeeded on some servers, the new plan still lists the step for those
                 # servers. Advance `done`, so that they don't repeat the step.
                 #
@@ -149,7 +149,7 @@ class Rollout:
             else:
                 self.progress.step_failed()
                 self.check_policy.forget()
-                self.planning.after_failure(step, problems)
+                self.current.after_failure(step, problems)
                 self.revert_unfinished()
                 done = 0
         self.progress.plan_completed(self.plan)
@@ -164,7 +164,7 @@ class Rollout:
             self.progress.step_begins(first, self.plan)
             for problem in self._take(first):
                 logger.warning(f"    {problem.host} is not back: {problem.reason}")
-            self.planning.plan_again()
+            self.current.plan_again()
 
     def _take(self, step: Step) -> list[Problem]:
         return self.runner.take(step)
@@ -190,18 +190,18 @@ class Rollout:
 
     @property
     def site(self) -> Site:
-        return self.planning.site
+        return self.current.site
 
     @property
     def goal(self) -> Goal:
-        return self.planning.goal
+        return self.current.goal
 
     @property
     def plan(self) -> Plan:
-        return self.planning.plan
+        return self.current.plan
 
     def routing(self, step: Step) -> Routing:
-        return self.router.routing(step, self.planning.old_apps, self.goal.migrates == "breaking")
+        return self.router.routing(step, self.current.old_apps, self.goal.migrates == "breaking")
 
     def changes(self, member: Member) -> bool:
         """Return whether the plan has something to do on a host."""

@@ -14,6 +14,7 @@ from roles.agent.slots.reasons import Code
 from roles.agent.steps.slot import Actions
 from roles.lb.steps import Routing
 from session_cluster.rollout.check_policy import CheckPolicy
+from session_cluster.rollout.current_plan import CurrentPlan, may_decline, would_end_sessions
 from session_cluster.rollout.handover import Handover
 from session_cluster.rollout.into_redis import IntoRedis
 from session_cluster.rollout.load_balancers import LoadBalancers
@@ -23,7 +24,6 @@ from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.advice import refusals_as_failures
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Problem, Slot, Step, keys_of, problems_of
-from session_cluster.rollout.planning import Planning, may_decline, would_end_sessions
 from session_cluster.rollout.progress import Progress, SlotAction
 from session_cluster.rollout.routing import Router
 from session_cluster.rollout.slots import SlotController
@@ -34,7 +34,7 @@ class Runner:
     """Executes the steps of one rollout."""
 
     is_recovery: bool
-    planning: Planning
+    current: CurrentPlan
     observer: Observer
     progress: Progress
     slots: SlotController
@@ -80,9 +80,7 @@ class Runner:
                 try_move = partial(self._try, Actions.try_move, step)
                 return self.check_policy.check_move(step, try_move)
             case Action.MOVE:
-                return self.into_redis.move(
-                    step, may_stop=not self.planning.would_end_without(step)
-                )
+                return self.into_redis.move(step, may_stop=not self.current.would_end_without(step))
             case Action.ASSIGN:
                 return self._act(Actions.assign, step.slots)
             case Action.MOVE_OUT:
@@ -100,14 +98,14 @@ class Runner:
         raise AssertionError(f"No plan has the step {step.action}.")
 
     def _route(self, step: Step) -> list[Problem]:
-        if self.planning.plan.begins_linger(step):
-            self.router.begin_linger(step, self.planning.plan)
+        if self.current.plan.begins_linger(step):
+            self.router.begin_linger(step, self.current.plan)
         problems = self.lbs.load(self.routing(step))
         self.progress.nginx_reloaded(self.observer.process_of)
         return problems
 
     def _start(self, step: Step) -> list[Problem]:
-        declining = self._declining(step) | self.planning.unannounced_restarts
+        declining = self._declining(step) | self.current.unannounced_restarts
 
         def start(slot: Slot) -> Problem | None:
             must_keep_sessions = slot.key in declining
@@ -163,7 +161,7 @@ class Runner:
                 )
                 must_stop.append(slot)
             else:
-                raise would_end_sessions(step, problem, self.planning.site)
+                raise would_end_sessions(step, problem, self.current.site)
         others = [each for each in problems if not each.is_refusal]
         return others or self._act(Actions.stop, must_stop)
 
@@ -186,5 +184,5 @@ class Runner:
         return problems_of(act, slots)
 
     def _declining(self, step: Step) -> set[str]:
-        site, plan, goal = self.planning.site, self.planning.plan, self.planning.goal
+        site, plan, goal = self.current.site, self.current.plan, self.current.goal
         return keys_of(slot for slot in step.slots if may_decline(step, slot, site, plan, goal))

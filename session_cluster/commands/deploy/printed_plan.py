@@ -42,7 +42,7 @@ def print_plan(run: Run, rollout: Rollout) -> None:
 
 def print_changed_plan(run: Run, rollout: Rollout, announced: Rollout) -> None:
     """Print the plan again if it has changed; raises RefusedError if that needs a confirmation."""
-    has_new_waits = not rollout.planning.announced_waits <= announced.planning.announced_waits
+    has_new_waits = not rollout.current.announced_waits <= announced.current.announced_waits
     if run.lock.has_waited or (
         rollout.plan.outline == announced.plan.outline and not has_new_waits
     ):
@@ -61,7 +61,7 @@ def print_changed_plan(run: Run, rollout: Rollout, announced: Rollout) -> None:
 def _print_sections(run: Run, rollout: Rollout, others: Sequence[Section] = ()) -> None:
     database = Topic.DATABASE, planned(changes_of(run))
     old_site = Topic.OLD_SITE, rollout.old_site_lines()
-    losses = [*rollout.planning.outside_losses, *rollout.old_site_losses()]
+    losses = [*rollout.current.outside_losses, *rollout.old_site_losses()]
     sections = Announcer(run).sections(rollout.site, rollout.goal, rollout.plan, losses)
     for line in plan_lines([database, old_site, *sections, *others]):
         logger.info(f"    {line}", extra={PLAN: True})

@@ -34,6 +34,7 @@ from session_cluster.features.adoption.switch import (
     old_apps_of,
     restore_old_site,
 )
+from session_cluster.rollout.current_plan import CurrentPlan
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import (
     Goal,
@@ -46,7 +47,6 @@ from session_cluster.rollout.plan.model import (
     StepError,
     Where,
 )
-from session_cluster.rollout.planning import Planning
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.rollout import Rollout
 from session_cluster.rollout.start_page_check import problems_with
@@ -58,7 +58,7 @@ from session_cluster.shared.visits.visitor import Visitor
 Result = TypeVar("Result")
 
 
-class AdoptionPlanning(Planning):
+class CurrentAdoptionPlan(CurrentPlan):
     """Adds the old site's losses to each plan."""
 
     def _read_old_apps(self) -> Sequence[Backend]:
@@ -88,8 +88,8 @@ class AdoptionPlanning(Planning):
 class AdoptingRollout(Rollout):
     """A rollout in which the old site serves visitors until all new JVMs have passed the checks."""
 
-    planning_type = AdoptionPlanning
-    planning: AdoptionPlanning
+    current_plan_type = CurrentAdoptionPlan
+    current: CurrentAdoptionPlan
     visit_failure = "The new site differs from the old one on {}."
 
     def __init__(self, run: Run, goal: Goal) -> None:
@@ -97,13 +97,13 @@ class AdoptingRollout(Rollout):
         self._has_cut_over = False
         self._probe: Visitor | None = None
         super().__init__(run, goal)
-        self._old_upstreams, _ = self.planning.old_upstreams
+        self._old_upstreams, _ = self.current.old_upstreams
         # Disable the base class's check of the start pages, because `_compare` covers these pages.
         self.start_pages = None
 
     @property
     def old_site(self) -> OldApps:
-        return self.planning.old_site
+        return self.current.old_site
 
     @property
     def _in_memory(self) -> bool:
@@ -170,7 +170,7 @@ class AdoptingRollout(Rollout):
             return problems
         if step.action is Action.ROUTE:
             self._has_cut_over = True
-            if self.planning.outside_losses:
+            if self.current.outside_losses:
                 self.progress.record.note_uncounted_loss(OLD_APP_UNCOUNTED)
         problems = super()._take(step)
         if step.is_final and self._comparisons and not problems:

@@ -45,7 +45,7 @@ def rollout_for(goal, read_site, checks=None, is_recovery=False, **parts):
             list_sessions=lambda run: list_sessions(),
         ),
         patch.multiple(
-            "session_cluster.rollout.planning",
+            "session_cluster.rollout.current_plan",
             with_serializer_known=lambda goal, run: goal,
         ),
     ):

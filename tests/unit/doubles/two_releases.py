@@ -108,7 +108,7 @@ class TwoReleases:
         rollout = rollout_for(goal, lambda: Servers((), (), 0), self.checks)
         rollout.progress = self.checks.progress
         start, recheck = Step(Action.START, (self.new,)), Step(Action.RECHECK, (self.old,))
-        rollout.planning.plan = Plan([start, recheck])
+        rollout.current.plan = Plan([start, recheck])
         rollout.check_policy.prepare_restart(start)
         self.old_app.pages |= migrated
         return rollout.runner.take(recheck)

@@ -11,6 +11,7 @@ from roles.agent.steps.slot import Actions
 from roles.engine.member import Member
 from roles.lb.upstream import render_upstream
 from roles.profile import Profile
+from session_cluster.rollout.current_plan import may_decline
 from session_cluster.rollout.goals import mixes_profiles, recovery_goal
 from session_cluster.rollout.observing import seconds_of_copies, slot_of
 from session_cluster.rollout.out_of_redis import id_lines
@@ -26,7 +27,6 @@ from session_cluster.rollout.plan.model import (
     keys_of,
 )
 from session_cluster.rollout.plan.planner import plan_rollout
-from session_cluster.rollout.planning import may_decline
 from session_cluster.rollout.possible_waits import possible_waits, waiting_slots
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.routing import Router

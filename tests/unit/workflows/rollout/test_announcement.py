@@ -12,7 +12,7 @@ from session_cluster.rollout import announcement
 from session_cluster.rollout.announcement import Announcer
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import SessionList
-from session_cluster.rollout.visitor_plan import NONE_ENDS
+from session_cluster.rollout.visitor_effects import NONE_ENDS
 from session_cluster.shared.output.plan import plan_lines
 from tests.phrases import UNLOADABLE_SESSIONS
 from tests.unit.doubles.examples import RUNNING

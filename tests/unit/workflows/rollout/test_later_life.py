@@ -10,7 +10,7 @@ from session_cluster.rollout.plan.id_prefixes import ALL_PREFIXES
 from session_cluster.rollout.plan.model import Goal, Place, Where
 from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.progress import Progress
-from session_cluster.rollout.visitor_plan import NO_OTHERS_END, sessions
+from session_cluster.rollout.visitor_effects import NO_OTHERS_END, sessions
 from session_cluster.shared.catalog import DEPLOY
 from session_cluster.shared.run.record import RunRecord
 from tests.unit.workflows.rollout.model import KEEP_RELEASES, LINGER, PORTS, SITE_SETTINGS, Model

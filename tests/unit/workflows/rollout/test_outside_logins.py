@@ -9,7 +9,7 @@ from roles.agent.limits import NO_STOP_SECONDS
 from roles.agent.steps.slot import Actions
 from roles.profile import Profile
 from session_cluster.rollout.plan.model import Goal, Problem, StepError
-from session_cluster.rollout.visitor_plan import USE_LOGIN_JOURNEY, sessions
+from session_cluster.rollout.visitor_effects import USE_LOGIN_JOURNEY, sessions
 from session_cluster.shared.catalog import DEPLOY
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.mocked_rollout import rollout_for

@@ -14,7 +14,7 @@ from roles.profile import Profile
 from session_cluster.rollout.goals import recovery_goal, with_serializer_known
 from session_cluster.rollout.plan.model import Goal, RedisFitness
 from session_cluster.rollout.plan.planner import plan_rollout
-from session_cluster.rollout.visitor_plan import redis_test
+from session_cluster.rollout.visitor_effects import redis_test
 from tests.phrases import NEW_VISITORS_WOULD_FAIL
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.tomcat import App

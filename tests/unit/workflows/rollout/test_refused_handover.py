@@ -126,8 +126,8 @@ def test_one_moved_test_session_decides_for_all_servers(failure, last):
         for name in names
     )
     rollout = rollout_for(Goal("run", PORTS), site_after("sticky").site, events, slots=events)
-    rollout.planning.site = Site(servers, (), 0)
-    rollout.planning.plan = Plan([Step(Action.HAND_OVER, givers)])
+    rollout.current.site = Site(servers, (), 0)
+    rollout.current.plan = Plan([Step(Action.HAND_OVER, givers)])
     problems = rollout.runner.take(rollout.plan.steps[0])
     done = [given[0].__name__ if name == "act" else name for name, given, _ in events.mock_calls]
     assert done == ["try_handover", "offer", last, "offer", last]

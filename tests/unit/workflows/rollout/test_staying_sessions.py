@@ -8,7 +8,7 @@ import pytest
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.plan.model import Abilities, Plan, Sessions
 from session_cluster.rollout.plan.planner import plan_rollout
-from session_cluster.rollout.visitor_plan import sessions
+from session_cluster.rollout.visitor_effects import sessions
 from session_cluster.shared.catalog import DRAIN
 from tests.advice import command_in, settings_in
 from tests.unit.doubles.examples import cluster

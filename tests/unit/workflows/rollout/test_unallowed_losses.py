@@ -14,12 +14,12 @@ from session_cluster.commands.deploy.rollout import announce, new_rollout, share
 from session_cluster.features.rehearsal.plan import RehearsalVerdict
 from session_cluster.rollout import outside_losses
 from session_cluster.rollout.checks import NOT_MIXABLE
+from session_cluster.rollout.current_plan import UNLOADABLE
 from session_cluster.rollout.goals import goal_of, recovery_goal
 from session_cluster.rollout.outside_losses import ALL_HOSTS_ARE_NEW, REDIS_STARTS_EMPTY
 from session_cluster.rollout.plan.losses import ENDS_SESSIONS, OUTDATED_COOKIES, loss_refusal
 from session_cluster.rollout.plan.model import Goal, Method, Problem, Sessions, StepError
 from session_cluster.rollout.plan.planner import plan_rollout
-from session_cluster.rollout.planning import UNLOADABLE
 from session_cluster.rollout.returning.promises import reason_to_tolerate_loss
 from tests.advice import command_in, settings_in
 from tests.unit.doubles.examples import RUNNING

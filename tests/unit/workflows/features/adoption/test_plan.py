@@ -15,7 +15,7 @@ from session_cluster.features.adoption.steps import announced_open_ports
 from session_cluster.features.adoption.switch import announced_adoption
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.rollout import Rollout
-from session_cluster.rollout.visitor_plan import NONE_ENDS
+from session_cluster.rollout.visitor_effects import NONE_ENDS
 from tests.advice import settings_in
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app

@@ -69,7 +69,7 @@ LIMITS = {Action.HAND_OVER: Limit.STAY, Action.TRY_LOGIN: Limit.UNKNOWN}
 
 
 @dataclass(eq=False, kw_only=True)
-class Planning:
+class CurrentPlan:
     """The current plan of one rollout, with the site and the goal that it is based on."""
 
     run: Run

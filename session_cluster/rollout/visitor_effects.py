@@ -6,6 +6,7 @@ The lines are part of the plan that the user sees before the rollout.
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from roles.engine.command import Command
+from session_cluster.rollout.current_plan import rehearsed_slots
 from session_cluster.rollout.goals import may_end_sessions, sessions_to_rehearse
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.advice import stop_draining_command
@@ -13,7 +14,6 @@ from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.logins import may_have_logins_outside
 from session_cluster.rollout.plan.losses import stranded_visitors
 from session_cluster.rollout.plan.model import IN_REDIS, Method, Plan, Site, Slot, keys_of, listed
-from session_cluster.rollout.planning import rehearsed_slots
 from session_cluster.rollout.possible_waits import PossibleWait
 from session_cluster.rollout.routing import longest_linger
 from session_cluster.shared.catalog import DRAIN
