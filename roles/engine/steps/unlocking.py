@@ -4,7 +4,7 @@ from pyinfra.api import FunctionCommand, Host, State
 
 from roles.engine.paths import EnginePaths
 from roles.engine.steps.changes import Commands, step
-from roles.engine.steps.holding import audit_entry, lock_script
+from roles.engine.steps.held_locks import audit_entry, lock_script
 from roles.engine.steps.lock import FREED, LockAction, new_lock, read_lock
 
 

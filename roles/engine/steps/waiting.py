@@ -12,7 +12,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
-from roles.engine.steps.holding import SCRIPT_TIMEOUT, HeldLocks
+from roles.engine.steps.held_locks import SCRIPT_TIMEOUT, HeldLocks
 from roles.engine.steps.lock import HELD, Lock, is_abandoned, read_holder, read_lock
 from roles.engine.steps.run import LockedRun
 
@@ -94,9 +94,9 @@ class LockAcquirer:
     """
 
     def __init__(
-        self, run: LockedRun, holding: HeldLocks, waiting: LockTimeout, abandoned: Mapping[str, str]
+        self, run: LockedRun, held: HeldLocks, waiting: LockTimeout, abandoned: Mapping[str, str]
     ) -> None:
-        self.run, self.holding, self.waiting, self.abandoned = run, holding, waiting, abandoned
+        self.run, self.held, self.waiting, self.abandoned = run, held, waiting, abandoned
         # Whether this run had to wait for another run, in which case its plan may be outdated.
         self.waited = False
         self._first: Greenlet[..., ScriptResult] | None = None
@@ -118,10 +118,10 @@ class LockAcquirer:
         return self._take(member) if result.succeeded else None
 
     def _take(self, member: Member) -> ScriptResult:
-        result = self.holding.take(member, self.abandoned.get(member.name, ""))
+        result = self.held.take(member, self.abandoned.get(member.name, ""))
         while (lock := _holder(result)) and self.waiting.wait(lock):
             self.waited = True
-            result = self.holding.take(member, lock.id if is_abandoned(lock, age=0) else "")
+            result = self.held.take(member, lock.id if is_abandoned(lock, age=0) else "")
         return result
 
 

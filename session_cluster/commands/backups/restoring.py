@@ -19,7 +19,7 @@ from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.ssh.streaming import stderr_tail, streaming_script
 from roles.engine.steps.changes import Commands, refuse, show, step
-from roles.engine.steps.holding import under_own_lock
+from roles.engine.steps.held_locks import under_own_lock
 from roles.engine.steps.lock import Lock
 from roles.engine.steps.once import once
 from roles.engine.steps.run import PLAN

@@ -12,7 +12,7 @@ from roles.app import steps as app
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import InstalledFile, compared, plain
 from roles.engine.member import Member
-from roles.engine.steps.holding import render_audit_logrotate
+from roles.engine.steps.held_locks import render_audit_logrotate
 from roles.lb import steps as lb
 from roles.lb.paths import LbPaths
 from roles.redis import variables as redis_step

@@ -16,7 +16,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.steps.changes import Commands, refuse, show
-from roles.engine.steps.holding import under_own_lock
+from roles.engine.steps.held_locks import under_own_lock
 from roles.engine.steps.lock import new_id
 from roles.engine.steps.run import PLAN
 from roles.lb.leaving import InstalledSite, installed_site

@@ -8,7 +8,7 @@ import json
 
 from gevent import spawn
 
-from roles.engine.steps.holding import lock_script
+from roles.engine.steps.held_locks import lock_script
 from roles.engine.steps.joining import join_within
 from roles.engine.steps.lock import LockAction
 from roles.engine.steps.run import Outcome

@@ -17,8 +17,8 @@ from roles.engine.command import Command
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.origin import project_commit
+from roles.engine.steps.deploy_lock import DeployLock
 from roles.engine.steps.lock import FoundLock
-from roles.engine.steps.locking import DeployLock
 from roles.engine.steps.run import RoleRun
 from roles.engine.version import HOST_FORMAT
 from roles.lb.static_files import read_static_folder

@@ -8,7 +8,7 @@ from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host, ctx_state
 
 from roles.engine.errors import RefusedError
-from roles.engine.steps import locking
+from roles.engine.steps import deploy_lock
 from roles.engine.steps.lock import new_lock
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.scripted_hosts import NAMES
@@ -56,7 +56,7 @@ def taken(run: LockedRun) -> list[str]:
 
 def take(run: LockedRun, name: str) -> str:
     """Take the lock on one host; return why it refuses the run, or ""."""
-    for command in locking.take_lock._inner(run.lock, run.members[NAMES.index(name)]):
+    for command in deploy_lock.take_lock._inner(run.lock, run.members[NAMES.index(name)]):
         assert isinstance(command, FunctionCommand)
         return str(command.args[0])
     return ""
@@ -65,7 +65,7 @@ def take(run: LockedRun, name: str) -> str:
 def release(run: LockedRun) -> None:
     """Release the lock on all hosts."""
     with ctx_host.use(run.host(run.members[0])):
-        list(locking.release_lock._inner(run.lock))
+        list(deploy_lock.release_lock._inner(run.lock))
 
 
 def wait_until(condition: Callable[[], object]) -> None:

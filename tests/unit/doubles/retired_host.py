@@ -14,7 +14,7 @@ from pyinfra.context import ctx_host
 
 from roles.engine.errors import RefusedError
 from roles.engine.scripts import ScriptResult, script_text
-from roles.engine.steps import holding
+from roles.engine.steps import held_locks
 from roles.engine.steps.changes import refuse
 from roles.lb.paths import nginx_default_file
 from session_cluster.commands.retire import steps as retiring
@@ -46,7 +46,7 @@ class RetiredHost:
         (folder / "user").write_text("root\n")
         self.site = inventory()
         self.host = self.site.get_host("app1")
-        for module in (holding, retiring):
+        for module in (held_locks, retiring):
             patch.setattr(module, "run_script", self.run_script)
 
     def run_script(

@@ -8,10 +8,10 @@ from pyinfra.api.host import Host
 
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
-from roles.engine.steps import changes, holding
+from roles.engine.steps import changes, held_locks
 from roles.engine.steps import run as engine_run
+from roles.engine.steps.deploy_lock import DeployLock
 from roles.engine.steps.lock import FoundLock, read_holder
-from roles.engine.steps.locking import DeployLock
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.role import FRESH_HOST, OneRole
 
@@ -36,7 +36,7 @@ class ScriptedHosts:
         self.all_facts: dict[str, list[str]] = {}
         self.answers = {"redis_password": ["5e55ion"]}
         self.failing: set[str] = set()
-        for module in (changes, engine_run, holding):
+        for module in (changes, engine_run, held_locks):
             patch.setattr(module, "run_script", self.run_script)
 
     def run_script(

@@ -7,8 +7,8 @@ from pathlib import Path
 import gevent
 import pytest
 
-from roles.engine.steps import holding
-from roles.engine.steps.holding import HeldLocks
+from roles.engine.steps import held_locks
+from roles.engine.steps.held_locks import HeldLocks
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import LockedSite
 from tests.unit.doubles.examples import KEPT_REVISIONS
@@ -40,7 +40,7 @@ def end(
         lock = HeldLocks(run)
         for member in run.cluster.members if gets_lock else ():
             lock.take(member, abandoned="")
-        monkeypatch.setattr(holding, "_changed", lambda state: changed)
+        monkeypatch.setattr(held_locks, "_changed", lambda state: changed)
         with gevent.Timeout(30):
             lock.release(run.inventory.state, failure)
         return [line.strip() for line in caplog.messages if "after_deploy" in line]

@@ -12,7 +12,7 @@ from pyinfra.api.command import FunctionCommand
 from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host
 
-from roles.engine.steps import holding
+from roles.engine.steps import held_locks
 from roles.engine.steps.lock import Lease
 from session_cluster.commands.deploy.rollout import announce
 from session_cluster.shared.hooks import steps as before_roll
@@ -152,7 +152,7 @@ def test_before_roll_does_not_run_after_the_lock_is_lost(hooked: Hooked) -> None
 def test_lock_is_renewed_while_before_roll_runs(
     hooked: Hooked, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.setattr(holding, "RENEW_SECONDS", 0.01)
+    monkeypatch.setattr(held_locks, "RENEW_SECONDS", 0.01)
     renewed = tmp_path / "renewed"
 
     def renew(lease: Lease, host: str) -> None:
@@ -164,7 +164,7 @@ def test_lock_is_renewed_while_before_roll_runs(
         f": >{renewed}; until [ $(wc -l <{renewed}) -ge 10 ]; do sleep 0.05; done",
         hook_timeout=20,
     )
-    holder = holding.HeldLocks(run)
+    holder = held_locks.HeldLocks(run)
     monkeypatch.setattr(Lease, "renew", renew)
     holder.take(run.cluster.members[0], abandoned="")
     try:

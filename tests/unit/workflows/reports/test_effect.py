@@ -1,6 +1,6 @@
 """A run's effect on visitors, on its way from the last line to `history`."""
 
-from roles.engine.steps.holding import audit_entry
+from roles.engine.steps.held_locks import audit_entry
 from roles.engine.steps.interruption import INTERRUPTED
 from roles.engine.steps.run import Outcome
 from session_cluster.shared.history.entries import parse_entries

@@ -11,7 +11,7 @@ import pytest
 
 from roles.app import steps as app
 from roles.engine.scripts import script_text
-from roles.engine.steps.holding import render_audit_logrotate
+from roles.engine.steps.held_locks import render_audit_logrotate
 from roles.lb import steps as lb
 from roles.lb.upstream import ProxiedApp
 from session_cluster.commands.deploy.differences import show_differences

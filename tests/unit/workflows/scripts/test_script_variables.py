@@ -17,7 +17,7 @@ from roles.app import steps as app
 from roles.engine.folders import PACKAGES
 from roles.engine.scripts import AGENT_CALL, ENTRY_WRAPPERS, FULL_DISK_CHECK, PART, script_text
 from roles.engine.ssh import streaming
-from roles.engine.steps import changes, holding, waiting
+from roles.engine.steps import changes, held_locks, waiting
 from roles.engine.steps.lock import LockAction, new_lock
 from roles.lb import steps as lb
 from roles.lb.access_log import AccessLog
@@ -122,7 +122,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         (apply_rules,) = firewall.install_final_rules(run, server)
         apply_rules.execute(host.state, host, {})
     waiting.current_holder(run, server)
-    holding.lock_script(host, run.paths, new_lock("deploy"), LockAction.TAKE)
+    held_locks.lock_script(host, run.paths, new_lock("deploy"), LockAction.TAKE)
     read_history(run, [server])
     with ctx_host.use(host):
         *_, unpack = app.install_release._inner(run, server, artifact)

@@ -15,7 +15,7 @@ from roles.engine.member import Member
 from roles.engine.pyinfra_internals import RunCallbacks, on_failed_hosts, skip_steps
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.failures import stop_run
-from roles.engine.steps.holding import HeldLocks
+from roles.engine.steps.held_locks import HeldLocks
 from roles.engine.steps.interruption import at_interruption
 from roles.engine.steps.lock import ABANDONED, HELD, read_lock, refusal
 from roles.engine.steps.once import Once
@@ -67,8 +67,8 @@ class ReleaseOnFailure(RunCallbacks):
     last host fails.
     """
 
-    def __init__(self, holding: HeldLocks) -> None:
-        self.holding = holding
+    def __init__(self, held: HeldLocks) -> None:
+        self.held = held
         self.step = ""
         self.failed: set[Host] = set()
 
@@ -86,10 +86,10 @@ class ReleaseOnFailure(RunCallbacks):
         return stop_run(state)
 
     def _release(self, state: State) -> None:
-        failure = self.holding.run.failure
+        failure = self.held.run.failure
         names = " and ".join(sorted(str(host.name) for host in self.failed))
         reason = f"{failure.host}: {failure.reason}" if failure else f"{names}: {self.step}"
-        self.holding.release(state, masked_failure(reason))
+        self.held.release(state, masked_failure(reason))
 
 
 class DeployLock:

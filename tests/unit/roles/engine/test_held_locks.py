@@ -11,8 +11,8 @@ from pyinfra.api.host import Host
 
 from roles.agent.limits import LEASE_SECONDS
 from roles.engine.scripts import ScriptResult
-from roles.engine.steps import holding, lock
-from roles.engine.steps.holding import HeldLocks
+from roles.engine.steps import held_locks, lock
+from roles.engine.steps.held_locks import HeldLocks
 from roles.engine.steps.lock import LOST, Lease
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.locking_runs import wait_until
@@ -27,11 +27,11 @@ class Holder:
     def __init__(self, run: LockedRun, patch: pytest.MonkeyPatch) -> None:
         self.run, self.requests = run, Counter[tuple[str, str]]()
         self.answer, self.last = ScriptResult(True, []), {}
-        patch.setattr(holding, "RENEW_SECONDS", 0.01)
-        patch.setattr(holding, "run_script", self._run_script)
-        self.holding = HeldLocks(run)
+        patch.setattr(held_locks, "RENEW_SECONDS", 0.01)
+        patch.setattr(held_locks, "run_script", self._run_script)
+        self.held = HeldLocks(run)
         for member in run.members:
-            self.holding.take(member, abandoned="")
+            self.held.take(member, abandoned="")
 
     def _run_script(
         self, host: Host, script: str, variables: Mapping[str, str], timeout: int
@@ -52,8 +52,8 @@ class Holder:
 def holder(run: LockedRun, monkeypatch: pytest.MonkeyPatch) -> Iterator[Holder]:
     holder = Holder(run, monkeypatch)
     yield holder
-    monkeypatch.setattr(holding, "SCRIPT_TIMEOUT", 0)
-    holder.holding.release(run.inventory.state)
+    monkeypatch.setattr(held_locks, "SCRIPT_TIMEOUT", 0)
+    holder.held.release(run.inventory.state)
 
 
 def test_unresponsive_host_does_not_delay_renewals_on_the_others(holder: Holder) -> None:
@@ -85,16 +85,16 @@ def test_lock_is_kept_if_connections_fail_for_a_moment(holder: Holder) -> None:
 def test_release_gives_up_on_an_unresponsive_host_after_a_timeout(
     holder: Holder, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(holding, "SCRIPT_TIMEOUT", 0.1)
+    monkeypatch.setattr(held_locks, "SCRIPT_TIMEOUT", 0.1)
     with gevent.Timeout(20):
-        holder.holding.release(holder.run.inventory.state, "app1: start")
+        holder.held.release(holder.run.inventory.state, "app1: start")
     assert holder.count("release") == [1, 1, 1] and holder.requests[UNRESPONSIVE, "release"] == 1
 
 
 def test_interrupted_run_releases_its_locks_and_keeps_the_markers(holder):
     ends = []
     holder.run.at_end.append(ends.append)
-    giving_up = gevent.spawn(holder.holding.give_up)
+    giving_up = gevent.spawn(holder.held.give_up)
     wait_until(lambda: holder.count("release") == [1, 1, 1])
     giving_up.kill()
     release = holder.last["release"]
