@@ -52,7 +52,7 @@ class CheckPolicy:
 
     def prepare_restart(self, step: Step) -> None:
         """Test the old release while it still runs, to prepare the checks after the restart."""
-        visitors, is_breaking = self.checks.visitors, self.goal.migrates == "breaking"
+        tester, is_breaking = self.checks.tester, self.goal.migrates == "breaking"
         # Find out whether the old release works before the migration, so that an existing fault
         # isn't blamed on the migration. Skip the test if a new JVM has already started, and so may
         # have migrated the database.
@@ -60,7 +60,7 @@ class CheckPolicy:
             for slot in filter(
                 self._still_answers, self.plan.replaced + self.plan.slots(Action.RECHECK)
             ):
-                visitors.try_before_migration(slot, is_breaking)
+                tester.try_before_migration(slot, is_breaking)
         self._restarted |= keys_of(step.slots)
         if self._checks_old_releases and not self.record.started:
             self.checks.look_at_old_releases(self._old_releases())
@@ -68,7 +68,7 @@ class CheckPolicy:
         # skips this, because the restored release needn't read the failed release's sessions.
         if not self.is_recovery:
             starting = step.slots if step.action is Action.START else self.plan.slots(Action.START)
-            Group().map(visitors.prepare, starting)
+            Group().map(tester.prepare, starting)
 
     def check(self, step: Step) -> list[Problem]:
         blue_green = [s for s in self.plan.methods.get(Method.BLUE_GREEN, []) if s in step.slots]
@@ -124,7 +124,7 @@ class CheckPolicy:
         return self.checks.check_old_releases(step.slots[0], self._old_releases())
 
     def recheck(self, step: Step) -> list[Problem]:
-        errors = ((slot, self.checks.visitors.harm_by_migration(slot)) for slot in step.slots)
+        errors = ((slot, self.checks.tester.harm_by_migration(slot)) for slot in step.slots)
         return [Problem(slot.server, error) for slot, error in errors if error]
 
     def check_move(self, step: Step, try_move: Callable[[], list[Problem]]) -> list[Problem]:
@@ -152,7 +152,7 @@ class CheckPolicy:
         cutover. nginx can't be the cause, because the journey bypasses nginx.
         """
         errors = Group().map(
-            self.checks.visitors.find_journey_error, self.current.final_slots(self.plan)
+            self.checks.tester.find_journey_error, self.current.final_slots(self.plan)
         )
         if not errors or not all(errors):
             return None
@@ -160,7 +160,7 @@ class CheckPolicy:
 
     def forget(self) -> None:
         """Discard what was prepared for the current plan, because a step has failed."""
-        self.checks.visitors.forget()
+        self.checks.tester.forget()
         self._restarted.clear()
 
     @property

@@ -16,7 +16,7 @@ from session_cluster.rollout.plan.advice import unfit_for_redis
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_of
 from session_cluster.rollout.progress import Progress
-from session_cluster.rollout.returning.visitors import returning_visitors_of
+from session_cluster.rollout.returning.survival_check import survival_check_of
 from session_cluster.rollout.watch.old_releases import OldReleases
 from session_cluster.rollout.watch.watching import Move, Watch
 from session_cluster.rollout.watch.witness import Watched
@@ -72,7 +72,7 @@ class Checks:
 
     def __init__(self, run: Run, progress: Progress, log: ReadLog) -> None:
         self.run, self.cluster, self.progress, self.log = run, run.cluster, progress, log
-        self.visitors, self.returning = Visitors(run, progress), returning_visitors_of(run)
+        self.tester, self.returning = SlotTester(run, progress), survival_check_of(run)
         self._old_releases = OldReleases(run)
         self._verdict: RehearsalVerdict | None = None
 
@@ -87,7 +87,7 @@ class Checks:
         which still runs the previous release.
         """
         began = monotonic()
-        failures = self.visitors.visit(slots, held)
+        failures = self.tester.visit(slots, held)
         if rehearses:
             failures = self._after_rehearsal(slots[0], old, failures)
         if any(each.check == SESSIONS for each in failures.values()) and is_loss_accepted(self.run):
@@ -166,11 +166,11 @@ class Checks:
     def check_shared_session(self, slots: Sequence[Slot]) -> list[Problem]:
         """Create a session on the first slot, use it on each other slot, and on the first again."""
         began, first = monotonic(), slots[0]
-        with self.visitors.session_on(first) as session:
+        with self.tester.session_on(first) as session:
             if session is None:
                 return []
             for slot in [*slots[1:], first]:
-                if error := self.visitors.failed_return(session, slot, SHARED):
+                if error := self.tester.failed_return(session, slot, SHARED):
                     reason = (
                         f"{SHARED}: a session from {first.server} fails on {slot.server} at "
                         f"{error}. {NOT_SHAREABLE}"
@@ -187,12 +187,12 @@ class Checks:
         then uses the session on each slot in `receivers`.
         """
         began = monotonic()
-        with self.visitors.session_on(giver) as session:
-            will_move = session and self.visitors.move_first(session.visitor, giver, receivers[0])
+        with self.tester.session_on(giver) as session:
+            will_move = session and self.tester.move_first(session.visitor, giver, receivers[0])
             if (problems := try_move()) or session is None or not will_move:
                 return problems
             for slot in receivers:
-                if error := self.visitors.failed_return(session, slot, MOVED):
+                if error := self.tester.failed_return(session, slot, MOVED):
                     reason = f"a test session that has moved fails on {slot.server} at {error}"
                     return [self._with_cause(slot, unfit_for_redis(giver, reason), began)]
         return []
@@ -205,10 +205,10 @@ class Checks:
         This creates a test session, and calls `offer` to copy it to `receiver`. Return a Problem if
         `offer` fails. Raises BrokenCopyError if the copy doesn't work.
         """
-        with self.visitors.session_on(giver) as session:
+        with self.tester.session_on(giver) as session:
             if (problem := offer()) or session is None:
                 return problem
-            error = self.visitors.failed_return(session, receiver, MOVED)
+            error = self.tester.failed_return(session, receiver, MOVED)
         if error:
             raise BrokenCopyError(f"a test visitor's session fails on the new release at {error}")
         return None
@@ -216,16 +216,16 @@ class Checks:
     def try_login(self, old: Slot, new: Slot) -> Problem | None:
         """Check that a login from the slot `old` works on `new` without a move; else refuse."""
         refusal = partial(Problem, old.server, is_refusal=True)
-        with self.visitors.session_on(old) as session:
+        with self.tester.session_on(old) as session:
             if session is None or not may_prove_login(session.visitor.journey):
                 return refusal(NO_LOGIN)
             # The web server's own sessions are counted, so a failure of one casts no doubt on the
             # count. Any other login that fails is in a place that the library can't see.
             is_counted = session.has_session_cookie and not old.sessions.are_outside
-            if error := self.visitors.failed_return(session, new, LOGIN):
+            if error := self.tester.failed_return(session, new, LOGIN):
                 reason = f"a test login from there fails on the active release at {error}"
                 return refusal(reason, ends_logins=not is_counted)
-            return None if self.visitors.needs_login(session, new) else refusal(NO_LOGIN)
+            return None if self.tester.needs_login(session, new) else refusal(NO_LOGIN)
 
     def _with_cause(self, slot: Slot, reason: str, began: float) -> Problem:
         """Return a Problem that quotes the error's cause from the slot's log.
@@ -288,7 +288,7 @@ class Checks:
         ]
 
 
-class Visitors:
+class SlotTester:
     """Sends test visitors to slots."""
 
     def __init__(self, run: Run, progress: Progress) -> None:

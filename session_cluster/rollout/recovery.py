@@ -148,7 +148,7 @@ class Recovery:
         self.observer.read_again()
         rollout, releases = self.rollout_for(recovery_goal(failed, {})), self.observer.releases()
         active = [s for s in rollout.site.slots if s.state == "active"]
-        errors = {s.server: rollout.checks.visitors.find_journey_error(s) for s in active}
+        errors = {s.server: rollout.checks.tester.find_journey_error(s) for s in active}
         caveat = (
             "" if proves_sessions(self.settings.journey) else ", which may not use the database"
         )

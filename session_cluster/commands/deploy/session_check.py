@@ -23,7 +23,7 @@ from session_cluster.shared.reports.redis_history import ObservedRedis, redis_hi
 from session_cluster.shared.run.run import Run
 
 if TYPE_CHECKING:
-    from session_cluster.rollout.returning.visitors import ReturningVisitors
+    from session_cluster.rollout.returning.survival_check import SurvivalCheck
 
 SESSION_LOST = "A returning visitor has lost its session."
 CHANGES_STAY = (
@@ -34,22 +34,22 @@ CHANGES_STAY = (
 FAILOVER_SECONDS = 10
 
 
-def _visitors_of(run: Run) -> "ReturningVisitors":
+def _survival_check(run: Run) -> "SurvivalCheck":
     # Imported here because the HTTP client loads slowly, and a no-op deploy doesn't need it.
-    from session_cluster.rollout.returning.visitors import returning_visitors_of
+    from session_cluster.rollout.returning.survival_check import survival_check_of
 
-    return returning_visitors_of(run)
+    return survival_check_of(run)
 
 
 def create_test_sessions(run: Run) -> None:
     """Create the test sessions before a change other than a rollout, such as a Redis restart."""
-    _visitors_of(run).arrive(Observer(run).site(), Plan())
+    _survival_check(run).arrive(Observer(run).site(), Plan())
     redis_history_of(run).expect_restart()
 
 
 def require_sessions(run: Run) -> None:
     """Check Redis, the test sessions and the real ones a last time; raises RefusedError."""
-    losses, history = _visitors_of(run).finish(), redis_history_of(run)
+    losses, history = _survival_check(run).finish(), redis_history_of(run)
     history.read_after_restart()
     if failure := _failure_of_redis(run):
         what, advice = failure
@@ -132,7 +132,7 @@ def begin_before_redis(run: Run, member: Member) -> Commands:
         if changes or run.command.renews_passwords:
             create_test_sessions(run)
         if any(restart and restart.starts_empty for restart in changes):
-            _visitors_of(run).tolerate_loss_in_redis()
+            _survival_check(run).tolerate_loss_in_redis()
     yield from ()
 
 

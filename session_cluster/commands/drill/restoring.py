@@ -8,7 +8,7 @@ from roles.engine.steps.changes import required
 from session_cluster.commands.backups.backing_up import backup_files
 from session_cluster.commands.backups.restoring import COPY_TIMEOUT, read_backup, upload_sessions
 from session_cluster.commands.backups.stored import moving_sessions, second_redis
-from session_cluster.commands.drill.visitors import has_kept_session
+from session_cluster.commands.drill.impact import has_kept_session
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.sessions import session_cookies, session_keys
 from session_cluster.shared.visits.visitor import Visitor

@@ -12,7 +12,7 @@ from roles.engine.pyinfra_internals import file_of
 from roles.engine.steps.changes import Commands, refuse
 from roles.engine.steps.run import PLAN
 from session_cluster.commands.drill.exercises import Exercise, exercises
-from session_cluster.commands.drill.visitors import VisitorImpact, visitors_with_sessions, watching
+from session_cluster.commands.drill.impact import VisitorImpact, visitors_with_sessions, watching
 from session_cluster.commands.status.health import refuse_unhealthy
 from session_cluster.shared.cluster.staging import is_staging
 from session_cluster.shared.run.run import Run

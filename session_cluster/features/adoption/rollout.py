@@ -251,7 +251,7 @@ class AdoptingRollout(Rollout):
 
     def _check_probe_session(self, check: Step) -> list[Problem]:
         probe, self._probe, slot = self._probe, None, check.slots[0]
-        if not (error := probe and self.checks.visitors.unreadable(slot, probe)):
+        if not (error := probe and self.checks.tester.unreadable(slot, probe)):
             return []
         reason = (
             f"sessions: a session of the old app can't be read ({error}). If that app keeps them "

@@ -1,1 +1,1 @@
-"""Checks that sessions survive a rollout, by reusing test sessions. Start with visitors.py."""
+"""Checks with test sessions that sessions survive a rollout. Start with survival_check.py."""

@@ -1,6 +1,6 @@
 """Pure functions that decide whether a rollout plan has promised to keep a test session.
 
-visitors.py creates test sessions on the slots. The loss of such a
+survival_check.py creates test sessions on the slots. The loss of such a
 session is a failure only if the plan has promised to keep it.
 """
 

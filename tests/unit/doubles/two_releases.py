@@ -79,13 +79,13 @@ class TwoReleases:
         for name in ("log", "log_styled"):
             patch.setattr(Host, name, lambda host, line, **_: self.said.append(line))
 
-    def visitors(self, own, today=BASKET, work="deploy"):
+    def tester(self, own, today=BASKET, work="deploy"):
         stored = stored_text(read_journey(own)).strip() if own else ""
         self.hosts.answers["read_journey"] = printed(StoredJourney(stored))
         self.run = self.hosts.run(journey=today, smoke_timeout=1, session_gate_timeout=1)
         self.run.command = command_for(work)
         self.checks = checks_for(self.run)
-        return self.checks.visitors
+        return self.checks.tester
 
     def hand_over(self, own, today=BASKET):
         """Return why the test session fails on the new release, or None."""
@@ -93,7 +93,7 @@ class TwoReleases:
         def assert_no_connection_is_open():
             assert all(each.closed for each in self.hosts.transport.channels)
 
-        self.visitors(own, today)
+        self.tester(own, today)
         try:
             return self.checks.try_handover(self.old, self.new, assert_no_connection_is_open)
         except BrokenCopyError as error:
@@ -103,7 +103,7 @@ class TwoReleases:
 
     def recheck(self, own, migrated, migrates="compatible"):
         """Return the problems after a migration that changes the old release's pages."""
-        self.visitors(own)
+        self.tester(own)
         goal = Goal("run", (8080,), migrates=migrates)
         rollout = rollout_for(goal, lambda: Servers((), (), 0), self.checks)
         rollout.progress = self.checks.progress

@@ -5,8 +5,8 @@ from types import SimpleNamespace
 import pytest
 
 from roles.engine.errors import RefusedError
+from session_cluster.commands.drill.impact import watching
 from session_cluster.commands.drill.steps import refuse_unconfirmed
-from session_cluster.commands.drill.visitors import watching
 from session_cluster.shared.visits.walk import StepFailedError
 from tests.unit.doubles.examples import cluster
 

@@ -14,7 +14,7 @@ from roles.agent.queries.read_log import LoggedGroup, LogPart
 from roles.engine.errors import UnreadableError
 from roles.engine.steps.interruption import INTERRUPTED
 from roles.engine.steps.run import Outcome
-from session_cluster.commands.drill.visitors import VisitorImpact
+from session_cluster.commands.drill.impact import VisitorImpact
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.reports.measuring import Measured, sentence
 from session_cluster.shared.reports.requests import classify_requests, timeline

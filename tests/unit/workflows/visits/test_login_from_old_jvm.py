@@ -43,7 +43,7 @@ def try_login(site):
         return replace(slot, port=app.server_port)
 
     def try_login(last_step, old_cookie, new_cookie, are_outside=False):
-        site.visitors(None, [LOGIN, last_step])
+        site.tester(None, [LOGIN, last_step])
         old = replace(running(site.old, old_cookie), sessions=Sessions(are_outside=are_outside))
         return site.checks.try_login(old, running(site.new, new_cookie))
 

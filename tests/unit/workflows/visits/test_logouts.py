@@ -7,7 +7,7 @@ import httpx
 import pytest
 
 from roles.agent.machine.network import TEST_HEADER
-from session_cluster.commands.drill.visitors import admitted
+from session_cluster.commands.drill.impact import admitted
 from session_cluster.shared.visits.orders import MOST_ANSWERS_PER_JVM, keep_session, log_out
 from session_cluster.shared.visits.walk import StepFailedError
 from tests.unit.doubles.fake_site import page, visitor

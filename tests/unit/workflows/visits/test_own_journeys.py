@@ -11,7 +11,7 @@ REASON = "a test visitor's session fails on the new release at "
 
 
 def test_only_another_revision_is_read_from_the_host(site):
-    visitors = site.visitors(CART)
+    visitors = site.tester(CART)
     desired = replace(site.new, revision=site.run.decision.revision)
     assert visitors.find_journey_error(desired) is None and "read_journey" not in site.hosts.given
     assert visitors.find_journey_error(site.old) is None and site.said == []
@@ -19,7 +19,7 @@ def test_only_another_revision_is_read_from_the_host(site):
 
 
 def test_witness_takes_its_own_journey(site):
-    site.visitors(CART)
+    site.tester(CART)
     witness = Watched(site.run.cluster.app[0], "blue", site.old.port, site.old.revision)
     assert witness.visits(site.run).find_journey_error_once() is None
 
@@ -27,7 +27,7 @@ def test_witness_takes_its_own_journey(site):
 @pytest.mark.parametrize(("status", "passes"), [(403, True), (500, False)])
 def test_todays_journey_decides_unless_the_own_gets_a_server_error(site, status, passes):
     site.old_app.pages |= {"/cart": [status], "/basket": [200]}
-    assert (site.visitors(CART).find_journey_error(site.old) is None) == passes
+    assert (site.tester(CART).find_journey_error(site.old) is None) == passes
     assert (
         any("passes the configured journey, but not its stored" in line for line in site.said)
         == passes
@@ -36,7 +36,7 @@ def test_todays_journey_decides_unless_the_own_gets_a_server_error(site, status,
 
 def test_host_gets_no_variable_that_todays_journey_does_not_use(site, monkeypatch):
     monkeypatch.setenv("OTHER", "private")
-    error = site.visitors([{"get": "/cart?a={env:OTHER}"}]).find_journey_error(site.old)
+    error = site.tester([{"get": "/cart?a={env:OTHER}"}]).find_journey_error(site.old)
     assert "GET /basket" in error and "variable OTHER" in site.said[0]
 
 
@@ -44,12 +44,12 @@ def test_host_gets_no_variable_that_todays_journey_does_not_use(site, monkeypatc
 def test_journey_that_has_failed_before_a_migration_is_no_sign_of_harm(site, own):
     assert site.recheck(own, {}) == []
     assert "0ld.1 fails the configured journey before the migration" in site.said[0]
-    assert site.checks.visitors.find_journey_error(site.old) is None
+    assert site.checks.tester.find_journey_error(site.old) is None
 
 
 def test_start_page_is_not_enough_after_a_breaking_migration(site):
     site.recheck(None, {}, "breaking")
-    assert site.checks.visitors.find_journey_error(site.old)
+    assert site.checks.tester.find_journey_error(site.old)
 
 
 @pytest.mark.parametrize("own", [None, [{"get": "/"}], CART])
@@ -60,7 +60,7 @@ def test_journey_that_fails_only_after_a_migration_is_a_sign_of_harm(site, own):
 
 @pytest.mark.parametrize("own", [None, CART])
 def test_rollback_passes_by_its_own_journey_or_names_the_way_through(site, own):
-    failures = site.visitors(own, work="rollback").visit([site.old], ())
+    failures = site.tester(own, work="rollback").visit([site.old], ())
     assert failures == {} if own else "`--data journey=…`" in failures[site.old].failed
 
 
@@ -101,7 +101,7 @@ def test_no_visitor_moves_without_a_session(site):
 
 @pytest.mark.parametrize(("status", "has_advice"), [(404, True), (500, False)])
 def test_wrong_journey_shows_its_step_and_the_way_to_correct_it(site, status, has_advice):
-    site.visitors(None)
+    site.tester(None)
     site.checks.log = lambda *_: ("the last lines of its log:", "its log has no exception")
     site.new_app.pages["/basket"] = [status]
     (problem,) = site.checks.check([site.new], held=(), rehearses=False, old=None)

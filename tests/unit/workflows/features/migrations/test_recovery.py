@@ -51,7 +51,7 @@ class FailedRelease:
         rollout.site.slots = [
             Slot(server, "blue", state="active", revision="0ld.1") for server in SERVERS
         ]
-        rollout.checks.visitors.find_journey_error = lambda slot: (
+        rollout.checks.tester.find_journey_error = lambda slot: (
             "status 500" if slot.server in self.failing_servers else None
         )
         return rollout

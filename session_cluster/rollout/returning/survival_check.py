@@ -67,8 +67,8 @@ ENDED_EARLY = "the run ended before the test visitor could return"
 CANNOT_UNDO = "going back would not restore the sessions"
 
 
-class ReturningVisitors:
-    """The returning visitors of one run. Their results go into the run's record.
+class SurvivalCheck:
+    """Follows the returning visitors of one run. Their results go into the run's record.
 
     After a failure, the run executes further steps to recover. The test sessions aren't checked
     between those steps, because the checks would delay the recovery.
@@ -424,11 +424,11 @@ class ReturningVisitors:
 
 
 @cache
-def returning_visitors_of(run: Run) -> ReturningVisitors:
-    visitors = ReturningVisitors(run)
-    run.shared_user.free_sessions = visitors.free_test_user
-    at_interruption(visitors.log_out)
+def survival_check_of(run: Run) -> SurvivalCheck:
+    check = SurvivalCheck(run)
+    run.shared_user.free_sessions = check.free_test_user
+    at_interruption(check.log_out)
     # Insert at the front, so that the test visitors log out before the run's report counts the
     # sessions.
-    run.at_end.insert(0, lambda outcome: visitors.log_out())
-    return visitors
+    run.at_end.insert(0, lambda outcome: check.log_out())
+    return check
