@@ -7,7 +7,7 @@ from typing import cast
 
 from roles.engine.member import Member
 from roles.engine.templates import TEMPLATES, render
-from roles.lb.completing import CompletedSite, complete
+from roles.lb.completed_site import CompletedSite, complete
 from roles.lb.inherited import resets
 from roles.lb.nginx_features import HostNginx
 from roles.lb.own_pages import read_own_page

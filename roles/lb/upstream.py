@@ -123,7 +123,7 @@ def render_upstream(
         # `pool` is the name of the upstream that lists the app servers.
         #
         # With nginx_site, the operator writes `proxy_pass http://<app_name>` as a placeholder,
-        # which completing.py replaces. Avoid naming the upstream <app_name> in that case.
+        # which completed_site.py replaces. Avoid naming the upstream <app_name> in that case.
         # Otherwise, a missed placeholder would silently bypass the kit's server block.
         pool=f"{settings.app_name}-servers" if settings.nginx_site else settings.app_name,
         variable=variable_name(settings),

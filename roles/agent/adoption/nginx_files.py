@@ -42,7 +42,7 @@ def restore_original_files(
     """Restore the old site's nginx files, and disable the new server blocks (`nginx_site`).
 
     Some originals would break other sites on the host if they were restored unchanged. `revised`
-    maps their paths to the content to write instead (computed by roles/lb/leaving.py).
+    maps their paths to the content to write instead (computed by roles/lb/remaining_sites.py).
 
     If nginx rejects the restored files, undo the change and raise FailedError.
     """

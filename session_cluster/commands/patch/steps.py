@@ -16,8 +16,8 @@ from roles.engine.steps.run import PLAN
 from roles.profile import Profile
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.host_patch import HostPatch, find_updates
-from session_cluster.commands.patch.left import notes, obstacles, pending_work_errors
 from session_cluster.commands.patch.plan import patch_order, restart_error, sentences
+from session_cluster.commands.patch.skipped_updates import notes, obstacles, pending_work_errors
 from session_cluster.commands.status.health import refuse_unhealthy
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.rollout import Rollout

@@ -19,9 +19,9 @@ from roles.engine.steps.changes import Commands, refuse, show
 from roles.engine.steps.held_locks import under_own_lock
 from roles.engine.steps.lock import new_id
 from roles.engine.steps.run import PLAN
-from roles.lb.leaving import InstalledSite, installed_site
 from roles.lb.old_files import ANY_ENCODING
 from roles.lb.ownership import foreign_to_lb
+from roles.lb.remaining_sites import InstalledSite, installed_site
 from roles.system.entries import read_entries
 from session_cluster.commands.retire.settings import RetireSettings, build_retirement
 from session_cluster.shared.cluster.paths import Paths

@@ -19,7 +19,7 @@ from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
 from roles.engine.steps.changes import change
 from roles.engine.templates import render
-from roles.lb.leaving import installed_site
+from roles.lb.remaining_sites import installed_site
 from session_cluster.features.adoption.old_apps import old_ports
 from session_cluster.shared.run.gathering import FACTS_TIMEOUT
 from session_cluster.shared.run.run import Run

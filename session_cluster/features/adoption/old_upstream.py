@@ -17,7 +17,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member, url_address
 from roles.engine.replies import NoReply, reply_in
 from roles.engine.templates import render
-from roles.lb.completing import KITS_HEADERS, sets_real_ip
+from roles.lb.completed_site import KITS_HEADERS, sets_real_ip
 from roles.lb.existing_sites import LISTEN_ADDRESS_PATTERN, PORT
 from roles.lb.includes import http_block
 from roles.lb.old_files import adopted_files, remaining_files

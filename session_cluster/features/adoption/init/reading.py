@@ -21,11 +21,11 @@ from session_cluster.features.adoption.known_differences import (
     FORWARDED_HEADERS,
     actuator_difference,
 )
-from session_cluster.features.adoption.old_site.carrying import carry_over
+from session_cluster.features.adoption.old_site.converted_settings import carry_over
 from session_cluster.features.adoption.old_site.files import AdoptedFiles
-from session_cluster.features.adoption.old_site.finding import OldSite, find_site
 from session_cluster.features.adoption.old_site.front import RunningApp
-from session_cluster.features.adoption.old_site.started import differences
+from session_cluster.features.adoption.old_site.launch_configuration import differences
+from session_cluster.features.adoption.old_site.site_choice import OldSite, find_site
 from session_cluster.features.adoption.old_site.survey import SUDO_PASSWORD, OldHost
 from session_cluster.shared.cluster.cluster import GROUPS
 from session_cluster.verify.host_keys import compare

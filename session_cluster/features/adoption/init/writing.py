@@ -19,7 +19,7 @@ from session_cluster.commands.init.writing import (
     write_and_report,
 )
 from session_cluster.features.adoption.init.reading import read_site
-from session_cluster.features.adoption.old_site.finding import running_site
+from session_cluster.features.adoption.old_site.site_choice import running_site
 
 
 def write_adopted_site(answers: Answers, inventory: Path, adds_keys: bool) -> list[str]:

@@ -10,8 +10,8 @@ from roles.agent.slots.environment_file import Environment, environment_text
 from roles.app.passwords import secrets_in_text
 from roles.engine.errors import RefusedError
 from roles.lb.syntax import Directive, parse
-from session_cluster.features.adoption.old_site.carrying import Carried
-from session_cluster.features.adoption.old_site.finding import OldSite
+from session_cluster.features.adoption.old_site.converted_settings import Carried
+from session_cluster.features.adoption.old_site.site_choice import OldSite
 
 # `NGINX_SECRET` matches the name of a directive, header or variable that may be followed by a
 # secret. `NO_SECRET` matches values that aren't secret even after such a name, for example `off` or

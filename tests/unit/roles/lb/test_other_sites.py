@@ -3,9 +3,9 @@
 import pytest
 
 from roles.lb.editing import edited
-from roles.lb.leaving import InstalledSite
 from roles.lb.other_sites import default_sockets, explicit_default_edits, other_sites, servers_in
 from roles.lb.paths import LbPaths
+from roles.lb.remaining_sites import InstalledSite
 
 PATHS = LbPaths("my-shop")
 OLD = "server { listen 443; server_name shop.example; location / { proxy_pass http://old; } }"

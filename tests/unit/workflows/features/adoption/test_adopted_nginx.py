@@ -7,10 +7,10 @@ import pytest
 from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
 from roles.lb.syntax import parse
-from session_cluster.features.adoption.old_site.carrying import carry_over
+from session_cluster.features.adoption.old_site.converted_settings import carry_over
 from session_cluster.features.adoption.old_site.files import seems_secret
-from session_cluster.features.adoption.old_site.finding import find_site
 from session_cluster.features.adoption.old_site.front import KITS_MARK, OWN_SITE_SUFFIX
+from session_cluster.features.adoption.old_site.site_choice import find_site
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
 from tests.unit.workflows.features.adoption.test_init import NGINX, SITE, Host, java

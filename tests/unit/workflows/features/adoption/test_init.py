@@ -7,8 +7,8 @@ import pytest
 
 from roles.app.artifact import read_artifact
 from session_cluster.commands.init.other_sites import free_ports
-from session_cluster.features.adoption.old_site.carrying import carry_over
-from session_cluster.features.adoption.old_site.finding import find_site
+from session_cluster.features.adoption.old_site.converted_settings import carry_over
+from session_cluster.features.adoption.old_site.site_choice import find_site
 from session_cluster.features.adoption.old_site.spring_files import DEFAULT_LOCATIONS
 from session_cluster.features.adoption.old_site.survey import Process, Survey
 from tests.unit.doubles.examples import cluster

@@ -32,7 +32,7 @@ from roles.lb.site import SiteState
 from roles.lb.syntax import files_in
 from roles.lb.upstream import ProxiedApp, render_upstream
 from roles.profile import Profile
-from session_cluster.features.adoption.old_site.finding import find_site
+from session_cluster.features.adoption.old_site.site_choice import find_site
 from tests.unit.doubles.edge_app import OFFER
 from tests.unit.doubles.lb import lb_settings
 from tests.unit.doubles.loopback_nginx import unused_port, wait_until

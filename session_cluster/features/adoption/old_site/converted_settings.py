@@ -24,6 +24,11 @@ from roles.app.spring import (
 from roles.app.written_values import NEW_FORWARDING, keeps_sessions_in_redis
 from roles.profile import Profile
 from session_cluster.features.adoption.old_site.front import RunningApp
+from session_cluster.features.adoption.old_site.launch_configuration import (
+    LaunchConfiguration,
+    configuration_of,
+    read_launch_configuration,
+)
 from session_cluster.features.adoption.old_site.sessions import (
     REDIS_PASSWORD,
     redis_login,
@@ -36,11 +41,6 @@ from session_cluster.features.adoption.old_site.spring_files import (
     LOCATION,
     MORE_LOCATIONS,
     SpringFiles,
-)
-from session_cluster.features.adoption.old_site.started import (
-    LaunchConfiguration,
-    configuration_of,
-    read_launch_configuration,
 )
 from session_cluster.features.adoption.old_site.survey import Process
 from session_cluster.features.adoption.old_site.unit_options import has_dynamic_user, not_carried

@@ -3,7 +3,7 @@
 import pytest
 
 from session_cluster.commands.patch.facts import Updates
-from session_cluster.commands.patch.left import notes, obstacles, pending_work_errors
+from session_cluster.commands.patch.skipped_updates import notes, obstacles, pending_work_errors
 
 
 def failures(found):
