@@ -75,7 +75,7 @@ lint: set-up ## Check style, types, shell scripts and licences
 	@said=$$(.venv/bin/lint-imports --no-logo --no-cache) || { echo "$$said"; exit 1; }
 	@$(PYTHON) -m setup.settings_table --check
 	@.venv/bin/pip-licenses >/dev/null
-	@shellcheck -a -x -P .:roles setup/*.sh templates/redis/*.sh templates/keepalived/*/*.sh templates/app/etc/*.sh bench/ansible/*.sh .ci/run
+	@shellcheck -a -x -P .:roles setup/*.sh templates/redis/*.sh templates/keepalived/*/*.sh bench/ansible/*.sh .ci/run
 	@# Python sets some of their variables, which a unit test checks (SC2154).
 	@shellcheck -a -x -e SC2154 -P roles:session_cluster $$(find roles session_cluster -name '*.sh' ! -path '*/parts/*') \
 	    session_cluster/features/*/scripts/parts/facts.sh session_cluster/features/*/scripts/parts/retire.sh

@@ -9,7 +9,7 @@ from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from roles.engine.member import Member
 from roles.lb.files import lb_paths
 from roles.profile import Profile
-from roles.redis.files import eviction_files
+from roles.redis.files import service_files
 from session_cluster.commands.deploy.hosts import missing_packages
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
@@ -51,8 +51,8 @@ def placed_paths(cluster: Cluster, member: Member) -> list[str]:
             Paths.redis_admin_password_file,
             paths.redis_password_file,
         ]
-        result += eviction_files(paths)
-        result += _wanted_by("redis-server.service", Paths.redis_room_unit_file)
+        result += service_files(paths)
+        result += _wanted_by("redis-server.service", Paths.redis_service_unit_file)
     return result
 
 

@@ -73,7 +73,7 @@ class SitePaths(EnginePaths):
     unit = AppPath("{app}.service")
     # The environment of the active JVM, which contains the Redis password.
     environment_file = AppPath("/etc/{app}/{app}.env")
-    # The script that closes the app's connections to the former Redis primary after a failover.
-    follower_script_file = AppPath("/etc/{app}/follow-redis.sh")
+    # The program that closes the app's connections to the former Redis primary after a failover.
+    follower_program = AppPath("/etc/{app}/follow-redis.py")
     follower_unit = AppPath("session-cluster-{app}-redis.service")
     follower_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-redis.service")

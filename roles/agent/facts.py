@@ -1,9 +1,19 @@
 """Parses a host's facts, which the kit's scripts print as `name value` lines (`nginx active`)."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from roles.agent.machine.machine import Machine
 
 Found = Mapping[str, Sequence[str]]
+# Pairs of name and value. A fact whose value is None or False isn't printed.
+Facts = Iterator[tuple[str, object]]
+
+
+def say_facts(machine: Machine, facts: Iterable[tuple[str, object]]) -> None:
+    for name, value in facts:
+        if value is not None and value is not False:
+            machine.say(f"{name} {'yes' if value is True else value}")
 
 
 def facts_in(lines: Iterable[str]) -> Found:

@@ -27,7 +27,7 @@ RELEASE_MARK = "java.options"
 def _files(paths: AppPaths) -> list[str]:
     files = [paths.unit_file, *map(paths.slot_unit_file, SLOTS), paths.environment_file]
     files += [paths.properties_file, *paths.earlier_shared_paths.split()]
-    return [*files, paths.follower_script_file]
+    return [*files, paths.follower_program]
 
 
 def _links(paths: AppPaths) -> dict[str, str]:

@@ -33,13 +33,15 @@ SCRIPT_LIMIT = "session_cluster_script_limit"
 # Matches a line `. path/file.sh`, which is replaced with that file's text before a script is sent.
 # With a * in the path, the line is replaced with all matching files, in alphabetical order.
 PART = re.compile(r"^\. ([\w/*]+\.sh)$", re.MULTILINE)
-AGENT_CALL = re.compile(r"\b(?:call|ask)_agent ((?:steps|queries)\.\w+)")
+AGENT_CALL = re.compile(r"\b(?:call|ask)_agent ((?:steps|redis_steps|queries)\.\w+)")
+STEP_WRAPPER = """. engine/scripts/parts/common.sh
+. engine/scripts/parts/agent.sh
+wait_for_other_runs "${}" "$busy_timeout"
+call_agent {}.{{}}"""
 # The shell wrapper that calls an entry point of the agent, for each folder of entry points.
 ENTRY_WRAPPERS = {
-    "steps": """. engine/scripts/parts/common.sh
-. engine/scripts/parts/agent.sh
-wait_for_other_runs "$state" "$busy_timeout"
-call_agent steps.{}""",
+    "steps": STEP_WRAPPER.format("state", "steps"),
+    "redis_steps": STEP_WRAPPER.format("redis_state", "redis_steps"),
     "queries": ". engine/scripts/parts/agent.sh\nask_agent queries.{}",
 }
 # The shell reads the script from standard input, so that process lists don't show its variables.

@@ -9,19 +9,27 @@ locally, and makes one SSH round trip for each file that it reads and each comma
 """
 
 import shlex
-from base64 import b64decode
+from base64 import b64decode, b64encode
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from io import BytesIO
+from typing import BinaryIO
 
 from roles.agent.entry import call
 from roles.agent.machine.clock import Clock
-from roles.agent.machine.commands import Commands, ProgramResult
+from roles.agent.machine.commands import TIMED_OUT, Commands, ProgramResult
+from roles.agent.machine.connections import Connection, Endpoint
 from roles.agent.machine.files import Files, Status, as_text
 from roles.agent.machine.machine import Machine, machine_of
+from roles.agent.machine.network import Network
 
 # On a host without Python, scripts/parts/agent.sh prints this prefix and the query's name.
 UNANSWERED = "without_python "
 # A function that runs a shell script on the host as root, and returns the output lines.
 Shell = Callable[[str], Sequence[str]]
+# Sends its input to the address $0 and the port $1, and prints the response.
+TCP_RELAY = ("bash", "-c", 'exec 3<>"/dev/tcp/$0/$1" && cat >&3 && cat <&3')
+# An invalid request, after which Redis and Sentinel close the connection. Sentinel has no QUIT.
+HANG_UP = b"*x\r\n"
 
 
 def with_query_results(
@@ -42,9 +50,10 @@ def with_query_results(
         yield from answer
 
 
-def remote_machine(commands: Commands, say: Callable[[str], None]) -> Machine:
+def remote_machine(commands: "RemoteCommands", say: Callable[[str], None]) -> Machine:
     """Return a Machine that reads a host only through `commands`."""
-    return machine_of(_Clock(commands), _Files(commands), commands, say)
+    machine = machine_of(_Clock(commands), _Files(commands), commands, say)
+    return machine._replace(network=_Network(commands))
 
 
 class RemoteCommands(Commands):
@@ -53,17 +62,46 @@ class RemoteCommands(Commands):
     def __init__(self, shell: Shell) -> None:
         self._shell = shell
 
-    def run(self, *command: str, timeout: float | None = None) -> ProgramResult:
-        limited = ("timeout", str(timeout), *command) if timeout else command
-        script = (
-            f"{{ {shlex.join(limited)} </dev/null 2>/dev/null; printf ' %s' $?; }} | base64 -w 0"
-        )
+    def run(self, *command: str, timeout: float | None = None, sent: bytes = b"") -> ProgramResult:
+        """`sent` is the program's input. printf is built in, so process lists don't show it."""
+        limited = shlex.join(("timeout", str(timeout), *command) if timeout else command)
+        source = f"printf {b64encode(sent).decode()} | base64 -d |" if sent else "</dev/null"
+        script = f"{{ {source} {limited} 2>/dev/null; printf ' %s' $?; }} | base64 -w 0"
         lines = self._shell(f"echo ended $({script})")
         encoded = next((each[6:] for each in lines if each.startswith("ended ")), None)
         if encoded is None:
             raise ConnectionError(f"no answer to `{command[0]}`")
         output, _, code = b64decode(encoded).rpartition(b" ")
         return ProgramResult(int(code), output)
+
+
+class _Connection(Connection):
+    """Connects to Redis once for each exchange."""
+
+    def __init__(self, commands: RemoteCommands, endpoint: Endpoint, seconds: float) -> None:
+        self._commands, self._endpoint, self._seconds = commands, endpoint, seconds
+
+    def exchange(self, request: bytes) -> BinaryIO:
+        address, port, uses_tls, trusted = self._endpoint
+        relay = [*TCP_RELAY, address, str(port)]
+        if uses_tls:
+            relay = ["openssl", "s_client", "-quiet", "-host", address, "-port", str(port)]
+            # A query verifies only an external Redis, and does so with the system's CAs.
+            relay += ["-verify_return_error"] if trusted else ["-no-CAfile"]
+        ended = self._commands.run(*relay, timeout=self._seconds, sent=request + HANG_UP)
+        if ended.code == TIMED_OUT:
+            raise TimeoutError
+        return BytesIO(ended.output)
+
+    def close(self) -> None:
+        pass
+
+
+class _Network(Network):
+    _commands: RemoteCommands
+
+    def connect(self, endpoint: Endpoint, seconds: float) -> Connection:
+        return _Connection(self._commands, endpoint, seconds)
 
 
 class _Clock(Clock):

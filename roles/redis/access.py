@@ -1,15 +1,15 @@
-"""Builds the redis-cli commands with which the kit logs in to a site's Redis.
+"""Describes how the agent and redis-cli log in to a site's Redis.
 
-The commands run on a Redis host, or on an app server if Redis is external (`redis_address`).
+They run on a Redis host, or on an app server if Redis is external (`redis_address`).
 """
 
 import shlex
 from dataclasses import dataclass
 
+from roles.agent.redis.targets import RedisTarget
 from roles.agent.slots.session_store import SessionStore
 from roles.engine.member import Member, url_address
 from roles.redis.group import RedisGroup
-from roles.redis.paths import RedisPaths
 
 # The system's CA certificates. Debian's Java trusts the same CAs, so redis-cli and the app accept
 # the same server certificates.
@@ -106,28 +106,37 @@ def _external_access(group: RedisGroup) -> RedisAccess:
     client = [paths.redis_cli, *(["--user", settings.redis_user] if settings.redis_user else [])]
     client += ["-h", settings.redis_address, "-p", str(settings.redis_port)]
     if settings.redis_tls:
-        client += _external_tls(settings.redis_address)
-    password = credential_command(paths.environment_file, "PASSWORD")
+        client += ["--tls", "--cacert", SYSTEM_CAS, "--sni", settings.redis_address]
+    line = r's/^SPRING_DATA_REDIS_PASSWORD="\(.*\)"$/\1/p'
+    password = f"sed -n {shlex.quote(line)} {shlex.quote(paths.environment_file)}"
     return RedisAccess(group.clients[0], tuple(client), password)
 
 
-def _external_tls(host: str) -> tuple[str, ...]:
-    return "--tls", "--cacert", SYSTEM_CAS, "--sni", host
+def app_target(group: RedisGroup, password: str) -> RedisTarget:
+    """Return the primary and the app's login, as the host `redis_access(group).member` sees it."""
+    settings = group.settings
+    if not group.members:
+        place = _external_target(settings.redis_address, settings.redis_port, settings.redis_tls)
+        return place._replace(user=settings.redis_user, password=password)
+    return RedisTarget(
+        group.members[0].address,
+        settings.redis_app_port,
+        sentinel_port=settings.sentinel_port if group.replicates else 0,
+        uses_tls=settings.own_redis_tls,
+        trusted_file=settings.paths.redis_certificate if group.replicates else "",
+        user=settings.app_name,
+        password=password,
+    )
 
 
-def external_login(store: SessionStore, environment_file: str) -> dict[str, str]:
-    """Return the variables with which external_login.sh logs in to a JVM's external Redis."""
+def slot_target(store: SessionStore, environment_file: str) -> RedisTarget:
+    """Return a JVM's external Redis, with the login from the JVM's environment."""
     address, _, port = store.addresses[0].rpartition(":")
-    host = address.strip("[]")
-    tls = _external_tls(host) if store.uses_tls else ()
-    return {
-        "client": " ".join([RedisPaths.redis_cli, "-h", host, "-p", port, *tls]),
-        "print_user": credential_command(environment_file, "USERNAME"),
-        "print_password": credential_command(environment_file, "PASSWORD"),
-    }
+    place = _external_target(address.strip("[]"), int(port), store.uses_tls)
+    return place._replace(login_file=environment_file)
 
 
-def credential_command(environment_file: str, part: str) -> str:
-    """Return a shell command that prints the app's USERNAME or PASSWORD for Redis."""
-    line = rf's/^SPRING_DATA_REDIS_{part}="\(.*\)"$/\1/p'
-    return f"sed -n {shlex.quote(line)} {shlex.quote(environment_file)}"
+def _external_target(address: str, port: int, uses_tls: bool) -> RedisTarget:
+    return RedisTarget(
+        address, port, uses_tls=uses_tls, trusted_file=SYSTEM_CAS if uses_tls else ""
+    )

@@ -137,9 +137,8 @@ class RedisFacts(SystemFacts):
     redis_listens: int | None = number()
     redis_memory_mb: int | None = number()
     redis_users: tuple[RedisUser, ...] = all_of("redis_user", _user)
-    # The checksum of the cache eviction service's files, or "stopped" if the service is installed
-    # but not running. The service deletes cache entries so that Redis doesn't fill up.
-    redis_room: str | None = text()
+    # The checksum of `redis_service_files`, or "stopped" if the installed service doesn't run.
+    redis_service: str | None = text()
     # One checksum over the app's password and Sentinel's password. Every Redis host must report the
     # same checksum.
     redis_secrets: str | None = text()

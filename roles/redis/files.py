@@ -1,7 +1,9 @@
 """Renders Redis's configuration files and systemd units, and the ACL rules of an app's user."""
 
+from functools import cache
 from math import ceil
 
+from roles.engine.agent import PYTHON, program, variables_of
 from roles.engine.member import Member
 from roles.engine.templates import render
 from roles.redis.group import RedisGroup
@@ -62,7 +64,7 @@ def redis_rights(
     CONFIG GET if the app configures Redis itself at startup (`sets_up`).
     """
     rights = _owner_rights(own_data) if own_data else _restricted_rights(settings)
-    # The scripts on the hosts take the first key pattern for the sessions' namespace.
+    # The agent takes the first key pattern for the sessions' namespace.
     rights = ["resetkeys", f"~{settings.session_keys}*", *rights]
     return " ".join([*rights, CONFIGURING_COMMAND] if sets_up else rights)
 
@@ -85,7 +87,7 @@ def _restricted_rights(settings: RedisSettings) -> list[str]:
     ]
     return [
         *(f"~{prefix}*" for prefix in prefixes),
-        # %RW~ means the same as ~, but the scripts on the hosts don't take it for a prefix.
+        # %RW~ means the same as ~, but the agent doesn't take it for a prefix.
         *(f"%RW~{pattern}" for pattern in derived),
         *("resetchannels", *(f"&{channel}" for channel in channels)),
         *DATA_COMMANDS,
@@ -175,11 +177,18 @@ def render_renewal(group: RedisGroup, member: Member) -> dict[str, str]:
     }
 
 
-def eviction_files(paths: RedisPaths) -> dict[str, str]:
-    """Return the files of the service that deletes cache entries before Redis is full."""
+@cache
+def service_files(paths: RedisPaths) -> dict[str, str]:
+    """Return the kit's programs on a Redis host, and their unit. They are the same for all apps."""
+    entries = ["services.redis_service", "services.hand_over"]
     templates = {
-        paths.redis_room_script: "redis/keep-room.sh",
         paths.redis_room_command: "redis/keep-room.lua",
-        paths.redis_room_unit_file: "redis/systemd/system/keep-room.service.j2",
+        paths.redis_repair_script: "redis/repair.sh",
+        paths.redis_service_unit_file: "redis/systemd/system/agent.service.j2",
     }
-    return {path: render(template, **paths.variables) for path, template in templates.items()}
+    return {
+        paths.redis_program: program(entries, variables_of(paths.redis_layout)),
+        **{
+            path: render(name, **paths.variables, python=PYTHON) for path, name in templates.items()
+        },
+    }

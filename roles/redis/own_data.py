@@ -20,7 +20,7 @@ class OwnData:
 
     @property
     def patterns(self) -> list[str]:
-        """The key patterns for Redis's ACL file, from which keep-room.sh reads the caches.
+        """The key patterns for Redis's ACL file, from which the agent reads the caches.
 
         "*" comes last, because Redis rejects any pattern after it.
         """

@@ -11,18 +11,21 @@ from enum import StrEnum
 from pyinfra.api import FunctionCommand, Host, State
 
 from roles.agent.limits import BUSY_TIMEOUT
+from roles.agent.redis.configuring import SharedSecrets
+from roles.agent.redis_steps import rotate_passwords
+from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, run_step, step
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_steps import shared_secrets
 
-# The timeout of rotate_passwords.sh in seconds, excluding the wait for the host's lock.
+# The timeout of a step in seconds, excluding the wait for the host's lock.
 STEP_TIMEOUT = 60
 
 
 class RotationStep(StrEnum):
-    """The actions of rotate_passwords.sh, in the order in which they run.
+    """The steps of a rotation, in the order in which they run.
 
     ACCEPT makes the new passwords valid in addition to the old passwords. USE switches the host's
     own connections and password files to the new passwords. FORGET disables the old passwords.
@@ -58,21 +61,18 @@ def rotation_messages(redis: RedisRun) -> list[str]:
 
 def _on_each_host(redis: RedisRun, step: RotationStep, members: Iterable[Member]) -> bool:
     """Run a step on one host after the other, until one fails."""
+    paths = redis.paths
     for member in members:
         host = redis.run.host(member)
         try:
-            secrets = shared_secrets(redis, member) if step == RotationStep.ACCEPT else {}
+            secrets = (
+                shared_secrets(redis, member) if step == RotationStep.ACCEPT else SharedSecrets()
+            )
         except RefusedError as error:
             return refuse(host.state, host, str(error))
-        variables = {
-            "action": step,
-            "begins": "yes" if redis.run.command.renews_passwords else "",
-            "port": str(redis.group.settings.redis_port),
-            "app_password": secrets.get("app_password", ""),
-            "sentinel_password": secrets.get("sentinel_password", ""),
-        }
-        timeout = BUSY_TIMEOUT + STEP_TIMEOUT
-        if not run_step(host.state, host, redis.run, "rotate_passwords", variables, timeout):
+        order = rotate_passwords.RotationOrder(step, redis.run.command.renews_passwords)
+        call = call_of(rotate_passwords.main, paths.redis_layout, paths.redis_app, order, secrets)
+        if not run_step(host.state, host, redis.run, *call, BUSY_TIMEOUT + STEP_TIMEOUT):
             return False
     return True
 

@@ -1,5 +1,6 @@
 """Paths on a Redis host."""
 
+from roles.agent.redis.layout import RedisApp, RedisLayout
 from roles.engine.paths import AppPath
 from roles.site import SitePaths
 
@@ -45,12 +46,22 @@ class RedisPaths(SitePaths):
     # release on copies of live sessions).
     rehearsal_unit = AppPath("session-cluster-{app}-rehearsal")
 
-    # The service that deletes cache entries before Redis runs out of memory.
-    redis_room_unit = "session-cluster-redis-room.service"
-    redis_room_script = "/etc/redis/keep-room.sh"
+    # The kit's service, which deletes cache entries before Redis runs out of memory, and acts on
+    # Sentinel's events. Its program also has the planned failover.
+    redis_service_unit = "session-cluster-redis-room.service"
+    redis_service_unit_file = f"/etc/systemd/system/{redis_service_unit}"
+    redis_program = "/var/lib/session-cluster/redis/agent.py"
     redis_room_command = "/etc/redis/keep-room.lua"
-    redis_room_unit_file = "/etc/systemd/system/session-cluster-redis-room.service"
-    redis_room_files = f"{redis_room_script} {redis_room_command} {redis_room_unit_file}"
+    # The files of the fact `redis_service`, in the order of `service_files` in files.py.
+    redis_service_files = " ".join(
+        (redis_program, redis_room_command, redis_repair_script, redis_service_unit_file)
+    )
+    # Files that only previous kit versions installed.
+    earlier_redis_paths = "/etc/redis/keep-room.sh"
+    # The folder in /run with the named pipes through which Sentinel's scripts call the service.
+    redis_pipes = "session-cluster-redis"
+    failover_pipe = f"/run/{redis_pipes}/failovers"
+    sighting_pipe = f"/run/{redis_pipes}/sightings"
 
     # Debian's name for Sentinel's package and service.
     sentinel_service = "redis-sentinel"
@@ -63,10 +74,9 @@ class RedisPaths(SitePaths):
     sentinel_users_file = "/etc/redis/sentinel.acl"
     sentinel_password_file = "/etc/redis/sentinel.password"
     sentinel_unit_options_file = "/etc/systemd/system/redis-sentinel.service.d/session-cluster.conf"
-    # After a failover, Sentinel runs this script to make the former primary a replica at once.
+    # Sentinel runs the first script after a failover, and the second when it loses or regains sight
+    # of a host. Their names are in sentinel.conf, where a change would restart Sentinel.
     sentinel_script_file = "/etc/redis/demoted.sh"
-    # If a network partition isolates this host, its Sentinel may report an outdated primary. This
-    # script then disables the apps' logins to that Sentinel, so that the apps query another host.
     alone_script_file = "/etc/redis/alone.sh"
     # systemd runs this script before stopping the primary, to make another host the primary.
     handover_script_file = "/etc/redis/hand-over.sh"
@@ -86,8 +96,16 @@ class RedisPaths(SitePaths):
     redis_renewal_service = "/etc/systemd/system/session-cluster-redis-certificate.service"
     redis_renewal_timer = "/etc/systemd/system/session-cluster-redis-certificate.timer"
     # The files from which the host computes a checksum of its TLS setup. tls_steps.py computes the
-    # expected checksum, and must use the same order. The timer must be last, because
-    # scripts/parts/redis_tls.sh takes the timer's path from the end of this list.
+    # expected checksum, and must use the same order.
     redis_tls_files = " ".join(
         (redis_tls_settings, redis_renewal_script, redis_renewal_service, redis_renewal_timer)
     )
+
+    @property
+    def redis_layout(self) -> RedisLayout:
+        """The paths that the agent needs on a Redis host."""
+        return RedisLayout(*(getattr(self, name) for name in RedisLayout._fields))
+
+    @property
+    def redis_app(self) -> RedisApp:
+        return RedisApp(self.app_name, self.redis_password_file)

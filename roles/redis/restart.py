@@ -1,14 +1,12 @@
 """Announces restarts of Redis: the reasons, and the effect on visitors."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass
 from math import ceil
 
-from roles.engine.facts import lines_after
+from roles.agent.queries.check_redis import RedisCheck
+from roles.engine.replies import NoReply
 
-# Prefixes of the lines that redis.sh prints: a reason for the restart, the number of keys that
-# Redis must load after the restart, and the size of that data in bytes.
-RESTART, KEY_COUNT_PREFIX, DATA_SIZE_PREFIX = "restart ", "holds ", "occupies "
 # The directives that locate Redis's data files. If one of them changes, Redis starts empty.
 DATA_LOCATION_DIRECTIVES = {"dir", "appenddirname", "appendfilename"}
 MEGABYTE = 2**20
@@ -47,18 +45,11 @@ class RedisRestart:
         return ceil(START_SECONDS + reading)
 
 
-def read_restart(lines: Sequence[str]) -> RedisRestart | None:
-    """Parse the output of redis.sh with action=check; None if Redis needs no restart."""
-    reasons = lines_after(RESTART, lines)
-    if not reasons:
+def restart_in(check: RedisCheck | NoReply) -> RedisRestart | None:
+    """Return the restart that a check has found to be necessary."""
+    if isinstance(check, NoReply) or not check.reasons_to_restart:
         return None
-    return RedisRestart(
-        tuple(reasons), _number(lines, KEY_COUNT_PREFIX), _number(lines, DATA_SIZE_PREFIX)
-    )
-
-
-def _number(lines: Sequence[str], word: str) -> int | None:
-    return next((int(number) for number in lines_after(word, lines) if number.isdecimal()), None)
+    return RedisRestart(check.reasons_to_restart, check.keys, check.size)
 
 
 def restart_sentence(host: str, restart: RedisRestart) -> str:

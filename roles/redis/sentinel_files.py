@@ -3,7 +3,9 @@
 The follower is a service on each app server that closes the app's connections to a former primary.
 """
 
-from roles.engine.installed_files import checksum
+from roles.agent.redis.sentinel import DesiredSentinel
+from roles.engine.agent import PYTHON, program
+from roles.engine.installed_files import checksum, encoded
 from roles.engine.member import Member
 from roles.engine.templates import render
 from roles.redis.files import CLIENT_COMMANDS
@@ -12,14 +14,14 @@ from roles.redis.paths import RedisPaths
 
 # Replicas and Sentinels log in to Redis as one shared user, which has these ACL rules. The rules
 # allow the commands that Redis's documentation lists for replicas and Sentinels. They also allow
-# the commands of hand-over.sh, which pauses clients during a planned failover.
+# the commands of a planned failover, which pauses clients.
 REDIS_RIGHTS = (
     "resetkeys resetchannels &__sentinel__:hello nocommands +psync +replconf +ping +info +role "
     "+multi +exec +slaveof +config|rewrite +client|setname +client|kill +client|pause "
     "+client|unpause +config|get +config|set +script|kill +publish +subscribe"
 )
 # The same user's ACL rules in Sentinel. They allow the commands that a Sentinel receives from other
-# Sentinels and from the failover scripts. Sentinels announce a failover to each other with PUBLISH.
+# Sentinels and from the agent. Sentinels announce a failover to each other with PUBLISH.
 # A Sentinel that knows no replica, as after a reset, has no other way to learn of it.
 SENTINEL_RIGHTS = (
     "resetkeys resetchannels &__sentinel__:hello nocommands +auth +hello +ping +client|setname "
@@ -58,45 +60,46 @@ def render_sentinel(group: RedisGroup, member: Member, primary: str) -> str:
     )
 
 
-def sentinel_texts(paths: RedisPaths) -> dict[str, str]:
-    """Render the failover scripts and the systemd drop-in for Sentinel.
-
-    Each key is the name of the shell variable that passes a file's content to redis.sh, which
-    installs the file. For example, redis.sh writes the value of "alone_script" to the path
-    `RedisPaths.alone_script_file`.
-    """
+def sentinel_scripts(paths: RedisPaths) -> dict[str, str]:
+    """Render the scripts through which Sentinel and systemd call the agent, by path."""
     templates = {
-        "sentinel_script": "redis/demoted.sh",
-        "alone_script": "redis/alone.sh",
-        "handover_script": "redis/hand-over.sh",
-        "sentinel_unit_options": (
-            "redis/systemd/system/sentinel.service.d/session-cluster.conf.j2"
-        ),
+        paths.sentinel_script_file: "redis/demoted.sh",
+        paths.alone_script_file: "redis/alone.sh",
+        paths.handover_script_file: "redis/hand-over.sh",
     }
-    return {name: render(template, **paths.variables) for name, template in templates.items()}
-
-
-def sentinel_variables(group: RedisGroup, member: Member, primary: str) -> dict[str, str]:
-    """Return what redis.sh needs to set up Sentinel; `primary` is an address."""
     return {
-        "redis_rights": REDIS_RIGHTS,
-        "sentinel_seed": render_sentinel(group, member, primary),
-        "sentinel_port": str(group.settings.sentinel_port),
-        "sentinel_rights": SENTINEL_RIGHTS,
-        "sentinel_app_rights": APP_RIGHTS,
-        **sentinel_texts(group.settings.paths),
+        path: render(name, **paths.variables, python=PYTHON) for path, name in templates.items()
     }
+
+
+def sentinel_units(paths: RedisPaths) -> dict[str, str]:
+    template = "redis/systemd/system/sentinel.service.d/session-cluster.conf.j2"
+    return {paths.sentinel_unit_options_file: render(template, **paths.variables)}
+
+
+def desired_sentinel(group: RedisGroup, member: Member, primary: str) -> DesiredSentinel:
+    """Return the configuration of a host's Sentinel; `primary` is an address."""
+    if not group.replicates:
+        return DesiredSentinel()
+    return DesiredSentinel(
+        sentinel_seed=render_sentinel(group, member, primary),
+        sentinel_rights=SENTINEL_RIGHTS,
+        sentinel_app_rights=APP_RIGHTS,
+        peers=" ".join(each.address for each in group.every),
+        sentinel_scripts=encoded(sentinel_scripts(group.settings.paths)),
+        sentinel_units=encoded(sentinel_units(group.settings.paths)),
+    )
 
 
 def render_follower(group: RedisGroup) -> tuple[str, str]:
-    """Render the script that closes connections to a demoted primary, and its unit."""
-    settings, paths = group.settings, group.settings.paths
+    """Render the program that closes connections to a demoted primary, and its unit."""
     unit = render(
         "app/systemd/system/follow-redis.service.j2",
-        **paths.variables,
-        redis_port=settings.redis_app_port,
+        **group.settings.paths.variables,
+        python=PYTHON,
+        redis_port=group.settings.redis_app_port,
     )
-    return render("app/etc/follow-redis.sh"), unit
+    return program(["services.follow_redis"], {}), unit
 
 
 def follower_sum(group: RedisGroup) -> str | None:

@@ -4,14 +4,13 @@ The steps read the primary's secrets for the replicas, and remove Sentinel when 
 is left. On the app servers, they install a service that makes the app reconnect after a failover.
 """
 
+from roles.agent.redis.configuring import SharedSecrets
 from roles.engine.errors import RefusedError
 from roles.engine.known_secrets import remember
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, script_step, step
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_files import follower_sum, render_follower
-
-NO_SECRETS = {"app_password": "", "sentinel_password": "", "others_users": ""}
 
 
 @step("Follow the Redis primary")
@@ -23,8 +22,8 @@ def follow_redis(redis: RedisRun, member: Member) -> Commands:
     wanted = follower_sum(redis.group)
     if redis.facts(member).follower == wanted:
         return
-    script, unit = render_follower(redis.group) if wanted else ("", "")
-    variables = {"follower_script": script, "follower_unit_text": unit}
+    program, unit = render_follower(redis.group) if wanted else ("", "")
+    variables = {"follower_program_text": program, "follower_unit_text": unit}
     yield script_step(redis.run, "follow_redis", variables)
 
 
@@ -40,7 +39,7 @@ def remove_unused_sentinel(redis: RedisRun, member: Member) -> Commands:
     yield script_step(redis.run, "sentinel_leave", variables)
 
 
-def shared_secrets(redis: RedisRun, member: Member) -> dict[str, str]:
+def shared_secrets(redis: RedisRun, member: Member) -> SharedSecrets:
     """Return the primary's passwords and ACL users, to be installed on the replica `member`.
 
     If `member` is the primary, the values are empty, which makes the host keep or generate its own
@@ -48,7 +47,7 @@ def shared_secrets(redis: RedisRun, member: Member) -> dict[str, str]:
     """
     primary = redis.primary()
     if member == primary or not redis.group.replicates:
-        return NO_SECRETS
+        return SharedSecrets()
     result = redis.run.ask(primary, "redis_secrets", timeout=30)
     found = dict(line.split(" ", 1) for line in result.lines if "_password " in line)
     remember(found.values())
@@ -58,4 +57,4 @@ def shared_secrets(redis: RedisRun, member: Member) -> dict[str, str]:
             f"{redis.paths.redis_password_file} and {redis.paths.sentinel_password_file}."
         )
     users = (line for line in result.lines if "_password " not in line)
-    return {**found, "others_users": "\n".join(users)}
+    return SharedSecrets(**found, others_users="\n".join(users))

@@ -9,6 +9,7 @@ from typing import Annotated, Self
 
 from pydantic import AfterValidator, PrivateAttr, StringConstraints
 
+from roles.agent.redis.room import is_cache_prefix
 from roles.engine.durations import duration_in
 from roles.engine.errors import RefusedError
 from roles.engine.local_paths import LocalFile
@@ -166,11 +167,7 @@ class RedisSettings(SiteSettings):
         The kit deletes the keys with these prefixes during a rollback, for example. The previous
         release may be unable to deserialize what the newer release has cached.
         """
-        return [
-            prefix
-            for prefix in self.redis_key_prefixes
-            if prefix.endswith("::") or ("cache" in prefix.lower() and "lock" not in prefix.lower())
-        ]
+        return list(filter(is_cache_prefix, self.redis_key_prefixes))
 
     @property
     def own_redis_tls(self) -> bool:

@@ -10,38 +10,40 @@ from pyinfra.api.state import State, StateStage
 from pyinfra.operations import files
 
 from roles.agent.limits import BUSY_TIMEOUT
+from roles.agent.queries.check_redis import RedisCheck
+from roles.agent.redis.configuring import SharedSecrets
 from roles.engine.errors import RefusedError
-from roles.engine.installed_files import checksum, encoded
+from roles.engine.installed_files import checksum
 from roles.engine.member import Member
-from roles.engine.scripts import ScriptResult
+from roles.engine.replies import NoReply
 from roles.engine.steps.changes import Commands, refuse, run_step, script_step, step, under_lock
 from roles.redis import tls_steps as redis_tls
-from roles.redis.files import eviction_files
+from roles.redis.desired import check, check_call, configure_call
+from roles.redis.files import service_files
 from roles.redis.group import RedisGroup
 from roles.redis.password_rotation import disable_old_passwords, renew_passwords
 from roles.redis.paths import RedisPaths
 from roles.redis.primary import mixed_version_messages
 from roles.redis.restart import (
     RedisRestart,
-    read_restart,
+    restart_in,
     restart_sentence,
     rolling_restart_message,
 )
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_steps import remove_unused_sentinel, shared_secrets
-from roles.redis.variables import RedisAction, redis_variables
 
 # The value of vm.overcommit_memory. Redis forks to rewrite its append-only file, and without
 # overcommit the fork can fail once half of the memory is in use.
 OVERCOMMITS = 1
-# The timeout of redis.sh in seconds, excluding the wait for the host's lock. The timeout allows for
-# a full resync from the primary and a failover.
+# The timeout of configure_redis.py in seconds, excluding the wait for the host's lock. It allows
+# for a full resync from the primary and a failover.
 HOST_TIMEOUT = 300
 SERVER_PACKAGE, SENTINEL_PACKAGE = RedisPaths.redis_server, RedisPaths.sentinel_service
 # openssl creates self-signed certificates for Redis.
 TLS_PACKAGES = ("openssl",)
-# App servers need redis-cli to query an external Redis, or to get the primary from Sentinel.
-# redis-cli checks an external Redis's certificate against the system's CAs.
+# On an app server, `verify` queries an external Redis with redis-cli. Its certificate is checked
+# against the system's CAs.
 CLIENT_PACKAGES = (RedisPaths.redis_tools, "ca-certificates")
 
 
@@ -50,8 +52,8 @@ def packages(group: RedisGroup) -> list[str]:
     return [SERVER_PACKAGE, *sentinel, *(TLS_PACKAGES if group.settings.own_redis_tls else ())]
 
 
-def _check(redis: RedisRun, member: Member, earlier_visits: int = 0) -> ScriptResult:
-    """Return the result of redis.sh's check, which fails if the host's Redis needs a change.
+def _check(redis: RedisRun, member: Member, earlier_visits: int = 0) -> RedisCheck | NoReply:
+    """Return whether the host's Redis needs a change.
 
     The first call starts the checks of all hosts in parallel. Each result is cached for the current
     pyinfra stage (planning or execution).
@@ -60,7 +62,9 @@ def _check(redis: RedisRun, member: Member, earlier_visits: int = 0) -> ScriptRe
     after new replicas have joined. The number is part of the cache key, so the check runs again.
     """
     _start_checks(redis)
-    result: ScriptResult = _start_check(redis, member, redis.run.stage, earlier_visits).get()
+    result: RedisCheck | NoReply = _start_check(
+        redis, member, redis.run.stage, earlier_visits
+    ).get()
     return result
 
 
@@ -72,18 +76,22 @@ def _start_checks(redis: RedisRun) -> None:
 @cache
 def _start_check(
     redis: RedisRun, member: Member, stage: StateStage, earlier_visits: int
-) -> "Greenlet[..., ScriptResult]":
-    variables = redis_variables(redis, member, RedisAction.CHECK)
-    return spawn(redis.run.ask, member, "redis", variables, timeout=30)
+) -> "Greenlet[..., RedisCheck | NoReply]":
+    return spawn(check, redis, member, check_call(redis, member))
+
+
+def _is_current(checked: RedisCheck | NoReply) -> bool:
+    return isinstance(checked, RedisCheck) and checked.is_current
 
 
 def _is_due(redis: RedisRun, member: Member, earlier_visits: int) -> bool:
-    if not _check(redis, member, earlier_visits).succeeded:
+    if not _is_current(_check(redis, member, earlier_visits)):
         return True
-    if earlier_visits or not redis.group.replicates:
+    if earlier_visits:
         return False
-    primary = redis.facts(redis.primary())
-    return redis.facts(member).redis_secrets != primary.redis_secrets
+    facts, primary = redis.facts(member), redis.facts(redis.primary())
+    has_service = facts.redis_service == checksum(*service_files(redis.paths).values())
+    return not has_service or facts.redis_secrets != primary.redis_secrets
 
 
 def planned_changes(redis: RedisRun) -> list[RedisRestart | None]:
@@ -93,7 +101,7 @@ def planned_changes(redis: RedisRun) -> list[RedisRestart | None]:
     """
     members = filter(redis.group.deploys, redis.group.members)
     checks = (_start_check(redis, each, StateStage.Prepare, 0).get() for each in members)
-    return [read_restart(check.lines) for check in checks if not check.succeeded]
+    return [restart_in(each) for each in checks if not _is_current(each)]
 
 
 def announced_restart(redis: RedisRun) -> list[str]:
@@ -102,7 +110,7 @@ def announced_restart(redis: RedisRun) -> list[str]:
         member.name: restart
         for member in redis.group.members
         if redis.group.deploys(member)
-        if (restart := read_restart(_check(redis, member).lines))
+        if (restart := restart_in(_check(redis, member)))
     }
     if restarts and redis.group.replicates and _has_replica(redis):
         return [rolling_restart_message(restarts)]
@@ -124,8 +132,8 @@ def _configure(state: State, host: Host, redis: RedisRun, member: Member) -> boo
         secrets = shared_secrets(redis, member)
     except RefusedError as error:
         return refuse(state, host, str(error))
-    variables = redis_variables(redis, member, RedisAction.APPLY) | secrets
-    return run_step(state, host, redis.run, "redis", variables, BUSY_TIMEOUT + HOST_TIMEOUT)
+    call = configure_call(redis, member, secrets)
+    return run_step(state, host, redis.run, *call, BUSY_TIMEOUT + HOST_TIMEOUT)
 
 
 @operation()
@@ -140,14 +148,6 @@ def configure(redis: RedisRun, member: Member, position: int) -> Commands:
         return
     if _is_due(redis, member, order[:position].count(member.name)):
         yield FunctionCommand(_configure, (redis, member), {})
-
-
-@step("Install the service that evicts cache entries from Redis")
-def install_cache_eviction(redis: RedisRun, member: Member) -> Commands:
-    texts = eviction_files(redis.paths)
-    # Must match how redis/scripts/parts/facts.sh computes the checksum on the host.
-    if redis.facts(member).redis_room != checksum(*texts.values()):
-        yield script_step(redis.run, "redis_room", {"texts": encoded(texts)})
 
 
 def apply(redis: RedisRun, member: Member) -> None:
@@ -178,16 +178,15 @@ def apply(redis: RedisRun, member: Member) -> None:
         configure(name=name, redis=redis, member=member, position=position)
     if not redis.group.replicates:
         redis_tls.apply(redis, member)
-    install_cache_eviction(redis, member)
 
 
 @step("Remove unused rights of the app's Redis user")
 def remove_rights(redis: RedisRun, member: Member) -> Commands:
     if redis.is_set_up_by_app(False) and not redis.is_set_up_by_app(True):
-        variables = redis_variables(redis, member, RedisAction.APPLY, is_last=True)
         # Unlike `_configure`, this step doesn't copy the passwords and the other apps' ACL users
         # from the primary. The host already has them at this point.
-        yield script_step(redis.run, "redis", variables, BUSY_TIMEOUT + HOST_TIMEOUT)
+        call = configure_call(redis, member, SharedSecrets(), is_last=True)
+        yield script_step(redis.run, *call, BUSY_TIMEOUT + HOST_TIMEOUT)
 
 
 def leave(redis: RedisRun, member: Member) -> None:

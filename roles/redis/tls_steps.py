@@ -6,6 +6,8 @@ from pyinfra import host
 from pyinfra.api import FunctionCommand, Host, State, operation
 
 from roles.agent.limits import BUSY_TIMEOUT
+from roles.agent.redis_steps import switch_tls
+from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import checksum, encoded
 from roles.engine.member import Member
@@ -20,7 +22,7 @@ from roles.redis.tls_plan import (
     trusted_ca,
 )
 
-# The timeout of redis_tls.sh in seconds, excluding the wait for the host's lock.
+# The timeout of switch_tls.py in seconds, excluding the wait for the host's lock.
 TIMEOUT = 60
 
 
@@ -48,20 +50,19 @@ def _set_protocols(
         ca = _shared_ca(redis, member)
     except RefusedError as error:
         return refuse(state, host, str(error))
-    variables = {
-        "protocols": protocols,
-        "port": str(settings.redis_port),
-        "replicates": "yes" if redis.group.replicates else "",
-        "ca": ca,
+    desired = switch_tls.DesiredTls(
+        protocols=protocols,
+        port=settings.redis_port,
+        replicates=redis.group.replicates,
+        settings=render_redis_tls(redis.group) if settings.own_redis_tls else "",
         # Key and certificate share a file, so Redis never reads an old key with a new certificate.
-        "supplied_certificate": (key + b"\n" + certificate).decode() if certificate else "",
-        # Redis's tls-* directives, or "" if TLS is being switched off. Given "", the script keeps
-        # the installed directives for as long as app servers still use TLS.
-        "settings": render_redis_tls(redis.group) if settings.own_redis_tls else "",
-        "renewal_texts": encoded(render_renewal(redis.group, member)),
-    }
-    succeeded = run_step(state, host, redis.run, "redis_tls", variables, BUSY_TIMEOUT + TIMEOUT)
-    # The script may have created the CA. Discard the host's cached facts, so that later steps read
+        supplied_certificate=(key + b"\n" + certificate).decode() if certificate else "",
+        renewal_lines=encoded(render_renewal(redis.group, member)),
+        ca=ca,
+    )
+    call = call_of(switch_tls.main, redis.paths.redis_layout, redis.paths.redis_app, desired)
+    succeeded = run_step(state, host, redis.run, *call, BUSY_TIMEOUT + TIMEOUT)
+    # The step may have created the CA. Discard the host's cached facts, so that later steps read
     # the new CA certificate and pass it to the app servers.
     redis.run.forget(member)
     return succeeded
@@ -90,7 +91,7 @@ def set_protocols(
         protocols = PROTOCOL_TLS_ONLY if wants_tls else ""
     if wants_tls:
         supplied, _ = supplied_redis_certificate(group.settings)
-        # Must match how scripts/parts/redis_tls.sh computes the checksum on the host.
+        # Must match how queries/redis_facts.py computes the checksum on the host.
         files = checksum(render_redis_tls(group), *render_renewal(group, member).values())
         ca = trusted_ca(redis.facts(primary).redis_tls)
         done = is_tls_current(found, protocols, files, supplied, datetime.now(UTC))

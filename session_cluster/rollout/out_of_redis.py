@@ -10,10 +10,14 @@ from functools import partial
 
 from gevent.pool import Group
 
+from roles.agent.queries import list_sessions as listing
+from roles.agent.redis.targets import RedisTarget
 from roles.agent.slots.reasons import Code
 from roles.agent.steps.slot import Actions
+from roles.engine.agent import AgentCall, call_of
 from roles.engine.member import Member
-from roles.redis.access import external_login
+from roles.engine.replies import NoReply, reply_in
+from roles.redis.access import slot_target
 from session_cluster.rollout.plan.advice import unfit_for_memory
 from session_cluster.rollout.plan.id_prefixes import owner_of
 from session_cluster.rollout.plan.model import Method, Problem, SessionList, Slot, Step, problems_of
@@ -30,8 +34,6 @@ KEEP_APPEARING = "new sessions keep appearing in Redis"
 
 # In seconds.
 LIST_TIMEOUT = 60
-# The listing script prints this as its last line if it has scanned all keys of the Redis primary.
-COMPLETE = "complete"
 
 
 @dataclass(frozen=True)
@@ -126,35 +128,35 @@ def list_sessions(run: Run) -> SessionList:
     The IDs are as secret as passwords, so a failure message never quotes the scripts' output.
     """
     calls = list(_calls(run))
-    for result in Group().map(lambda call: run.ask(*call, timeout=LIST_TIMEOUT), calls):
-        if result.succeeded and result.lines[-1:] == [COMPLETE]:
-            # Skip the keys of Spring Session's indexed repository that have the same prefix but
-            # aren't sessions, such as "expires:ID" and "expirations".
-            ids = {each for each in result.lines[:-1] if ":" not in each} - {"expirations", ""}
-            return SessionList(frozenset(ids), frozenset(run.test_session_ids))
-    hosts = " or ".join(member.name for member, _, _ in calls) or "any host"
+    for result in Group().map(lambda each: run.ask(each[0], *each[1], LIST_TIMEOUT), calls):
+        reply = reply_in(listing.SessionIds, result)
+        if not isinstance(reply, NoReply) and reply.ids is not None:
+            return SessionList(frozenset(reply.ids), frozenset(run.test_session_ids))
+    hosts = " or ".join(member.name for member, _ in calls) or "any host"
     return SessionList(failure=f"Redis does not answer on {hosts}, or refuses the command SCAN")
 
 
-def _calls(run: Run) -> Iterator[tuple[Member, str, dict[str, str]]]:
-    """Yield (host, script, variables) for each host that should try to list the sessions.
+def _calls(run: Run) -> Iterator[tuple[Member, AgentCall]]:
+    """Yield each host that should try to list the sessions, with its query.
 
     One successful listing is enough. For example, every Redis host tries, but only the primary
-    prints a list.
+    returns a list.
 
-    The scripts query the Redis that the app servers currently use. The settings being deployed may
+    The hosts query the Redis that the app servers currently use. The settings being deployed may
     name a different Redis, or none.
     """
+
+    def query(target: RedisTarget, namespace: str) -> AgentCall:
+        return call_of(listing.main, run.paths.redis_layout, target, listing.Namespace(namespace))
+
     for server in run.cluster.app:
         slot = slot_with_redis_sessions(run.facts(server))
         if not slot or not (store := slot.session_store):
             continue
-        prefix = {"key_prefix": f"{store.namespace}:sessions:"}
         if hosts := hosts_of_store(run.cluster, run.facts, store):
-            for host in hosts:
-                yield host, "redis_list_here", prefix | {"port": str(run.facts(host).redis_listens)}
+            yield from ((host, query(RedisTarget(), store.namespace)) for host in hosts)
             return
         # The Redis is external, so an app server must list the sessions. Try every server, because
         # a server no longer has the Redis credentials once it has restarted as `sticky`.
-        login = external_login(store, f"{run.paths.configuration}/{slot.name}.env")
-        yield server, "redis_list_external", prefix | login
+        target = slot_target(store, f"{run.paths.configuration}/{slot.name}.env")
+        yield server, query(target, store.namespace)

@@ -1,6 +1,6 @@
 -- Made by the deploy. Deletes cache entries while Redis is nearly full; ARGV has the prefixes of their keys.
 -- In ARGV, "@" marks the prefix of an app's sessions, and "!" the prefix of other data, which is always kept.
--- Returns the maxmemory-policy that keep-room.sh must set, or '' if the current policy is right.
+-- Returns the maxmemory-policy that the caller must set, or '' if the current policy is right.
 local ROUNDS, SAMPLE = 50, 400
 local caches, sessions, kept = {}, {}, {}
 for _, word in ipairs(ARGV) do

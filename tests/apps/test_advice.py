@@ -3,7 +3,6 @@
 import httpx
 import pytest
 
-from roles.engine.scripts import ScriptResult
 from roles.profile import Profile
 from session_cluster.shared.visits import visits
 from session_cluster.shared.visits.health_checks import HealthChecks
@@ -12,6 +11,7 @@ from tests.advice import settings_in
 from tests.apps.local_swap import NEW_ID, local_swap
 from tests.apps.old_boot import JOURNEY, notes
 from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.redis_vms import RedisVm
 
 pytestmark = [pytest.mark.thorough, pytest.mark.sweep]
 
@@ -29,9 +29,10 @@ def smoke_error(monkeypatch, tmp_path_factory):
             )
 
         def ask(member, script, *rest, **named):
-            if script != "redis_refusals":
+            if script != "redis_denials":
                 return scripted(member, script, *rest, **named)
-            return ScriptResult(True, [swap.redis.ask("--json", "acl", "log")])
+            vm = RedisVm(tmp_path_factory.mktemp("redis"), app_name=run.settings.app_name)
+            return vm.adopt(swap.redis).run(script, rest[0])
 
         run = hosts.run(app_jar=str(jar), journey=JOURNEY, smoke_timeout=8, **data)
         scripted = run.ask

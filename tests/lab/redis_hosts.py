@@ -103,7 +103,7 @@ class RedisHosts:
     )
     def wait_for_handover(self, primary: str) -> bool:
         """Wait until the primary has begun to hand over to a replica."""
-        return self.rig.run(primary, "pgrep -f '^sh .*hand-over[.]sh' || true") != ""
+        return self.rig.run(primary, "pgrep -f 'services[.]hand_over' || true") != ""
 
     def start_with(self, directive: str, value: str) -> None:
         """Restart each Redis with another value of a directive that it reads only at its start."""

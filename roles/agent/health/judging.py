@@ -154,7 +154,7 @@ def _app_drift(facts: ReportedFacts) -> Iterator[str]:
 def _redis_drift(facts: ReportedFacts) -> Iterator[str]:
     if facts["redis"] not in ("", facts["redis_files"]):
         yield "Redis' files are not what the last deploy loaded"
-    if facts["redis_room"] == "stopped":
+    if facts["redis_service"] == "stopped":
         yield f"{REDIS_ROOM_UNIT} does not run: caches may take the sessions' memory"
     if facts["rotates_passwords"]:
         yield (

@@ -18,8 +18,11 @@ class Clock:
     def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
 
-    def wait_for(self, condition: Callable[[], object], seconds: float) -> bool:
-        """Poll a condition, at least once; return False if it is still false after `seconds`."""
+    def wait_for(self, condition: Callable[[], object], seconds: float, pause: float = 0) -> bool:
+        """Poll a condition, at least once; return False if it is still false after `seconds`.
+
+        A fixed `pause` replaces `rest` where visitors wait too.
+        """
         deadline = self.now() + seconds
         while True:
             began = self.now()
@@ -27,7 +30,10 @@ class Clock:
                 return True
             if self.now() >= deadline:
                 return False
-            self.rest(began)
+            if pause:
+                self.sleep(pause)
+            else:
+                self.rest(began)
 
     def rest(self, check_began: float) -> None:
         """Sleep between two checks. The slower the last check was, the longer the pause.

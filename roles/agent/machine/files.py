@@ -108,7 +108,9 @@ class Files:
                 found[name] = self.read(path)
         return found
 
-    def write(self, path: str, content: str | bytes, mode: int = 0o600, group: str = "") -> None:
+    def write(
+        self, path: str, content: str | bytes, mode: int = 0o600, group: str = "", owner: str = ""
+    ) -> None:
         """Replace a file atomically. A missing parent folder is created with mode 0700."""
         content = as_bytes(content) if isinstance(content, str) else content
         new = f"{path}.new"
@@ -117,6 +119,8 @@ class Files:
         with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
             file.write(content)
         _sync(new)
+        if owner:
+            shutil.chown(new, owner)
         self.permit(new, mode, group)
         # Keep the mtime if the content is unchanged. For a unit file, a newer mtime would make
         # systemd report that a daemon-reload is needed.

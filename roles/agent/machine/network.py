@@ -1,4 +1,4 @@
-"""Inspects the host's TCP sockets with `ss`, and sends HTTP requests with curl."""
+"""Inspects TCP sockets with `ss`, opens connections, and sends HTTP requests with curl."""
 
 import re
 from collections.abc import Iterable, Sequence
@@ -6,6 +6,7 @@ from typing import Literal, NamedTuple
 from urllib.parse import urljoin
 
 from roles.agent.machine.commands import Commands
+from roles.agent.machine.connections import Connection, Endpoint
 
 # The HTTP header that marks the kit's requests. Sessions created by marked requests count as test
 # sessions. A deploy must preserve visitors' sessions, but may discard test sessions.
@@ -92,6 +93,9 @@ class Network:
 
     def __init__(self, commands: Commands) -> None:
         self._commands = commands
+
+    def connect(self, endpoint: Endpoint, seconds: float) -> Connection:
+        return Connection(endpoint, seconds)
 
     def listens(self, port: int) -> bool:
         return bool(self._commands.output("ss", "-Hltn", f"sport = :{port}"))

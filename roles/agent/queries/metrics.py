@@ -98,11 +98,10 @@ def samples(facts: ReportedFacts, site: MonitoredSite, expected: Expected) -> It
 
 def _redis_samples(facts: ReportedFacts, expected: Expected) -> Iterator[Sample]:
     yield Sample("redis_accepts_writes", bool(facts["redis_accepts_writes"]))
-    yield Sample("redis_memory_bytes", facts["info_used_memory"])
-    yield Sample("redis_memory_limit_bytes", facts["info_maxmemory"])
+    yield Sample("redis_memory_bytes", facts["redis_used_bytes"])
+    yield Sample("redis_memory_limit_bytes", facts["redis_limit_bytes"])
     yield Sample("redis_evicting", any(" redis evicts " in each for each in facts.all("symptom")))
     yield Sample("redis_replicas_expected", expected.replicas)
-    if facts["info_role"] == "master":
-        replicas = (facts[f"info_slave{n}"] for n in range(int(facts["info_connected_slaves"])))
-        yield Sample("redis_replicas", sum("state=online" in each for each in replicas))
+    if facts["redis_replication"] == "master":
+        yield Sample("redis_replicas", facts["redis_online_replicas"])
         yield Sample("sessions", facts["sessions_in_redis"], "redis")

@@ -63,7 +63,7 @@ class RedisConnections:
         """Yield an `ss` filter for each remote Redis and Sentinel that either JVM uses."""
         files = self._machine.files
         # With Sentinel, the app's environment has the Sentinels' ports but lacks Redis's port. The
-        # kit's script follow-redis.sh also runs on this host, and gets Redis's port from its
+        # service follow_redis.py also runs on this host, and gets Redis's port from its
         # systemd unit. Read the port from that unit file.
         other_ports = re.findall(r"REDIS_PORT=(\d+)", files.text(self._follower_unit_file))
         for slot in read_slots(files, self._layout):

@@ -6,12 +6,12 @@
 wait_for_other_runs "$state" "$busy_timeout"
 if [ -z "$follower_unit_text" ]; then
     systemctl disable --quiet --now "$follower_unit"
-    rm -f "$follower_unit_file" "$follower_script_file"
+    rm -f "$follower_unit_file" "$follower_program"
     systemctl daemon-reload
     exit 0
 fi
-place "$follower_script_file" 0755 "$follower_script"
-chmod 0755 "$(dirname "$follower_script_file")"
+place "$follower_program" 0644 "$follower_program_text"
+chmod 0755 "$(dirname "$follower_program")"
 place "$follower_unit_file" 0644 "$follower_unit_text"
 systemctl daemon-reload
 systemctl enable --quiet "$follower_unit"

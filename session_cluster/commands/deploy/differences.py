@@ -15,7 +15,7 @@ from roles.engine.member import Member
 from roles.engine.steps.held_locks import render_audit_logrotate
 from roles.lb import steps as lb
 from roles.lb.paths import LbPaths
-from roles.redis import variables as redis_step
+from roles.redis import desired as redis_step
 from session_cluster.features.baseline import steps as baseline
 from session_cluster.features.firewall import rules as firewall
 from session_cluster.features.virtual_ip import steps as virtual_ip

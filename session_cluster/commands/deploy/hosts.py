@@ -189,9 +189,9 @@ def missing_packages(
         needed += app.packages(settings, java)
     if group.deploys(member):
         needed += redis.packages(group)
-    if cluster.uses_external_redis(member) or (group.replicates and member in cluster.app):
+    if cluster.uses_external_redis(member):
         needed += redis.CLIENT_PACKAGES
-    if settings.metrics_folder:
+    if member in cluster.redis or settings.metrics_folder:
         needed.append(PYTHON_PACKAGE)
     if not set(installed).intersection(system.TIME_PACKAGES):
         needed.append(system.TIME_PACKAGES[0])

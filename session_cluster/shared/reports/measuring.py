@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 
 from gevent import Greenlet, GreenletExit, spawn
 
+from roles.agent.queries.observe_redis import RedisReading
 from roles.app.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
 from roles.engine.errors import UnreadableError
@@ -29,7 +30,7 @@ from session_cluster.shared.reports.evidence import (
     losses_on_hosts,
     readable,
 )
-from session_cluster.shared.reports.redis_history import RedisState, redis_history_of
+from session_cluster.shared.reports.redis_history import redis_history_of
 from session_cluster.shared.reports.requests import (
     ClassifiedRequests,
     classify_requests,
@@ -159,7 +160,7 @@ def measure(run: Run, outcome: Outcome, began: float) -> Measured:
     seconds = INTERRUPTED_WAIT_SECONDS if outcome.is_interrupted else WAIT_SECONDS
     join_within([*readers, reading_redis], seconds)
     for redis in () if reading_redis.successful() else history.observed:
-        redis.note(RedisState())
+        redis.note(RedisReading())
     after = {member: _result(job) or _unread(member) for member, job in reading_facts.items()}
     logs, gaps = dict[Member, ClassifiedRequests | None](), list[str]()
     for lb, job in reading_logs.items():

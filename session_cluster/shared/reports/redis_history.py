@@ -7,17 +7,18 @@ from typing import Literal
 
 from gevent.pool import Group
 
-from roles.agent.facts import facts_in
+from roles.agent.queries import observe_redis
+from roles.agent.queries.observe_redis import RedisReading
+from roles.agent.redis.targets import RedisTarget
 from roles.agent.slots.session_store import SessionStore
-from roles.engine.facts import all_of, fact, flag, number, read_facts, text
+from roles.engine.agent import call_of
 from roles.engine.member import Member
-from roles.redis.access import external_login
+from roles.engine.replies import NoReply, reply_in
+from roles.redis.access import slot_target
 from session_cluster.shared.cluster.redis_sessions import is_configured_redis, serves_store
 from session_cluster.shared.run.run import Run
 
 READ_SECONDS = 10
-# The marker of a run that is killed expires after this time.
-MARKER_SECONDS = 6 * 3600
 # Reasons that complete "…, because".
 EVICTED = "Redis has evicted keys"
 EMPTIED = "Redis has lost its data"
@@ -28,48 +29,19 @@ UNSEEN_AT_FIRST = "Redis did not answer when the run began to use it"
 MarkerAction = Literal["", "set", "del"]
 
 
-@dataclass(frozen=True, kw_only=True)
-class RedisState:
-    """The output of scripts/parts/state.sh. An external Redis may refuse INFO."""
-
-    # The first word of Redis's reply, or "" without one. None if the script could not run.
-    ping: str | None = fact(lambda values: values[0] if values else None)
-    role: str = text("")
-    link_is_up: bool = flag("master_link_status", "up")
-    run_id: str = text("")
-    evicted_keys: int | None = number()
-    # The sessions that keep-room.lua has evicted, as RUN_ID:COUNT.
-    evicted_sessions: str = text("")
-    flushes: tuple[int, ...] = all_of(read=int)
-    has_marker: bool = flag(word="1")
-
-    @property
-    def evictions(self) -> int:
-        run_id, _, count = self.evicted_sessions.partition(":")
-        return (self.evicted_keys or 0) + (int(count) if count and run_id == self.run_id else 0)
-
-    @property
-    def is_replica(self) -> bool:
-        return self.role == "slave"
-
-    @property
-    def answers(self) -> bool:
-        return self.ping == "PONG" and (self.link_is_up or not self.is_replica)
-
-
-def _relevance(state: RedisState) -> tuple[bool, ...]:
+def _relevance(state: RedisReading) -> tuple[bool, ...]:
     """Rank the states from a group's hosts: the primary's first, and no state last."""
     return state.answers, state.ping is not None, not state.is_replica, bool(state.ping)
 
 
 def losses_between(
-    earlier: RedisState, later: RedisState, is_restart_planned: bool
+    earlier: RedisReading, later: RedisReading, is_restart_planned: bool
 ) -> Iterator[str]:
     """Yield the reasons why Redis may have lost its data between two states."""
     is_same_process = earlier.run_id == later.run_id
     if not (is_same_process or is_restart_planned):
         yield RESTARTED
-    has_flushed = is_same_process and sum(later.flushes) > sum(earlier.flushes)
+    has_flushed = is_same_process and later.flushes > earlier.flushes
     if has_flushed or (is_restart_planned and not later.has_marker):
         yield EMPTIED
 
@@ -83,9 +55,9 @@ class ObservedRedis:
     hosts: Sequence[Member]
     _: KW_ONLY
     logins: set[tuple[Member, str]] = field(default_factory=set)
-    first: RedisState | None = None
-    latest: RedisState = field(default_factory=RedisState)
-    last_answer: RedisState | None = None
+    first: RedisReading | None = None
+    latest: RedisReading = field(default_factory=RedisReading)
+    last_answer: RedisReading | None = None
     is_restart_planned: bool = False
     losses: list[str] = field(default_factory=list)
     # Each process's count of evictions from before the run, by its `run_id`.
@@ -96,19 +68,19 @@ class ObservedRedis:
             return False
         return self.store.has_same_sessions_as(store._replace(namespace=self.store.namespace))
 
-    def note(self, *states: RedisState) -> None:
+    def note(self, *states: RedisReading) -> None:
         """Record one reading of all hosts of the group."""
         for each in states:
             # The kit reads all of its own hosts, so a process that appears later has just started.
             is_new = self.hosts and self.last_answer
-            self.old_evictions.setdefault(each.run_id, 0 if is_new else each.evictions)
+            self.old_evictions.setdefault(each.run_id, 0 if is_new else each.evictions or 0)
         state = max(states, key=_relevance)
         self.first, self.latest = self.first or state, state
         if not state.answers:
             return
         if self.last_answer:
             self.losses += losses_between(self.last_answer, state, self.is_restart_planned)
-        if state.evictions > self.old_evictions[state.run_id]:
+        if (state.evictions or 0) > self.old_evictions[state.run_id]:
             self.losses.append(EVICTED)
         self.last_answer = state
 
@@ -133,7 +105,7 @@ class ObservedRedis:
             yield self.outage or NOT_ASKED
         elif self.first and not self.first.answers:
             yield UNSEEN_AT_FIRST
-        elif (state := self.last_answer) and (state.evicted_keys is None or state.is_replica):
+        elif (state := self.last_answer) and (state.evictions is None or state.is_replica):
             yield NO_STATISTICS
 
 
@@ -187,28 +159,22 @@ class RedisHistory:
         return list(dict.fromkeys([*found, *(cluster.redis if is_own else ())]))
 
     def _read(self, redis: ObservedRedis, marker_action: MarkerAction = "") -> None:
-        def state_from(call: tuple[Member, str, dict[str, str]]) -> RedisState:
-            self._run.restore_connection(call[0])
-            return read_facts(RedisState, facts_in(self._run.ask(*call, READ_SECONDS).lines))
+        run = self._run
+        marker = observe_redis.Marker(f"session-cluster:run:{run.lease.id}", marker_action)
 
-        states = Group().map(state_from, list(self._calls(redis, marker_action)))
-        redis.note(*states)
+        def reading_of(place: tuple[Member, RedisTarget]) -> RedisReading:
+            host, target = place
+            run.restore_connection(host)
+            call = call_of(observe_redis.main, run.paths.redis_layout, target, marker)
+            reply = reply_in(RedisReading, run.ask(host, *call, READ_SECONDS))
+            return RedisReading() if isinstance(reply, NoReply) else reply
 
-    def _calls(
-        self, redis: ObservedRedis, marker_action: MarkerAction
-    ) -> Iterator[tuple[Member, str, dict[str, str]]]:
-        settings = self._run.settings
-        variables = {
-            "port": str(settings.redis_port),
-            "marker": f"session-cluster:run:{self._run.lease.id}",
-            "marker_action": marker_action,
-            "marker_seconds": str(MARKER_SECONDS),
-        }
-        for host in redis.hosts:
-            yield host, "redis_state_here", variables
-        for server, slot in () if redis.hosts else redis.logins:
-            environment = f"{settings.paths.configuration}/{slot}.env"
-            yield server, "redis_state_external", external_login(redis.store, environment)
+        own = [(host, RedisTarget()) for host in redis.hosts]
+        external = (
+            (server, slot_target(redis.store, f"{run.paths.configuration}/{slot}.env"))
+            for server, slot in redis.logins
+        )
+        redis.note(*Group().map(reading_of, own or list(external)))
 
 
 @cache

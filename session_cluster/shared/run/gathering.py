@@ -148,7 +148,6 @@ def _app_variables(cluster: Cluster, member: Member, desired_release: str) -> di
         "java_command": settings.java_command if has_app else "",
         "hidden_folders": " ".join(HIDDEN_FOLDERS),
         "session_namespace": settings.session_namespace,
-        "redis_port": str(settings.redis_port),
         "plain_external_redis": settings.redis_address if has_plain_external_redis else "",
     }
 

@@ -1,18 +1,24 @@
 """Deletes test sessions and the app's caches from Redis, and finds out why Redis denied access."""
 
-import json
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any
+from math import ceil
 
 from pyinfra import logger
 
+from roles.agent.queries import redis_denials
+from roles.agent.redis.sessions import SESSIONS
+from roles.agent.redis.targets import RedisTarget
+from roles.agent.redis_steps import clear_caches as clearing
+from roles.agent.redis_steps import forget_sessions
+from roles.agent.redis_steps.forget_sessions import Forgotten
+from roles.engine.agent import AgentCall, call_of
 from roles.engine.member import Member
-from roles.engine.scripts import ScriptResult
+from roles.engine.replies import NoReply, Reply, reply_in
 from roles.engine.steps.changes import change
-from roles.redis.access import external_login, redis_access
+from roles.redis.access import app_target, redis_access, slot_target
 from roles.site import NAMESPACE_PATTERN
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.redis_sessions import hosts_of_store, slot_with_redis_sessions
@@ -22,10 +28,6 @@ from session_cluster.shared.visits.sessions import ENDED_SESSION_TTL_SECONDS
 FORGET_TIMEOUT = 10
 CLEAR_TIMEOUT = 60
 ASK_TIMEOUT = 10
-# How many of the newest entries to read from Redis's ACL log, which keeps 128. The kit only looks
-# for denials that its test requests have just caused.
-ACL_LOG_ENTRIES = 32
-SESSIONS = ":sessions:"
 
 
 @dataclass(frozen=True)
@@ -36,29 +38,20 @@ class SessionDeletionResult:
     trouble: str | None = None
 
 
-def _as_app(run: Run, script: str, inputs: Mapping[str, str], seconds: int) -> ScriptResult:
-    """Run a script that logs in to the Redis primary with the app's Redis credentials.
-
-    If the script fails, the result has a single line with the error message.
-    """
-    access = redis_access(run.cluster.with_redis.redis_group)
-    login = {
-        "redis_password": run.decision.redis_password() or "",
-        "client": " ".join(access.client),
-        "leading": access.leading,
-    }
-    return _on_host(run, access.member, script, {**login, **inputs}, seconds)
+def _as_app(run: Run) -> tuple[Member, RedisTarget]:
+    """Return a host that reaches the Redis primary, and the app's login."""
+    group = run.cluster.with_redis.redis_group
+    return redis_access(group).member, app_target(group, run.decision.redis_password() or "")
 
 
-def _on_host(
-    run: Run, member: Member, script: str, inputs: Mapping[str, str], seconds: int
-) -> ScriptResult:
-    variables = {**inputs, "busy_timeout": str(seconds)}
-    result = change(run, run.host(member), script, variables, timeout=2 * seconds)
-    if result.succeeded:
-        return result
-    error = " / ".join(result.lines[-1:]) or "no output"
-    return ScriptResult(False, [f"can't query Redis from {member.name} ({error})"])
+def _change(
+    run: Run, member: Member, call: AgentCall, kind: type[Reply], seconds: int
+) -> Reply | NoReply:
+    variables = {**call.variables, "busy_timeout": str(seconds)}
+    reply = reply_in(kind, change(run, run.host(member), call.script, variables, 2 * seconds))
+    if isinstance(reply, NoReply):
+        return NoReply(f"can't query Redis from {member.name} ({reply.reason})")
+    return reply
 
 
 def forget(run: Run, keys: Collection[str]) -> SessionDeletionResult:
@@ -67,25 +60,32 @@ def forget(run: Run, keys: Collection[str]) -> SessionDeletionResult:
         return SessionDeletionResult()
     # Remember these test sessions, so that the kit doesn't count them as real visitors later. Their
     # keys can outlive this call, because the deletion may fail. Also, with Spring Session's indexed
-    # repository, the script only sets the keys to expire in ENDED_SESSION_TTL_SECONDS.
+    # repository, the agent only sets the keys to expire in ENDED_SESSION_TTL_SECONDS.
     run.test_sessions.update(keys)
     by_id = {key.rpartition(":")[2]: key for key in keys}
     in_redis = run.decision.profile.in_redis
     is_configured = in_redis and run.settings.uses_redis
     results = [] if is_configured else _forget_in_store_of_slots(run, by_id)
     if in_redis and not results:
-        results = [_as_app(run, "redis_forget", _deletion_variables(keys), FORGET_TIMEOUT)]
-    if results and not any(result.succeeded for result in results):
-        return SessionDeletionResult(trouble=results[0].lines[0])
-    deleted = {line.rpartition(":")[2] for result in results for line in result.lines}
-    return SessionDeletionResult(frozenset(by_id[session] for session in deleted & by_id.keys()))
+        results = [_forget_on(run, *_as_app(run), keys)]
+    replies = [each for each in results if isinstance(each, Forgotten)]
+    if not replies:
+        return SessionDeletionResult(
+            trouble=next((e.reason for e in results if isinstance(e, NoReply)), None)
+        )
+    deleted = {key.rpartition(":")[2] for reply in replies for key in reply.keys}
+    return SessionDeletionResult(frozenset(by_id[session] for session in deleted))
 
 
-def _deletion_variables(keys: Iterable[str]) -> dict[str, str]:
-    return {"keys": " ".join(sorted(keys)), "index_seconds": str(ENDED_SESSION_TTL_SECONDS)}
+def _forget_on(
+    run: Run, member: Member, target: RedisTarget, keys: Iterable[str]
+) -> Forgotten | NoReply:
+    sessions = forget_sessions.SessionKeys(" ".join(sorted(keys)), ENDED_SESSION_TTL_SECONDS)
+    call = call_of(forget_sessions.main, run.paths.redis_layout, target, sessions)
+    return _change(run, member, call, Forgotten, FORGET_TIMEOUT)
 
 
-def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[ScriptResult]:
+def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[Forgotten | NoReply]:
     """Delete sessions from the Redis that the slots (the app's JVM instances) actually use.
 
     After a switch to in-memory sessions, the kit's settings may no longer name a Redis. A draining
@@ -99,15 +99,11 @@ def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[Scrip
         slot = slot_with_redis_sessions(facts(server))
         if not slot or not (store := slot.session_store):
             continue
-        keys = _deletion_variables(f"{store.namespace}{SESSIONS}{session}" for session in sessions)
+        keys = [f"{store.namespace}{SESSIONS}{session}" for session in sessions]
         if hosts := hosts_of_store(run.cluster, facts, store):
-            variables = {**keys, "port": str(facts(hosts[0]).redis_listens)}
-            return [
-                _on_host(run, each, "redis_forget_here", variables, FORGET_TIMEOUT)
-                for each in hosts
-            ]
-        login = external_login(store, f"{run.paths.configuration}/{slot.name}.env")
-        return [_on_host(run, server, "redis_forget_external", keys | login, FORGET_TIMEOUT)]
+            return [_forget_on(run, each, RedisTarget(), keys) for each in hosts]
+        target = slot_target(store, f"{run.paths.configuration}/{slot.name}.env")
+        return [_forget_on(run, server, target, keys)]
     return []
 
 
@@ -127,16 +123,17 @@ def clear_caches(run: Run) -> list[str]:
         for prefix in (settings.session_keys, *settings.redis_key_prefixes)
         if prefix not in caches and prefix.startswith(tuple(caches))
     ]
-    variables = {"caches": " ".join(caches), "others": " ".join(others)}
-    result = _as_app(run, "redis_caches", variables, CLEAR_TIMEOUT)
+    member, target = _as_app(run)
+    prefixes = clearing.Caches(" ".join(caches), " ".join(others))
+    call = call_of(clearing.main, run.paths.redis_layout, target, prefixes)
+    reply = _change(run, member, call, clearing.Cleared, CLEAR_TIMEOUT)
     which = f"the caches in Redis ({', '.join(caches)})"
-    if not result.succeeded:
+    if isinstance(reply, NoReply):
         return [
-            f"Could not empty {which}: {result.lines[0]}. If the app can't read what another "
+            f"Could not empty {which}: {reply.reason}. If the app can't read what another "
             "release has cached, delete those keys."
         ]
-    deleted = sum(int(line) for line in result.lines if line.isdigit())
-    return [f"Emptied {which}, as another release may have filled them."] if deleted else []
+    return [f"Emptied {which}, as another release may have filled them."] if reply.entries else []
 
 
 @contextmanager
@@ -161,18 +158,13 @@ def refused_sessions(run: Run, seconds: float) -> str | None:
     cluster, settings = run.cluster, run.settings
     if not run.decision.profile.in_redis or not cluster.redis:
         return None
-    variables = {"port": str(settings.redis_port), "most": str(ACL_LOG_ENTRIES)}
+    period = redis_denials.Period(ceil(seconds))
+    call = call_of(redis_denials.main, run.paths.redis_layout, run.paths.redis_app, period)
     # Query every Redis host, because any of them may have been the primary at the time of the
     # denial.
-    results = [
-        run.ask(member, "redis_refusals", variables, ASK_TIMEOUT) for member in cluster.redis
-    ]
-    found = [
-        namespace
-        for result in results
-        if result.succeeded
-        for namespace in _denied_namespaces(result.lines, settings.app_name, seconds)
-    ]
+    results = (run.ask(member, *call, ASK_TIMEOUT) for member in cluster.redis)
+    replies = (reply_in(redis_denials.Denials, result) for result in results)
+    found = [name for each in replies if not isinstance(each, NoReply) for name in each.namespaces]
     if not found:
         return None
     return (
@@ -190,18 +182,3 @@ def _advice_to_accept(run: Run, namespace: str) -> str:
     if any(map(slot_with_redis_sessions, run.first_facts.values())):
         return f"{advice}. The current sessions must then drain first: that deploy lists the steps"
     return advice
-
-
-def _denied_namespaces(lines: list[str], user: str, seconds: float) -> list[str]:
-    try:
-        refusals: list[dict[str, Any]] = json.loads("\n".join(lines))
-    except ValueError:
-        return []
-    return [
-        # Split at the last ":sessions:", because a namespace may itself end in ":sessions".
-        str(each["object"]).rpartition(SESSIONS)[0]
-        for each in refusals
-        if (each["username"], each["reason"]) == (user, "key")
-        and float(each["age-seconds"]) <= seconds
-        and SESSIONS in str(each["object"])
-    ]

@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 import pytest
 from pyinfra.api.host import Host
 
+from roles.agent.queries.check_redis import RedisCheck
 from roles.agent.queries.old_files import OldFiles
 from roles.agent.queries.read_journey import StoredJourney
 from roles.agent.queries.read_release import ReleaseContent
@@ -66,6 +67,7 @@ class AnsweringHosts(ScriptedHosts):
         """Replace the functions that use SSH."""
         super().__init__(patch)
         self.answers |= {
+            "check_redis": printed(RedisCheck(True)),
             "old_files": printed(OldFiles({})),
             "read_journey": printed(StoredJourney("")),
             "read_release": printed(ReleaseContent("", ())),

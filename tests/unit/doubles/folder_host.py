@@ -56,11 +56,9 @@ class FolderHost:
                 "redis_settings": "etc/session-cluster.conf",
                 "sentinel_password_file": "etc/sentinel.password",
                 "sentinel_conf": "etc/sentinel.conf",
-                "follower_script_file": "etc/follow-redis.sh",
+                "follower_program": "etc/follow-redis.py",
                 "follower_unit_file": "etc/follow-redis.service",
                 "redis_users": "etc/users.acl",
-                "redis_room_files": "etc/keep-room.service",
-                "redis_room_unit_file": "etc/keep-room.service",
                 "moved": "state/moved",
                 "redis_loaded": "redis/loaded",
                 "baseline_mark": "state/baseline",
@@ -143,7 +141,6 @@ class FolderHost:
             "java_command": java_command,
             "hidden_folders": hidden_folders,
             "app_name": "site",
-            "redis_port": "1",
             "plain_external_redis": plain_external_redis,
             "private_targets": private_targets,
             "redis_group": "sessions",
@@ -153,7 +150,6 @@ class FolderHost:
             "folders": folders,
             "packages": "dpkg not-there",
             "firewall_unit": "firewall.service",
-            "redis_room_unit": "keep-room.service",
             "virtual_ip": "",
             "keepalived_files": " ".join(
                 f"{self.folder}/keepalived/session-cluster/{file}"

@@ -2,6 +2,8 @@
 
 from datetime import UTC, datetime
 
+from roles.agent.queries.check_redis import RedisCheck
+from roles.agent.redis.configuring import SharedSecrets
 from roles.agent.slots.candidate import file_lines
 from roles.agent.slots.environment_file import parse_environment
 from roles.agent.steps import install_slots
@@ -9,15 +11,15 @@ from roles.app.files import shared_files
 from roles.app.revisions import reachable_revisions, rollback_target_revision
 from roles.engine.agent import call_of
 from roles.engine.facts import lines_after
-from roles.redis.restart import read_restart
+from roles.redis.desired import check_call, configure_call
 from roles.redis.tls_plan import trusted_ca
-from roles.redis.variables import RedisAction, redis_variables
 from roles.x509.certificate import leaf
 from session_cluster.features.certificates.plan import needs_acme_certificate, needs_self_signed
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.shared.history.entries import parse_entries
 from tests.unit.doubles.app_machine import AppMachine, SteppingClock
 from tests.unit.doubles.redis_group import redis_run
+from tests.unit.doubles.replies import read
 
 
 def convert(site):
@@ -93,11 +95,14 @@ def test_redis_keeps_its_sessions_and_the_apps_login_without_a_restart(site):
     assert bool(trusted) == site.cluster.settings.redis_tls
 
     redis = redis_run(site.redis_group, facts)
-    checked = site.run("redis1", "redis", redis_variables(redis, member, RedisAction.CHECK))
-    assert read_restart(checked.lines) is None
-    applied = site.run("redis1", "redis", redis_variables(redis, member, RedisAction.APPLY))
+    checked = read(RedisCheck, site.run("redis1", *check_call(redis, member)).lines)
+    assert not checked.reasons_to_restart
+    applied = site.run("redis1", *configure_call(redis, member, SharedSecrets()))
     assert applied.succeeded, applied.lines
-    assert "restart redis-server" not in site.host("redis1").path("/systemctl.log").read_text()
+    calls = site.host("redis1").path("/systemctl.log").read_text().splitlines()
+    assert [each for each in calls if each.startswith("restart ")] == [
+        f"restart {redis.paths.redis_service_unit}"
+    ]
     assert site.sessions() == site.observed["sessions"]
     login = (app.value(f"SPRING_DATA_REDIS_{part}") for part in ("USERNAME", "PASSWORD"))
     assert site.ask_redis("auth", *login) == ["OK"]

@@ -37,7 +37,7 @@ remove_app() {
         exit 1
     fi
     systemctl disable --quiet --now "$follower_unit" 2>/dev/null || true
-    rm -f "$follower_unit_file" "$follower_script_file" "$unit_file" "$unit_file.new" \
+    rm -f "$follower_unit_file" "$follower_program" "$unit_file" "$unit_file.new" \
         "$environment_file" "$environment_file.new" "$properties_file" "$properties_file.new" \
         "$configuration/instance.env" "$configuration/only-server" "/run/$archive_unit.sh" \
         "${unit_file%.service}@.service.d"

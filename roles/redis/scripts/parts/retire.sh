@@ -79,17 +79,18 @@ remove_redis() {
             delete_app_user_in_sentinel
         fi
     else
-        systemctl disable --quiet --now "${redis_room_files##*/}" 2>/dev/null || true
-        # shellcheck disable=SC2086
-        rm -f $redis_room_files
+        systemctl disable --quiet --now "$redis_service_unit" 2>/dev/null || true
         # Stop Redis before Sentinel, because a stopping primary needs Sentinel to fail over to a replica.
         systemctl disable --quiet --now "$redis_server"
         [ ! -e "$sentinel_password_file" ] || systemctl disable --quiet --now "$sentinel_service"
         redis_data=$(cat "$redis_settings" "$redis_conf" 2>/dev/null | sed -n '/^dir / { s///p; q; }')
-        rm -f "$redis_users" "$redis_admin_password_file"* "$redis_loaded" "$redis_unit_options" \
-            "$redis_settings" "$redis_repair_script" "$redis_evictions_file"
+        # shellcheck disable=SC2086
+        rm -rf "$redis_users" "$redis_admin_password_file"* "$redis_loaded" "$redis_unit_options" \
+            "$redis_settings" "$redis_evictions_file" $redis_service_files $earlier_redis_paths "${failover_pipe%/*}"
         delete_sentinel_files
-        end_redis_tls
+        systemctl disable --quiet --now "$redis_renewal.timer" 2>/dev/null || true
+        # shellcheck disable=SC2086
+        rm -rf $redis_tls_files "$redis_tls"
         # redis.conf remains on the host, so remove the replication password from it.
         [ ! -e "$redis_conf" ] || sed -i '/^masterauth /d' "$redis_conf"
         rmdir "$(dirname "$redis_unit_options")" 2>/dev/null || true

@@ -15,7 +15,6 @@
 . lb/scripts/parts/retire.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/sentinel_host.sh
-. redis/scripts/parts/redis_tls.sh
 . redis/scripts/parts/retire.sh
 
 # A feature adds itself to `roles`, or names a function for remove_lb to call.

@@ -19,9 +19,5 @@ mkdir -p "${metrics_file%/*}"
     echo "now $(date +%s)"
     print_expiry lb shown_certificate || print_expiry lb certificate
     print_expiry redis redis_certificate
-    if [ -s "$redis_admin_password_file" ]; then
-        find_redis_options
-        query_redis_with_password "$redis_admin_password_file" info | tr -d '\r' | sed 's/^/info_/; s/:/ /'
-    fi
 } >>"$facts"
 call_agent queries.metrics 3<"$facts" >"$metrics_file.new" && mv "$metrics_file.new" "$metrics_file"

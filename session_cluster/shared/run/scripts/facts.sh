@@ -11,11 +11,6 @@
 . app/scripts/parts/facts.sh
 . lb/scripts/parts/facts.sh
 . redis/scripts/parts/facts.sh
-. redis/scripts/parts/redis_cli.sh
-. redis/scripts/parts/sentinel_host.sh
-. redis/scripts/parts/sentinel_facts.sh
-. redis/scripts/parts/redis_tls.sh
-. redis/scripts/parts/health.sh
 
 print_free_space() {
     disks=
@@ -96,9 +91,7 @@ other_facts=$(
     print_entries
     print_neighbours
     print_app_facts
-    print_redis_facts
-    print_sentinel_facts
-    [ ! -e "$redis_damaged_file" ] || echo "warning repaired $redis_damaged_file"
+    print_redis_facts || exit
     print_nginx
     # Fail only if this subshell ends early, which would leave facts out.
     true

@@ -15,7 +15,7 @@ from tests.unit.doubles.role import PROJECT
 AGENT = PROJECT / "roles/agent"
 ENTRIES = [
     f"{folder}.{path.stem}"
-    for folder in ("steps", "queries", "services")
+    for folder in ("steps", "redis_steps", "queries", "services")
     for path in sorted((AGENT / folder).glob("[a-z]*.py"))
 ]
 

@@ -17,7 +17,7 @@ from roles.engine.installed_files import (
     plain,
     properties,
 )
-from roles.redis.variables import mask_users
+from roles.redis.desired import mask_users
 from tests.unit.doubles.role import role_settings
 
 PASSWORD_HASH = "0123456789abcdef" * 4

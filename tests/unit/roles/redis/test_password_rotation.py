@@ -33,7 +33,7 @@ def test_all_hosts_accept_new_passwords_before_any_uses_them(
                 for step in operation._inner(redis, member):
                     assert step.execute(host.state, host, {}) is not False
     steps = [
-        (variables["action"], name, variables["app_password"])
+        (variables["step"], name, variables["app_password"])
         for script, name, variables in calls
         if script != "redis_secrets"
     ]

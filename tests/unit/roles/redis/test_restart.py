@@ -4,7 +4,11 @@ import pytest
 from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host
 
+from roles.agent.queries.check_redis import RedisCheck
+from roles.engine.installed_files import checksum
 from roles.engine.scripts import ScriptResult
+from roles.redis.desired import desired_redis
+from roles.redis.files import service_files
 from roles.redis.restart import (
     DATA_LOCATION_DIRECTIVES,
     KEYS_A_SECOND,
@@ -12,14 +16,13 @@ from roles.redis.restart import (
     MEGABYTES_A_SECOND,
     START_SECONDS,
     RedisRestart,
-    read_restart,
     restart_sentence,
     rolling_restart_message,
 )
 from roles.redis.steps import announced_restart, configure
-from roles.redis.variables import RedisAction, redis_variables
 from tests.unit.doubles.recorded_scripts import record_scripts
 from tests.unit.doubles.redis_group import REDIS1, redis_facts, redis_group, redis_run
+from tests.unit.doubles.replies import printed
 
 PORT = "port from 6379 to 6390"
 ANNOUNCEMENT = f"Redis on redis1 restarts ({PORT}): requests that need a session fail until"
@@ -71,31 +74,23 @@ def test_redis_loads_no_keys_from_another_location(directive: str) -> None:
     assert restart_sentence("redis1", restart).endswith("fail until it responds again.")
 
 
-def test_output_of_check_is_parsed() -> None:
-    lines = ["restart port from 1 to 2", "restart dir from a to b", "holds 34", "occupies 56"]
-    assert read_restart(lines) == RedisRestart(("port from 1 to 2", "dir from a to b"), 34, 56)
-    refused = ["restart it can't be asked", "holds NOAUTH Authentication required.", "occupies "]
-    assert read_restart(refused) == RedisRestart(("it can't be asked",), None, None)
-    assert read_restart([]) is read_restart(["the connection to redis1 was lost"]) is None
-
-
 def test_announcement_and_preparation_share_one_check(monkeypatch: pytest.MonkeyPatch) -> None:
-    results = {"redis": ScriptResult(False, [f"restart {PORT}", "holds 7"])}
+    results = {"check_redis": ScriptResult(True, printed(RedisCheck(False, "", (PORT,), 7)))}
     calls = record_scripts(monkeypatch, results)
-    redis = redis_run(redis_group(), redis_facts())
+    service = checksum(*service_files(redis_group().settings.paths).values())
+    redis = redis_run(redis_group(), redis_facts(redis_service=service))
     assert announced_restart(redis) and len(calls) == 1
     with ctx_host.use(redis.run.host(REDIS1)):
         assert list(configure._inner(redis, REDIS1, position=0)) and len(calls) == 1
         # Before the actual change, it checks again.
         redis.run.inventory.state.current_stage = StateStage.Execute
-        results.clear()
+        results["check_redis"] = ScriptResult(True, printed(RedisCheck(True)))
         assert not list(configure._inner(redis, REDIS1, position=0))
-    assert [variables["action"] for _, _, variables in calls] == ["check", "check"]
+    assert len(calls) == 2
 
 
 @pytest.mark.parametrize(("percent", "limit_mb"), [(60, 1200), (59, 1178)])
 def test_memory_limit_of_redis_stays_after_kernel_change(percent: int, limit_mb: int) -> None:
     found = redis_facts("memory_mb 1998", "redis_memory_mb 1200")
     redis = redis_run(redis_group(redis_memory_percent=percent), found)
-    variables = redis_variables(redis, REDIS1, RedisAction.CHECK)
-    assert f"\nmaxmemory {limit_mb}mb\n" in variables["configuration"]
+    assert f"\nmaxmemory {limit_mb}mb\n" in desired_redis(redis, REDIS1).configuration

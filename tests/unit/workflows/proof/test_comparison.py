@@ -183,7 +183,7 @@ def test_sessions_that_the_requests_have_made_in_redis_are_deleted(here, tmp_pat
         ask_site(
             run, run.cluster.lb[0], [ProbeRequest(Entrance("a", "127.0.0.1", port), "/")], PATIENT
         )
-    keys = here.given["redis_forget"]["keys"].split()
+    keys = here.given["forget_sessions"]["keys"].split()
     assert [key.rpartition(":")[2] for key in keys] == ["YWJj", "abc"]
 
 

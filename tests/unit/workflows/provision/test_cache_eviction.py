@@ -1,40 +1,41 @@
-"""keep-room.sh deletes cache entries, and no sessions, from a real Redis that is nearly full."""
-
-import subprocess
+"""keep-room.lua deletes cache entries, and no sessions, from a real Redis that is nearly full."""
 
 import pytest
 
-from roles.redis.files import eviction_files, redis_rights
+from roles.agent.redis import room
+from roles.agent.redis.room import marked_prefixes
+from roles.redis.files import redis_rights, service_files
 from roles.redis.own_data import OwnData
+from roles.redis.paths import RedisPaths
 from session_cluster.commands.check.redis import local_redis
 from tests.unit.doubles.examples import cluster
+from tests.unit.doubles.redis_vms import redis_vms
 
 FILL = "for i = 1, 30 do redis.call('set', ARGV[1] .. i, string.rep('x', 1e5)) end"
 EXPIRING = FILL.replace("1e5)", "1e5), 'ex', ARGV[2] + i")
 
 
-def cache_prefixes(script, settings, users_file, own_data=None):
-    """Run the script's function of that name on an ACL file in which the app is the second user."""
+KEEP_ROOM = service_files(RedisPaths("site"))[RedisPaths.redis_room_command]
+
+
+def prefixes_of(settings, own_data=None):
+    """Return the script's arguments for an ACL file in which the app is the second user."""
     rights = redis_rights(settings, own_data=own_data)
-    users_file.write_text(f"user default on ~* +@all\nuser shop on {rights}\n")
-    functions = script.partition("\ntls=")[0].replace(settings.paths.redis_users, str(users_file))
-    return subprocess.check_output(["sh"], input=f"{functions}\ncache_prefixes", text=True).split()
+    return marked_prefixes(f"user default on ~* +@all\nuser shop on {rights}\n")
 
 
 @pytest.mark.parametrize("namespace", ["spring:session", "geocache:session"])
 def test_only_cache_entries_are_deleted(namespace, tmp_path):
     own_prefixes = ["products::", "PageCache:", "locks:"]
     settings = cluster(session_namespace=namespace, redis_key_prefixes=own_prefixes).settings
-    paths = settings.paths
-    files = eviction_files(paths)
-    caches = cache_prefixes(files[paths.redis_room_script], settings, tmp_path / "host.acl")
+    caches = prefixes_of(settings)
     prefixes = [f"{namespace}:sessions:", *own_prefixes]
 
     with local_redis(settings, tmp_path) as redis:
         for prefix in prefixes:
             redis.ask("eval", FILL, "0", prefix)
         redis.ask("config", "set", "maxmemory", "8mb", "maxmemory-policy", "noeviction")
-        redis.ask("eval", files[paths.redis_room_command], "0", *caches)
+        redis.ask("eval", KEEP_ROOM, "0", *caches)
         sessions, products, pages, locks = (
             len(redis.ask("keys", f"{prefix}*").split()) for prefix in prefixes
         )
@@ -44,13 +45,22 @@ def test_only_cache_entries_are_deleted(namespace, tmp_path):
     assert products < 10 and pages < 10
 
 
+def test_service_sets_the_policy_that_the_script_names_and_restores_it(tmp_path, monkeypatch):
+    monkeypatch.setattr(room, "LOOKS_PER_CONNECTION", 1)
+    with redis_vms(tmp_path) as vms:
+        (vm,) = vms.all
+        assert vms.configure(vm, redis_key_prefixes=["products::"]).succeeded
+        room.keep_room(vm.host)
+        assert vm.ask("CONFIG", "GET", room.POLICY)[1] == "noeviction"
+        room.restore_policy(vm.host)
+        assert vm.ask("CONFIG", "GET", room.POLICY)[1] == "volatile-ttl"
+
+
 def test_full_redis_without_cache_entries_may_evict_sessions(tmp_path):
-    settings = cluster(redis_key_prefixes=["products::"]).settings
-    command = eviction_files(settings.paths)[settings.paths.redis_room_command]
-    with local_redis(settings, tmp_path) as redis:
+    with local_redis(cluster(redis_key_prefixes=["products::"]).settings, tmp_path) as redis:
         redis.ask("eval", FILL, "0", "spring:session:sessions:")
         redis.ask("config", "set", "maxmemory", "2mb", "maxmemory-policy", "noeviction")
-        assert redis.ask("eval", command, "0", "products::").strip() == "volatile-ttl"
+        assert redis.ask("eval", KEEP_ROOM, "0", "products::").strip() == "volatile-ttl"
 
 
 @pytest.mark.parametrize(
@@ -60,14 +70,13 @@ def test_full_redis_without_cache_entries_may_evict_sessions(tmp_path):
 )
 def test_full_redis_gives_up_caches_then_sessions_and_nothing_else(prefixes, own_data, tmp_path):
     settings = cluster(redis_key_prefixes=prefixes).settings
-    paths, sessions = settings.paths, "spring:session:sessions:"
-    files = eviction_files(paths)
-    words = cache_prefixes(files[paths.redis_room_script], settings, tmp_path / "acl", own_data)
+    sessions = "spring:session:sessions:"
+    words = prefixes_of(settings, own_data)
 
     def left_under(limit):
         redis.ask("config", "set", "maxmemory", limit, "maxmemory-policy", "noeviction")
         # An answer would be a policy with which Redis evicts the locks.
-        assert not redis.ask("eval", files[paths.redis_room_command], "0", *words)
+        assert not redis.ask("eval", KEEP_ROOM, "0", *words)
         kinds = "products::[0-9]", sessions, "locks:", "orders::7:", "products::lock"
         return [len(redis.ask("keys", f"{each}*").split()) for each in kinds]
 
@@ -88,14 +97,12 @@ def test_full_redis_gives_up_caches_then_sessions_and_nothing_else(prefixes, own
 def test_eviction_and_rollback_agree_on_what_a_cache_is(tmp_path):
     own = ["cache:", "cache:locks:", "CacheLock:", "blocks::", "blocks::jobs:", "a:", "a:cache:"]
     settings = cluster(redis_key_prefixes=own).settings
-    paths = settings.paths
-    files = eviction_files(paths)
-    caches = cache_prefixes(files[paths.redis_room_script], settings, tmp_path / "host.acl")
+    caches = prefixes_of(settings)
     prefixes = [settings.session_keys, *own]
     with local_redis(settings, tmp_path) as redis:
         for prefix in prefixes:
             redis.ask("eval", FILL, "0", prefix)
         redis.ask("config", "set", "maxmemory", "8mb", "maxmemory-policy", "noeviction")
-        redis.ask("eval", files[paths.redis_room_command], "0", *caches)
+        redis.ask("eval", KEEP_ROOM, "0", *caches)
         evicted = [p for p in prefixes if len(redis.ask("keys", f"{p}[0-9]*").split()) < 30]
     assert evicted == settings.cache_prefixes == ["cache:", "blocks::", "a:cache:"]

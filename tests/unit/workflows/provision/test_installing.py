@@ -66,7 +66,7 @@ def test_facts_of_host_with_all_packages_are_read_only_once(
 
 @pytest.mark.parametrize(
     ("group", "found", "installs"),
-    [("lb", "nginx", True), ("lb", "python3", False), ("redis", "nginx", False)],
+    [("lb", "nginx", True), ("lb", "python3", False), ("redis", "nginx", True)],
 )
 def test_other_commands_install_python_where_it_is_missing(hosts, run, group, found, installs):
     member = getattr(run.cluster, group)[0]

@@ -12,8 +12,8 @@ from roles.app.facts import Revision
 from roles.app.redis_needs import RedisNeed
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
+from roles.redis.desired import desired_redis
 from roles.redis.preflight import shared_redis_error
-from roles.redis.variables import RedisAction, redis_variables
 from session_cluster.commands.deploy.app_harms import refuse_known_harm
 from session_cluster.features.firewall import rules
 from session_cluster.features.firewall.steps import block_other_hosts, prepare_ports
@@ -53,7 +53,7 @@ def deploy(hosts, tmp_path, monkeypatch):
 
 
 def keys(run):
-    rights = redis_variables(run.redis, run.cluster.redis[0], RedisAction.APPLY)["rights"]
+    rights = desired_redis(run.redis, run.cluster.redis[0]).rights
     return [each[1:] for each in rights.split() if each.startswith("~")]
 
 

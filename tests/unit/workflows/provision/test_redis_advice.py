@@ -3,7 +3,6 @@
 The attempts pass through all of a run's checks, because one check may refuse another's advice.
 """
 
-import json
 import re
 from datetime import UTC, datetime
 from types import SimpleNamespace
@@ -12,6 +11,7 @@ import pytest
 import trustme
 from pyinfra.api import Config, Inventory, State
 
+from roles.agent.queries.redis_denials import Denials
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from roles.engine.errors import RefusedError
 from roles.redis.facts import FoundRedis, FoundReplication, RedisUser
@@ -29,8 +29,8 @@ from tests.unit.doubles.answering_hosts import command_for
 from tests.unit.doubles.certificates import make_certificate
 from tests.unit.doubles.environments import variables_in
 from tests.unit.doubles.examples import KEPT_REVISIONS, facts
-from tests.unit.doubles.fake_redis_host import FakeRedisHost
 from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST, group_data
 from tests.unit.roles.redis.test_tls_certificate import files
 from tests.unit.roles.redis.test_tls_plan import TLS_ONLY
@@ -44,7 +44,6 @@ from tests.unit.workflows.provision.test_redis_moves import (
     active,
     draining,
 )
-from tests.unit.workflows.visits.test_refused_sessions import REFUSED
 
 DEPLOYED = parse_facts([*FRESH_HOST.splitlines(), *KEPT_REVISIONS])
 CACHES = {"redis_key_prefixes": ["cache:"]}
@@ -335,7 +334,7 @@ def test_password_of_an_external_redis_changes_by_a_deploy(site, variable, monke
     assert site.run(work="rollback", **given).decision.redis_password() == "renewed"
 
 
-def test_rotation_works_after_the_deploy_that_it_asks_for(site, tmp_path):
+def test_rotation_works_after_the_deploy_that_it_asks_for(site):
     def rotate(**found):
         run = site.run(work="rotation", **on_redis(**found))
         return list(renew_passwords._inner(run.redis, run.cluster.redis[0]))
@@ -343,9 +342,7 @@ def test_rotation_works_after_the_deploy_that_it_asks_for(site, tmp_path):
     with pytest.raises(RefusedError, match="deploy first"):
         rotate()
     assert not site.refusal(found={APP1: DEPLOYED})
-    host = FakeRedisHost(tmp_path)
-    assert host.run("apply").succeeded and rotate(**PRIMARY, redis_secrets="sum")
-    assert all(host.renew(step, begins=True).succeeded for step in ("accept", "use", "forget"))
+    assert rotate(**PRIMARY, redis_secrets="sum")
 
 
 def test_patch_works_once_the_oldest_redis_is_replaced(site):
@@ -381,7 +378,7 @@ def test_patch_works_once_the_oldest_redis_is_replaced(site):
 
 @pytest.mark.parametrize("is_live", [False, True], ids=["new", "live"])
 def test_denied_namespace_is_accepted_after_the_announced_steps(site, hosts, is_live):
-    hosts.answers["redis_refusals"] = [json.dumps([REFUSED])]
+    hosts.answers["redis_denials"] = printed(Denials(("elsewhere",)))
     found = {APP1: active(OWN)} if is_live else {}
     run = site.run(found=found, app_name="site")
     run.first_facts.update({each: run.facts(each) for each in run.members})

@@ -1,12 +1,10 @@
 """What a run can say about a real Redis that evicts keys, is emptied, restarts or stops."""
 
-import subprocess
-from dataclasses import replace
-
 import pytest
 
+from roles.agent.queries.observe_redis import RedisReading
+from roles.agent.redis.evictions import total_evictions
 from roles.agent.slots.session_store import SessionStore
-from roles.engine.scripts import ScriptResult, script_text
 from roles.engine.steps import run as engine_run
 from session_cluster.commands.check.redis import local_redis
 from session_cluster.shared.reports import redis_history
@@ -16,25 +14,20 @@ from session_cluster.shared.reports.redis_history import (
     RESTARTED,
     ObservedRedis,
     RedisHistory,
-    RedisState,
 )
+from tests.unit.doubles.redis_vms import RedisVm
 
 STORE = SessionStore("spring:session", ("192.0.2.21:6379",))
 
 
 class Site:
     def __init__(self, hosts, folder, patch):
-        self.run, self.folder = hosts.run(), folder
+        self.run, self.vm = hosts.run(), RedisVm(folder / "host")
         self.history = RedisHistory(self.run)
         patch.setattr(engine_run, "run_script", self.run_script)
 
     def run_script(self, host, script, variables, timeout):
-        own = {"port": str(self.redis.port), "redis_settings": "none", "redis_tls": "none"}
-        own["redis_admin_password_file"] = "password"
-        (self.folder / "password").write_text(self.redis.admin_password)
-        text = script_text(script, variables | own)
-        ended = subprocess.run(["sh"], input=text, cwd=self.folder, capture_output=True, text=True)
-        return ScriptResult(not ended.returncode, ended.stdout.splitlines())
+        return self.vm.adopt(self.redis).run(script, variables)
 
     def doubts(self):
         self.history.read_after_restart()
@@ -97,22 +90,18 @@ def test_only_a_planned_restart_that_keeps_the_data_raises_no_doubt(
 
 @pytest.mark.parametrize("hosts_of_kit", [["redis1", "redis2"], []], ids=["own", "external"])
 def test_evictions_from_before_a_failover_are_not_the_runs(hosts_of_kit):
-    primary = RedisState(ping="PONG", role="master", run_id="1", evicted_keys=0)
-    promoted = replace(primary, run_id="2", evicted_keys=5)
-    replicas = [replace(promoted, role="slave", link_is_up=True)] if hosts_of_kit else []
+    primary = RedisReading(ping="PONG", role="master", run_id="1", evictions=0)
+    promoted = primary._replace(run_id="2", evictions=5)
+    replicas = [promoted._replace(role="slave", link_is_up=True)] if hosts_of_kit else []
     redis = ObservedRedis(STORE, hosts_of_kit)
     redis.note(primary, *replicas)
     redis.note(promoted)
     assert redis.losses == [RESTARTED]
-    redis.note(replace(promoted, evicted_keys=6))
+    redis.note(promoted._replace(evictions=6))
     assert redis.losses == [RESTARTED, EVICTED]
     assert (EVICTED in redis.accidents) == bool(hosts_of_kit)
 
 
-@pytest.mark.parametrize(("counted", "losses"), [("1:4", [EVICTED]), ("1:3", []), ("0:9", [])])
-def test_sessions_that_the_kit_has_evicted_count_for_their_process(counted, losses):
-    state = RedisState(ping="PONG", run_id="1", evicted_keys=0, evicted_sessions="1:3")
-    redis = ObservedRedis(STORE, ["redis1"])
-    redis.note(state)
-    redis.note(replace(state, evicted_sessions=counted))
-    assert redis.losses == losses
+@pytest.mark.parametrize(("counted", "total"), [("1:4", 6), ("0:9", 2), (None, 2)])
+def test_sessions_that_the_kit_has_evicted_count_for_their_process(counted, total):
+    assert total_evictions({"run_id": "1", "evicted_keys": "2"}, counted) == total

@@ -39,7 +39,7 @@ def test_retired_app_server_keeps_only_data_and_logs(
 
 def test_retired_app_server_loses_its_redis_follower(host: RetiredHost) -> None:
     host.is_app_server()
-    host.write(SITE.follower_script_file)
+    host.write(SITE.follower_program)
     host.write(SITE.follower_unit_file)
     (host.folder / "active" / SITE.follower_unit).touch()
     assert host.retire() == ""

@@ -6,6 +6,7 @@ from dataclasses import replace
 from unittest.mock import Mock
 
 from roles.agent.limits import LATEST_RESTART
+from roles.agent.queries.observe_redis import RedisReading
 from roles.agent.slots.session_store import SessionStore
 from roles.agent.steps.slot import Actions
 from roles.engine.member import Member
@@ -33,7 +34,7 @@ from session_cluster.rollout.routing import Router
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.evidence import losses_on_hosts
 from session_cluster.shared.reports.harm import unplanned_harm
-from session_cluster.shared.reports.redis_history import ObservedRedis, RedisState
+from session_cluster.shared.reports.redis_history import ObservedRedis
 from session_cluster.shared.run.record import RunRecord, Unknown
 from tests.unit.doubles.app_machine import SESSION_SECONDS
 from tests.unit.doubles.balancer import SETTINGS
@@ -524,7 +525,7 @@ class Model(RunningSite):
 
     def _observe_redis(self):
         run_id, evicted = str(self.redis.starts), self.redis.evicted_keys
-        self._redis_history.note(RedisState(ping="PONG", run_id=run_id, evicted_keys=evicted))
+        self._redis_history.note(RedisReading(ping="PONG", run_id=run_id, evictions=evicted))
         return self._redis_history
 
     def _read_hosts(self):

@@ -5,6 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.queries.observe_redis import RedisReading
 from roles.agent.slots.fingerprint import sum_of
 from roles.agent.steps.slot import Actions
 from roles.engine.errors import RefusedError
@@ -26,10 +27,12 @@ from session_cluster.shared.run import hosts as cluster_hosts
 from session_cluster.shared.run.record import HealthCheckResult
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.mocked_rollout import rollout_for
+from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.workflows.rollout.model import PORTS, Model
 
-WELL = ["ping PONG", "role master", "run_id 1", "evicted_keys 0"]
+WELL = RedisReading("PONG", "master", run_id="1", evictions=0)
+ANOTHER_PROCESS = WELL._replace(run_id="2")
 IN_REDIS = [
     *(line.replace("sticky", "clustered") for line in RUNNING),
     "blue_session_store spring:session plain 192.0.2.21:6379",
@@ -76,7 +79,7 @@ def run(hosts, monkeypatch):
     """Return a run that has begun on a healthy site in `clustered`."""
     monkeypatch.setattr(session_check, "FAILOVER_SECONDS", 0)
     hosts.all_facts["app1"] = [*IN_REDIS, *FRESH_HOST.splitlines()]
-    hosts.answers["redis_state_here"] = WELL
+    hosts.answers["observe_redis"] = printed(WELL)
     run = hosts.run()
     run.facts(run.members[0])
     for member in run.members:
@@ -99,16 +102,17 @@ def explanation(run, monkeypatch, action="start", stays=None):
         ({}, WELL, "The app did not become ready on app1."),
         ({"boot 1": "boot 2"}, WELL, "app1 has rebooted during the run."),
         ({"boot 1": "boot 1\nfree_mb /mnt 0"}, WELL, "The disk of /mnt on app1 is full"),
-        ({}, ["ping "], "Redis does not answer."),
-        ({}, ["ping MISCONF"], "Redis refuses commands (MISCONF)."),
-        ({}, ["run_id 2", *WELL], "Redis has restarted or failed over during the run."),
-        ({}, ["evicted_keys 9", *WELL], "The app did not become ready on app1."),
+        ({}, RedisReading(""), "Redis does not answer."),
+        ({}, RedisReading("MISCONF"), "Redis refuses commands (MISCONF)."),
+        ({}, ANOTHER_PROCESS, "Redis has restarted or failed over during the run."),
+        ({}, WELL._replace(evictions=9), "The app did not become ready on app1."),
         ({"blue_jvm 7": "blue_jvm 8"}, WELL, "The app did not become ready on app1."),
     ],
 )
 def test_accident_is_not_blamed_on_the_release(run, hosts, monkeypatch, facts, redis, headline):
     changed = "\n".join(facts.get(line, line) for line in hosts.all_facts["app1"])
-    hosts.all_facts["app1"], hosts.answers["redis_state_here"] = changed.splitlines(), redis
+    hosts.all_facts["app1"] = changed.splitlines()
+    hosts.answers["observe_redis"] = printed(redis)
     assert explanation(run, monkeypatch).startswith(headline)
     assert ("app1" in run.record.full_disks) == ("is full" in headline)
 
@@ -130,7 +134,7 @@ def test_lost_connection_is_named_and_restored(run, hosts, monkeypatch, is_back)
 
 def test_run_fails_if_redis_is_down_at_its_end(run, hosts):
     session_check.require_sessions(run)
-    hosts.answers["redis_state_here"] = ["ping "]
+    hosts.answers["observe_redis"] = printed(RedisReading(""))
     with pytest.raises(RefusedError, match="Redis does not answer"):
         session_check.require_sessions(run)
 
@@ -174,7 +178,7 @@ def test_crashed_jvm_is_told_from_a_stopped_one():
 
 
 IN_MEMORY = [*RUNNING, "blue_jvm 7", "boot 1"]
-FLUSHED, EVICTING = [*WELL, "flushes 1"], ["evicted_keys 3", *WELL]
+FLUSHED, EVICTING = WELL._replace(flushes=1), WELL._replace(evictions=3)
 
 
 def account(lost):
@@ -184,13 +188,13 @@ def account(lost):
 def harm_of(hosts, before, after=(), redis=WELL, work="deploy", prepare=None, **data):
     """Return why a run fails at its end, or "". The lines of `after` replace those of `before`."""
     hosts.all_facts["app1"] = [*before, *FRESH_HOST.splitlines()]
-    hosts.answers["redis_state_here"] = WELL
+    hosts.answers["observe_redis"] = printed(WELL)
     run = hosts.run(work, **data)
     for member in run.members:
         run.facts(member)
     redis_history_of(run).follow_running_slots()
     hosts.all_facts["app1"] = [*after, *hosts.all_facts["app1"]]
-    hosts.answers["redis_state_here"] = redis
+    hosts.answers["observe_redis"] = printed(redis)
     if prepare:
         prepare(run.record)
     try:
@@ -208,7 +212,7 @@ def harm_of(hosts, before, after=(), redis=WELL, work="deploy", prepare=None, **
         (IN_MEMORY, ["blue_jvm 8", "boot 2"], WELL, "app1 has rebooted"),
         (IN_REDIS, [], FLUSHED, EMPTIED),
         (IN_REDIS, [], EVICTING, EVICTED),
-        (IN_REDIS, [], ["run_id 2", *WELL], RESTARTED),
+        (IN_REDIS, [], ANOTHER_PROCESS, RESTARTED),
     ],
 )
 def test_run_fails_if_sessions_have_ended_unless_that_is_allowed(hosts, before, after, redis, harm):
@@ -224,7 +228,7 @@ def test_run_fails_if_sessions_have_ended_unless_that_is_allowed(hosts, before, 
         (["blue_listens no", "blue_sessions ?", *IN_MEMORY], ["blue_jvm 8"], WELL),
         (["blue_stores_outside yes", *IN_MEMORY], ["blue_jvm 8"], WELL),
         (IN_REDIS, ["blue_jvm 8"], WELL),
-        (IN_REDIS, [], ["ping PONG", "run_id 1"]),
+        (IN_REDIS, [], RedisReading("PONG", run_id="1")),
     ],
     ids=[
         "no loss",
@@ -243,7 +247,7 @@ def test_restart_of_redis_is_no_harm_if_the_test_session_has_survived(hosts):
     def survive(record):
         record.returning.survived.add(model.IN_REDIS)
 
-    assert not harm_of(hosts, IN_REDIS, redis=["run_id 2", *WELL], prepare=survive)
+    assert not harm_of(hosts, IN_REDIS, redis=ANOTHER_PROCESS, prepare=survive)
 
 
 def test_plan_of_a_rollback_excuses_its_losses_but_no_crash(hosts):

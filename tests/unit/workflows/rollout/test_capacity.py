@@ -12,6 +12,7 @@ from pyinfra.api.inventory import Inventory
 from pyinfra.api.state import State
 
 from roles.agent.queries.inspect_slots import Inspections, SlotInspection
+from roles.agent.queries.list_sessions import SessionIds
 from roles.agent.slots.inspection import RedisFit
 from session_cluster.commands.deploy.rollout import new_rollout
 from session_cluster.rollout.observing import Observer
@@ -61,7 +62,7 @@ class SmallSite:
             ]
         fit = RedisFit(is_tested_for_redis=True, kilobytes=in_heap * size // 1024)
         self.inspect(SlotInspection(0, redis_fit=fit))
-        hosts.answers["redis_list_here"] = ["complete"]
+        hosts.answers["list_sessions"] = printed(SessionIds(()))
 
     def inspect(self, result):
         self.hosts.answers["inspect_slots"] = printed(Inspections(result))

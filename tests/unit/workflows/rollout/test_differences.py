@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from roles.agent.queries.check_redis import RedisCheck
 from roles.app import steps as app
 from roles.engine.scripts import script_text
 from roles.engine.steps.held_locks import render_audit_logrotate
@@ -19,6 +20,7 @@ from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.lb import backends
+from tests.unit.doubles.replies import printed
 
 SECRET = "5ecret-of-somebody"
 PASSWORD = "5e55ion"
@@ -30,7 +32,9 @@ NGINX_CONF = "user www-data;\nevents {\n\tworker_connections 768;\n}\n"
 @pytest.fixture
 def hosts(monkeypatch: pytest.MonkeyPatch) -> AnsweringHosts:
     hosts = AnsweringHosts(monkeypatch)
-    hosts.answers["redis"] = [f"user site on #{SUM} resetkeys ~site:*"]
+    hosts.answers["check_redis"] = printed(
+        RedisCheck(True, f"user site on #{SUM} resetkeys ~site:*\n")
+    )
     return hosts
 
 

@@ -4,10 +4,12 @@ import logging
 
 import pytest
 
+from roles.agent.queries.check_redis import RedisCheck
 from session_cluster.commands.deploy.rollout import announce
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS
+from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.workflows.rollout.test_server_states import started
 
@@ -39,8 +41,7 @@ def test_restart_is_announced_only_if_run_deploys_redis(
     profile: str,
     is_announced: bool,
 ) -> None:
-    hosts.failing = {"redis"}
-    hosts.answers["redis"] = ["restart port from 6379 to 6390", "holds 7"]
+    hosts.answers["check_redis"] = printed(RedisCheck(False, "", ("port from 6379 to 6390",), 7))
     run = deployed(hosts, work, session_profile=profile)
     with caplog.at_level(logging.INFO, "pyinfra"):
         announce(run)

@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 from pyinfra.api.state import StateStage
 
+from roles.agent.queries.check_redis import RedisCheck
 from roles.agent.queries.inspect_slots import Inspections, SlotInspection
 from roles.agent.steps.slot import Actions
 from roles.engine.errors import RefusedError
@@ -212,7 +213,7 @@ def test_restart_of_redis_without_its_files_is_a_loss(hosts, directive, sessions
     hosts.all_facts["app1"] = [store, *RUNNING, *FRESH_HOST.splitlines()]
     in_redis = ["redis_listens 6379", f"sessions_in_redis {sessions}"]
     hosts.all_facts["redis1"] = [*in_redis, *FRESH_HOST.splitlines()]
-    hosts.answers["redis"], hosts.failing = [f"restart {directive} from /a to /b"], {"redis"}
+    hosts.answers["check_redis"] = printed(RedisCheck(False, "", (f"{directive} from /a to /b",)))
     found = outside_losses.losses_by_redis_changes(hosts.run())
     assert found == [REDIS_STARTS_EMPTY] * (directive == "dir" and sessions > 0)
 

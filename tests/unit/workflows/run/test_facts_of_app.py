@@ -13,6 +13,7 @@ from roles.app.artifact import JAR
 from roles.app.files import render_environment, render_properties, render_unit
 from roles.redis.access import redis_places
 from roles.redis.sentinel_files import follower_sum, render_follower
+from roles.system.facts import Neighbour
 from session_cluster.shared.cluster.peers import app_peers
 from tests.unit.doubles.examples import cluster, site_of
 from tests.unit.doubles.fake_app import READINESS, FakeApp
@@ -126,7 +127,7 @@ def test_service_that_follows_redis_is_reported_by_checksum(host: FolderHost) ->
     site = site_of(["192.0.2.1"], ["192.0.2.11"], ["192.0.2.21", "192.0.2.22", "192.0.2.23"])
     assert host.facts().follower is None
     script, unit = render_follower(site.redis_group)
-    host.write("etc/follow-redis.sh", script)
+    host.write("etc/follow-redis.py", script)
     host.write("etc/follow-redis.service", unit)
     assert host.facts().follower == follower_sum(site.redis_group)
     host.activate_slot()
@@ -210,3 +211,15 @@ def test_sessions_are_saveable_only_in_the_folder_of_the_slot(
         monkeypatch.setenv("MAIN_PID", str(jvm.pid))
         slot = host.facts().slot("active")
     assert (slot.sessions, slot.unsaveable) == (3, unsaveable)
+
+
+def test_only_ports_of_other_apps_are_reported(host: FolderHost) -> None:
+    for name, port in {"shop": 9090, "site": 8080}.items():
+        host.write(f"{name}/lock", "")
+        host.write(f"etc/{name}.env", f'A="b"\nSERVER_PORT="{port}"\n')
+        listening = f"    listen {port + 1} default_server;\n    listen [::]:{port + 1};\n"
+        host.write(f"nginx/enabled-{name}", f"server {{\n{listening}}}\n")
+    assert host.facts().neighbours == (
+        Neighbour("shop", "app_port", 9090),
+        Neighbour("shop", "http_port", 9091),
+    )

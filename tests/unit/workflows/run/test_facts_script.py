@@ -76,6 +76,7 @@ def test_port_is_reported_with_its_running_process_and_unit(host: FolderHost) ->
 
 def test_checksum_of_redis_is_reported(host: FolderHost) -> None:
     assert host.facts().redis is None
+    host.write("etc/users.acl", "")
     host.write("redis/loaded", "0123abcd  -\n")
     assert host.facts().redis == "0123abcd"
 

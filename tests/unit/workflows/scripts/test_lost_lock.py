@@ -36,12 +36,8 @@ READ_ONLY = {
     "packet_filter",
     "past_runs",
     "redis_ca",
-    "redis_list_external",
-    "redis_list_here",
     "redis_password",
-    "redis_refusals",
     "redis_secrets",
-    "redis_state_external",
     "request_pages",
     "stream_log",
     "facts",
@@ -52,9 +48,9 @@ LOCKING = {"lock"}
 RECEIVING = {"receive_sessions"}
 # Run after the run that started them has released the lock.
 BACKGROUND = {"archive", "delete_copies_later", "write_metrics"}
-# Write what no other run depends on: apt's lists, the result of a backup, and a run's own key.
-NOTING = {"find_updates", "note_backup", "redis_state_here"}
-STEPS = {path.stem for path in (PROJECT / "roles/agent/steps").glob("[a-z]*.py")}
+# Write what no other run depends on: apt's lists, and the result of a backup.
+NOTING = {"find_updates", "note_backup"}
+STEPS = {path.stem for path in PROJECT.glob("roles/agent/*steps/[a-z]*.py")}
 # New scripts belong here, unless they are added above.
 CHANGING = sorted({*NAMES, *STEPS} - READ_ONLY - LOCKING - RECEIVING - BACKGROUND - NOTING)
 # Commands that a script can call before it has checked the lock; PATH contains no others.

@@ -24,7 +24,6 @@ from roles.lb.access_log import AccessLog
 from roles.lb.upstream import ProxiedApp
 from roles.redis import steps as redis
 from roles.redis import tls_steps as redis_tls
-from roles.redis.steps import install_cache_eviction
 from roles.system import steps as package_lists
 from session_cluster.commands.deploy import differences
 from session_cluster.commands.deploy.app_user import app_user_error
@@ -165,8 +164,6 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         list(redis.configure._inner(run.redis, redis_host, position=0))
         (set_protocols,) = redis_tls.set_protocols._inner(encrypted.redis, redis_host, is_last=True)
         set_protocols.execute(host.state, host, {})
-        (eviction,) = install_cache_eviction._inner(run.redis, redis_host)
-        eviction.execute(host.state, host, {})
     return hosts.given
 
 

@@ -9,9 +9,6 @@ import pytest
 from roles.engine.folders import PACKAGES
 from roles.engine.scripts import PART, script_file, script_part
 from roles.engine.steps.lock import ABANDONED, FREED, HELD, LOST, LockAction
-from roles.redis.password_rotation import RotationStep
-from roles.redis.restart import DATA_SIZE_PREFIX, KEY_COUNT_PREFIX, RESTART
-from roles.redis.variables import RedisAction
 from roles.system import steps as package_lists
 from session_cluster.commands.backups.restoring import READY, WHOLE
 from session_cluster.commands.retire.steps import (
@@ -31,7 +28,7 @@ def text_of(script: str) -> str:
     return script_file(script).read_text(encoding="utf-8")
 
 
-LOCK, REDIS = text_of("lock.sh"), text_of("redis.sh")
+LOCK = text_of("lock.sh")
 BASICS = script_part("engine/scripts/parts/basics.sh")
 RETIRE = text_of("retire.sh")
 RETIRE_KEYWORDS = (SERVES, DELETE, KNOWS, OTHER, USER, LEFT)
@@ -50,17 +47,6 @@ def test_lock_sh_supports_every_action() -> None:
     assert re.findall(r"^(\w+)\)$", LOCK, re.MULTILINE) == list(LockAction)
 
 
-def test_redis_sh_prints_the_reasons_and_the_data_size_of_a_restart() -> None:
-    assert re.findall(r"sed 's/\^/(.*)/' \"\$work/reasons\"$", REDIS, re.MULTILINE) == [RESTART]
-    assert re.findall(r'echo "(.*)\$\(ask_redis dbsize\)"', REDIS) == [KEY_COUNT_PREFIX]
-    assert re.findall(r'echo "(.*)\$\(dataset_bytes\)"', REDIS) == [DATA_SIZE_PREFIX]
-
-
-def test_redis_sh_supports_every_action() -> None:
-    assert re.findall(r'"\$action" = (\w+)', REDIS) == [RedisAction.USERS, RedisAction.CHECK]
-    assert set(re.findall(r"\baction=(\w+)", REDIS)) == set(RedisAction)
-
-
 def test_firewall_sh_supports_every_action() -> None:
     script = text_of("firewall.sh")
     assert re.findall(r'"\$action" = (\w+)', script) == [FirewallAction.OPEN]
@@ -71,11 +57,6 @@ def test_firewall_scripts_find_apps_that_enable_the_firewall() -> None:
     for part in ("facts", "firewall"):
         text = script_part(f"features/firewall/scripts/parts/{part}.sh")
         assert f"grep -q '^{ENABLED_BY_MARKER}'" in text.replace("-qs", "-q")
-
-
-def test_rotate_passwords_sh_supports_every_step() -> None:
-    known = re.findall(r"^(\w+)\)", text_of("rotate_passwords.sh"), re.MULTILINE)
-    assert known == list(RotationStep)
 
 
 def test_retire_sh_prints_every_keyword_that_python_reads() -> None:
@@ -102,9 +83,9 @@ def test_receive_sessions_sh_prints_its_progress() -> None:
 
 @pytest.mark.thorough
 def test_every_keyword_is_defined_only_once_in_python() -> None:
-    once = (ABANDONED, FREED, LOST, RESTART, KEY_COUNT_PREFIX, DATA_SIZE_PREFIX, *RETIRE_KEYWORDS)
+    once = (ABANDONED, FREED, LOST, *RETIRE_KEYWORDS)
     # package_lists.sh prints the same keyword for apt's locks; a Redis ACL starts like USER.
-    expected = dict.fromkeys(once, 1) | {HELD: 2, USER: 2}
+    expected = dict.fromkeys(once, 1) | {HELD: 2, USER: 3}
     constants = Counter(
         node.value
         for package in PACKAGES

@@ -29,7 +29,7 @@ from tests.unit.doubles.examples import cluster
         ("app", "port_filter_files a", "the firewall"),
         ("redis", "redis a; redis_files a", ""),
         ("redis", "redis a; redis_files b", "Redis' files"),
-        ("redis", "redis_room stopped", "caches may take"),
+        ("redis", "redis_service stopped", "caches may take"),
         ("redis", "rotates_passwords yes", "passwords"),
     ],
 )

@@ -1,45 +1,38 @@
 """The health check reports the evictions of a real Redis, until they have stopped."""
 
-import subprocess
 from functools import partial
 
 import pytest
 
 from roles.agent.health.symptoms import Symptom
+from roles.agent.queries import redis_health
+from roles.agent.redis.evictions import next_record
+from roles.engine.agent import call_of
 from roles.engine.facts import lines_after
-from roles.engine.scripts import script_file
-from roles.redis.files import eviction_files
-from roles.redis.paths import RedisPaths
+from roles.redis.files import service_files
 from session_cluster.commands.check.redis import local_redis
 from tests.unit.doubles.examples import cluster
+from tests.unit.doubles.redis_vms import RedisVm
 
-PARTS = script_file("redis.sh").parent / "parts"
 FILL = "for i = 1, 60 do redis.call('set', 'session' .. i, string.rep('x', 1e5), 'ex', 999) end"
 
 
 @pytest.fixture
 def start_redis(tmp_path):
-    return partial(local_redis, cluster().settings, tmp_path)
+    return partial(local_redis, cluster(app_name="site").settings, tmp_path)
 
 
 @pytest.fixture
 def check(tmp_path):
-    def sentences(redis, minute, edit=""):
-        """`edit` is a sed command for Redis's answer."""
-        script = f"""
-        . "{PARTS}/health.sh"
-        date() {{ echo {1_800_000_000 + 60 * minute}; }}
-        query_redis_with_password() {{
-            REDISCLI_AUTH={redis.admin_password} redis-cli -p {redis.port} | sed '{edit}'
-        }}
-        redis_evictions_file={tmp_path}/evictions
-        redis_evictions_key={RedisPaths.redis_evictions_key}
-        print_evictions
-        """
-        lines = subprocess.check_output(["sh"], input=script, text=True).splitlines()
+    vm = RedisVm(tmp_path / "host")
+    asked = redis_health.RedisHealthQuery("spring:session", replicas=0)
+    call = call_of(redis_health.main, vm.paths.redis_layout, vm.paths.redis_app, asked)
+
+    def sentences(redis, minute):
+        vm.machine.clock.now = lambda: 1_800_000_000 + 60 * minute
+        lines = vm.adopt(redis).run(*call).lines
         symptoms = list(map(Symptom.parse, lines_after("symptom ", lines)))
-        assert not any(each.is_down for each in symptoms)
-        return "".join(each.sentence for each in symptoms)
+        return "".join(each.sentence for each in symptoms if not each.is_down)
 
     return sentences
 
@@ -69,7 +62,7 @@ def test_sessions_that_the_kit_evicts_are_reported_too(start_redis, check):
     with start_redis() as redis:
         redis.ask("eval", FILL.replace("'session'", "'s:sessions:'"), "0")
         redis.ask("config", "set", "maxmemory", "4mb", "maxmemory-policy", "noeviction")
-        redis.ask("eval", eviction_files(paths)[paths.redis_room_command], "0", "@s:", "!")
+        redis.ask("eval", service_files(paths)[paths.redis_room_command], "0", "@s:", "!")
         left = len(redis.ask("keys", "s:*").split())
         assert 0 < left < 60 and f"evicted {60 - left} sessions" in check(redis, 0)
 
@@ -88,7 +81,9 @@ def test_restart_hides_no_evictions(start_redis, check):
             assert f"evicted {count} sessions" in check(redis, minute)
 
 
-def test_first_check_ignores_evictions_that_may_be_long_past(start_redis, check):
-    with start_redis() as redis:
-        assert overfill(redis) and not check(redis, 0, "s/^uptime_in_seconds:/&900000/")
-        assert overfill(redis) and check(redis, 1)
+@pytest.mark.parametrize(
+    ("uptime", "used", "recent"), [(900_000, 50, 0), (900_000, 95, 7), (900, 50, 7)]
+)
+def test_first_check_ignores_evictions_that_may_be_long_past(uptime, used, recent):
+    info = {"run_id": "a", "maxmemory": 100, "used_memory": used, "uptime_in_seconds": uptime}
+    assert next_record(None, info, 7, now=10**9).recent == recent

@@ -4,7 +4,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from roles.redis.access import RedisAccess
+from roles.agent.redis.targets import RedisTarget
 from session_cluster.commands.check.redis import local_redis
 from session_cluster.shared.visits import in_redis
 from session_cluster.shared.visits.in_redis import clear_caches
@@ -18,10 +18,10 @@ KEPT = {"cache:locks:a", "locks:a", "codes::a", "theirs::a", "spring:session:ses
 def site(hosts, tmp_path, monkeypatch):
     run = hosts.run(redis_key_prefixes=PREFIXES)
     with local_redis(run.settings, tmp_path) as redis, ExitStack() as stack:
-        client = ("redis-cli", "--user", run.settings.app_name, "-p", str(redis.port))
-        access = RedisAccess(run.cluster.redis[0], client, "")
-        monkeypatch.setattr(in_redis, "redis_access", lambda group: access)
-        monkeypatch.setattr(type(run.decision), "redis_password", lambda _: redis.password)
+        target = RedisTarget(
+            "127.0.0.1", redis.port, user=run.settings.app_name, password=redis.password
+        )
+        monkeypatch.setattr(in_redis, "_as_app", lambda run: (run.cluster.redis[0], target))
         yield RehearsingSite(hosts, redis, tmp_path, monkeypatch, stack)
 
 
@@ -46,4 +46,4 @@ def test_keys_of_another_app_stay_and_the_refusal_is_reported(site):
 
 def test_app_without_caches_costs_nothing(hosts):
     assert clear_caches(hosts.run(redis_key_prefixes=["locks:"])) == []
-    assert "redis_caches" not in hosts.given
+    assert "clear_caches" not in hosts.given

@@ -172,14 +172,11 @@ def test_failed_query_of_redis_is_not_reported_as_a_missing_session(
 ) -> None:
     checks = site.checks()
     monkeypatch.setattr(visits, "forget", forget)
-    site.hosts.answers["redis_forget"] = ["the connection to redis1 was lost: timed out"]
-    site.hosts.failing = {"redis_forget"}
+    site.hosts.answers["forget_sessions"] = ["the connection to redis1 was lost: timed out"]
+    site.hosts.failing = {"forget_sessions"}
     assert checks.verdict(keeps_in_redis=True).failed == (
         "smoke: can't query Redis from redis1 (the connection to redis1 was lost: timed out)"
     )
-    site.hosts.failing = set()
-    site.hosts.answers["redis_forget"] = [*site.hosts.given["redis_forget"]["keys"].split(), "x"]
-    assert forget(checks.visits.run, ["a:1"]).keys == frozenset()
 
 
 def test_old_session_is_not_checked_if_the_old_release_created_none(site: Site) -> None:

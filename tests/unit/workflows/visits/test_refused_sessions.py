@@ -1,15 +1,16 @@
 """The error message if Redis denies the app a session namespace that its code has set."""
 
-import json
 from typing import Any
 
 import pytest
 from pyinfra.api.host import Host
 
+from roles.agent.queries.redis_denials import Denials, denied_namespaces
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps import run as engine_run
 from session_cluster.shared.visits.in_redis import refused_sessions
 from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.replies import printed
 
 REFUSED = {
     "count": 1,
@@ -27,7 +28,8 @@ def hosts(monkeypatch: pytest.MonkeyPatch) -> AnsweringHosts:
 
 
 def message(hosts: AnsweringHosts, *refusals: dict[str, object], **data: Any) -> str | None:
-    hosts.answers["redis_refusals"] = json.dumps(refusals, indent=1).splitlines()
+    namespaces = denied_namespaces(refusals, "site", 5)
+    hosts.answers["redis_denials"] = printed(Denials(namespaces))
     return refused_sessions(hosts.run(app_name="site", **data), 5)
 
 
@@ -54,11 +56,11 @@ def test_denied_namespace_is_found_on_any_redis_host(
     # The app servers stand in for Redis hosts: `answer` returns Redis's output for them.
     several = (*run.cluster.redis, *run.cluster.app)
     monkeypatch.setitem(vars(run.cluster), "redis", several)
-    refusals = {"redis1": None, "app1": [], "app2": [REFUSED]}
+    refusals = {"redis1": None, "app1": (), "app2": ("elsewhere",)}
 
     def answer(host: Host, *_: object, **__: object) -> ScriptResult:
         found = refusals.pop(host.name)
-        return ScriptResult(found is not None, [json.dumps(found)])
+        return ScriptResult(found is not None, printed(Denials(found)))
 
     monkeypatch.setattr(engine_run, "run_script", answer)
     error = refused_sessions(run, 5)
@@ -81,8 +83,8 @@ def test_unrelated_or_old_denials_are_ignored(
 
 
 def test_message_is_omitted_if_redis_cannot_be_queried(hosts: AnsweringHosts) -> None:
-    hosts.answers["redis_refusals"] = ["Could not connect to Redis"]
+    hosts.answers["redis_denials"] = ["Could not connect to Redis"]
     assert refused_sessions(hosts.run(), 5) is None
-    hosts.failing = {"redis_refusals"}
+    hosts.failing = {"redis_denials"}
     assert refused_sessions(hosts.run(), 5) is None
     assert message(hosts, REFUSED, session_profile="sticky", allow_session_loss=True) is None

@@ -1,0 +1,1 @@
+"""Entry points that change Redis. They hold Redis's step lock, which all apps of a host share."""
