@@ -6,8 +6,7 @@ package knows the old ones:
 first_version.py      version 0.1.0, which had no revisions
 single_unit.py        formats 1 and 2: one unit, with a main JVM and possibly a draining JVM
 into_slots.py         moves the running JVMs from that single unit into the blue and green units
-old_revisions.py      lets the revisions of those formats run in a slot
-old_libraries.py      the files of running JVMs whose library states no protocol
+in_slots/             revisions of those formats, and JVMs whose library states no protocol
 old_static_files.py   folders of static files without a list of their own files
 
 Where an old format merely lacks a field or a file, the code that reads the state allows for the

@@ -7,9 +7,9 @@ from binascii import a2b_base64, b2a_base64
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from roles.agent.earlier_formats.old_revisions import without_redis_setup
+from roles.agent.earlier_formats.in_slots.old_revisions import missing_redis_setup
 from roles.agent.machine.files import Files
-from roles.agent.slots.environment import with_redis_password, with_redis_place
+from roles.agent.slots.environment import CONFIGURE_ACTIONS, with_redis_password, with_redis_place
 from roles.agent.slots.environment_file import environment_text, parse_environment, read_environment
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.outdated import with_current_network, with_installed_java
@@ -92,6 +92,7 @@ def adapt_to_hosts(
     )
     running = read_environment(files, f"{layout.healthy}/environment")
     environment = with_current_network(environment, running, address)
-    files.write(f"{folder}/environment", environment_text(without_redis_setup(environment)))
+    missing = missing_redis_setup(environment.variables, CONFIGURE_ACTIONS)
+    files.write(f"{folder}/environment", environment_text(environment.with_variables(missing)))
     units = files.text(f"{folder}/unit"), files.text(f"{layout.healthy}/unit")
     files.write(f"{folder}/unit", with_installed_java(files, *units))

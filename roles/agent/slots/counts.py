@@ -7,7 +7,7 @@ app could write anything into that file, so only numbers and printable text are 
 import re
 from typing import NamedTuple
 
-from roles.agent.earlier_formats.old_libraries import as_report_lines
+from roles.agent.earlier_formats.in_slots.old_libraries import as_report_lines
 from roles.agent.machine.files import Files, as_text
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.description import follows_orders, read_description
@@ -62,7 +62,8 @@ class Counts(NamedTuple):
 
 
 def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
-    report = as_report_lines(machine, slot, read_report(machine.files, slot.runtime("/sessions")))
+    written = read_report(machine.files, slot.runtime("/sessions"))
+    report = as_report_lines(machine, slot.unit, slot.sessions_folder, written)
     found = numbers_in(report).get
     if report.startswith("hidden "):
         live = 0 if _has_none_in_memory(machine.files, slot, found("empty")) else None

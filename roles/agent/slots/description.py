@@ -6,7 +6,7 @@ The app could write anything into that file, so only lines of printable text are
 import re
 from typing import Literal, NamedTuple
 
-from roles.agent.earlier_formats.old_libraries import unstated_protocol
+from roles.agent.earlier_formats.in_slots.old_libraries import unstated_protocol
 from roles.agent.machine.files import Files, as_text
 from roles.agent.slots.slot import HostSlot
 

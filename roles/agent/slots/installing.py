@@ -3,7 +3,7 @@
 import re
 from os.path import dirname
 
-from roles.agent.earlier_formats.old_revisions import unit_corrections
+from roles.agent.earlier_formats.in_slots.old_revisions import unit_corrections
 from roles.agent.machine.files import Files
 from roles.agent.slots.actuator import own_port
 from roles.agent.slots.class_archive import archive_mounts
@@ -116,7 +116,8 @@ def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
     layout, unit = slot.layout, files.text(f"{slot.files}/unit")
     files.write(slot.unit_file, unit, 0o644)
     files.make_folder(f"{slot.unit_file}.d")
-    options = [f"SyslogIdentifier={slot.name}/{release}", *unit_corrections(layout, unit, release)]
+    corrections = unit_corrections(unit, layout.current, f"{layout.releases}/{release}")
+    options = [f"SyslogIdentifier={slot.name}/{release}", *corrections]
     _write_drop_in(files, f"{slot.unit_file}.d/00-release.conf", options)
     # The unit lists its bind mounts as "# Mounts:" comments. It can't set BindPaths= directly,
     # because the kit's drop-in 00-slot.conf resets that option. So write the mounts to
