@@ -102,8 +102,9 @@ class RedisHosts:
         retry=retry_if_result(lambda found: not found),
     )
     def wait_for_handover(self, primary: str) -> bool:
-        """Wait until the primary has begun to hand over to a replica."""
-        return self.rig.run(primary, "pgrep -f 'services[.]hand_over' || true") != ""
+        """Wait until the primary has begun to hand over to a replica, for which it takes a lock."""
+        locks = f'grep ":$(stat -c %i {Paths.redis_settings}) " /proc/locks || true'
+        return self.rig.run(primary, locks) != ""
 
     def start_with(self, directive: str, value: str) -> None:
         """Restart each Redis with another value of a directive that it reads only at its start."""
