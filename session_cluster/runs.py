@@ -13,7 +13,6 @@ from roles.engine.ssh.connecting import refuse_other_connectors
 from roles.engine.steps.failures import stop_at_failures
 from session_cluster.shared.hooks.steps import after_deploy
 from session_cluster.shared.reports.effect import store_effect
-from session_cluster.shared.reports.redis_history import redis_history_of
 from session_cluster.shared.reports.steps import write_report
 from session_cluster.shared.run.hosts import refuse_missing_config
 from session_cluster.shared.run.run import Run
@@ -28,7 +27,7 @@ def run_of(hosts: Inventory, command: Command) -> Run:
     run.project_folder = Path(typed_inventory()).absolute().parent
     # Ask Git early: the project may change during the run, and Ctrl-C shouldn't wait for Git.
     run.at_begin.append(partial(spawn, run.commit))
-    run.at_begin.append(redis_history_of(run).follow_running_slots)
+    run.at_begin.append(run.redis_history.follow_running_slots)
     run.at_end += [partial(each, run) for each in (write_report, store_effect, after_deploy)]
     return run
 

@@ -11,7 +11,7 @@ from session_cluster.rollout.plan.actions import Trait
 from session_cluster.rollout.plan.model import StepError
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.evidence import crashed_jvms
-from session_cluster.shared.reports.redis_history import EVICTED, ObservedRedis, redis_history_of
+from session_cluster.shared.run.redis_history import EVICTED, ObservedRedis
 from session_cluster.shared.run.run import Run
 
 # The steps that test the new release. A crash of the old JVM doesn't explain their failure.
@@ -20,7 +20,7 @@ FULL_DISK_MB, FULL_DISK_INODES = 1, 10
 
 def outside_causes(run: Run, error: StepError) -> list[str]:
     """Read the hosts again, and return a sentence for each accident that may explain `error`."""
-    history = redis_history_of(run)
+    history = run.redis_history
     reading_redis = spawn(history.read)
     Observer(run).read_again()
     reading_redis.join()

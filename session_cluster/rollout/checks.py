@@ -11,10 +11,9 @@ from gevent.pool import Group
 from roles.app.log import ROOT_CAUSE
 from session_cluster.features.rehearsal.plan import AppAddress, RehearsalVerdict
 from session_cluster.features.rehearsal.steps import rehearse
-from session_cluster.rollout.handover import BrokenCopyError
 from session_cluster.rollout.plan.advice import unfit_for_redis
 from session_cluster.rollout.plan.limits import Limit
-from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_of
+from session_cluster.rollout.plan.model import BrokenCopyError, Problem, Slot, keys_of, problems_of
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.returning.survival_check import survival_check_of
 from session_cluster.rollout.watch.old_releases import OldReleases

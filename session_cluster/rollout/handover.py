@@ -6,15 +6,18 @@ from typing import TYPE_CHECKING
 
 from roles.agent.steps.slot import Actions
 from session_cluster.rollout.current_plan import CurrentPlan
-from session_cluster.rollout.plan.model import Plan, Problem, Slot, Step, problems_of
+from session_cluster.rollout.plan.model import (
+    BrokenCopyError,
+    Plan,
+    Problem,
+    Slot,
+    Step,
+    problems_of,
+)
 from session_cluster.rollout.slots import SlotController
 
 if TYPE_CHECKING:
     from session_cluster.rollout.checks import Checks
-
-
-class BrokenCopyError(Exception):
-    """A test session has been copied to the active JVM, but doesn't work there."""
 
 
 @dataclass(frozen=True)

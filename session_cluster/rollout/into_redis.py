@@ -12,7 +12,7 @@ from roles.agent.steps.slot import Actions
 from session_cluster.rollout.plan.model import Problem, Slot, Step, problems_of
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster.redis_sessions import configured_store
-from session_cluster.shared.reports.redis_history import EVICTED, RedisHistory
+from session_cluster.shared.run.redis_history import EVICTED, RedisHistory
 from session_cluster.shared.run.run import Run
 
 

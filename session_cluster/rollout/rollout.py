@@ -32,7 +32,6 @@ from session_cluster.rollout.runner import Runner
 from session_cluster.rollout.slots import SlotController
 from session_cluster.rollout.start_page_check import StartPageCheck
 from session_cluster.shared.catalog import PATCH
-from session_cluster.shared.reports.redis_history import redis_history_of
 from session_cluster.shared.run.run import Run
 
 if TYPE_CHECKING:
@@ -55,7 +54,7 @@ class Rollout:
         self.router = Router(run, is_recovery)
         self.lbs = LoadBalancers(run.cluster, run, self.progress)
         self.out_of_redis = OutOfRedis(self.slots, partial(list_sessions, run), self.progress)
-        self.into_redis = IntoRedis(run, self.slots, redis_history_of(run))
+        self.into_redis = IntoRedis(run, self.slots, run.redis_history)
         # Checks through nginx that the site's start pages still work after the cutover, which also
         # installs `nginx_site`. A restored release may lack a page, and `patch` has its own checks.
         self.start_pages: StartPageCheck | None = None

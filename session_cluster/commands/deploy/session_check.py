@@ -19,7 +19,7 @@ from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.plan.model import IN_REDIS, Plan
 from session_cluster.shared.reports.harm import unplanned_harm
 from session_cluster.shared.reports.measuring import expired_requests, losses_so_far
-from session_cluster.shared.reports.redis_history import ObservedRedis, redis_history_of
+from session_cluster.shared.run.redis_history import ObservedRedis
 from session_cluster.shared.run.run import Run
 
 if TYPE_CHECKING:
@@ -44,12 +44,12 @@ def _survival_check(run: Run) -> "SurvivalCheck":
 def create_test_sessions(run: Run) -> None:
     """Create the test sessions before a change other than a rollout, such as a Redis restart."""
     _survival_check(run).arrive(Observer(run).site(), Plan())
-    redis_history_of(run).expect_restart()
+    run.redis_history.expect_restart()
 
 
 def require_sessions(run: Run) -> None:
     """Check Redis, the test sessions and the real ones a last time; raises RefusedError."""
-    losses, history = _survival_check(run).finish(), redis_history_of(run)
+    losses, history = _survival_check(run).finish(), run.redis_history
     history.read_after_restart()
     if failure := _failure_of_redis(run):
         what, advice = failure
@@ -85,7 +85,7 @@ def _expired_wait(run: Run) -> str:
 
 def _failure_of_redis(run: Run) -> tuple[str, str] | None:
     """Return what Redis does wrong, and the advice; None if visitors don't suffer from it."""
-    for redis in redis_history_of(run).observed:
+    for redis in run.redis_history.observed:
         if redis.outage and _is_needed(run, redis) and _stays_down(run, redis):
             return redis.outage, (
                 "Visitors whose sessions are in Redis get errors. The run's changes stay. See "
@@ -108,7 +108,7 @@ def _is_needed(run: Run, redis: ObservedRedis) -> bool:
 
 def _stays_down(run: Run, redis: ObservedRedis) -> bool:
     def is_down() -> bool:
-        redis_history_of(run).read()
+        run.redis_history.read()
         return bool(redis.outage)
 
     return Retrying(

@@ -502,6 +502,10 @@ class Problem:
     code: Code = Code.OTHER
 
 
+class BrokenCopyError(Exception):
+    """A test session has been copied to the active JVM, but doesn't work there."""
+
+
 class StepError(Exception):
     """A step has failed on some hosts."""
 

@@ -14,8 +14,8 @@ from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.profile import Profile
 from session_cluster.shared.cluster.facts import HostFacts
-from session_cluster.shared.reports.redis_history import ObservedRedis
 from session_cluster.shared.run.record import Unknown
+from session_cluster.shared.run.redis_history import ObservedRedis
 
 Readings = Mapping[Member, HostFacts | UnreadableError]
 

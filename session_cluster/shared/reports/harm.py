@@ -3,8 +3,8 @@
 from collections.abc import Iterable
 
 from session_cluster.shared.reports.evidence import Loss
-from session_cluster.shared.reports.redis_history import RESTARTED
 from session_cluster.shared.run.record import Unknown
+from session_cluster.shared.run.redis_history import RESTARTED
 
 
 def unplanned_harm(losses: Iterable[Loss], is_loss_expected: bool, has_redis_kept: bool) -> str:

@@ -30,7 +30,6 @@ from session_cluster.shared.reports.evidence import (
     losses_on_hosts,
     readable,
 )
-from session_cluster.shared.reports.redis_history import redis_history_of
 from session_cluster.shared.reports.requests import (
     ClassifiedRequests,
     classify_requests,
@@ -154,7 +153,7 @@ def measure(run: Run, outcome: Outcome, began: float) -> Measured:
     for member in () if run.record.has_final_facts else run.members:
         run.forget(member)
     reading_facts = {member: spawn(run.facts_or_error, member) for member in run.members}
-    history = redis_history_of(run)
+    history = run.redis_history
     reading_redis = spawn(history.read)
     readers: list[Greenlet[..., Any]] = [*reading_logs.values(), *reading_facts.values()]
     seconds = INTERRUPTED_WAIT_SECONDS if outcome.is_interrupted else WAIT_SECONDS
@@ -248,7 +247,7 @@ def _left_in_redis(run: Run, measured: Measured) -> Loss:
 
 
 def _losses(run: Run, measured: Measured) -> list[Loss]:
-    cluster, record, observed = run.cluster, run.record, redis_history_of(run).observed
+    cluster, record, observed = run.cluster, run.record, run.redis_history.observed
     on_hosts = losses_on_hosts(cluster.app, cluster.lb, measured.before, measured.after, observed)
     losses = [*on_hosts, *record.other_losses]
     if record.has_left_redis:

@@ -44,6 +44,7 @@ from session_cluster.shared.run.shared_user import SharedUser
 if TYPE_CHECKING:
     from session_cluster.features.migrations.desired import DesiredMigrations
     from session_cluster.shared.run.journeys import Journeys
+    from session_cluster.shared.run.redis_history import RedisHistory
 
 # The timeout for fetching the app servers' facts for the audit log, if they aren't cached yet.
 AUDIT_SECONDS = 20
@@ -109,6 +110,12 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         from session_cluster.features.migrations.desired import DesiredMigrations
 
         return DesiredMigrations(self, self.decision)
+
+    @cached_property
+    def redis_history(self) -> "RedisHistory":
+        from session_cluster.shared.run.redis_history import RedisHistory
+
+        return RedisHistory(self, self.lease.id)
 
     @cached_property
     def journeys(self) -> "Journeys":

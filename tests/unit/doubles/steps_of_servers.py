@@ -36,7 +36,6 @@ from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.comparison.steps import record_site
-from session_cluster.shared.reports.redis_history import RedisHistory
 from session_cluster.shared.run.revision_files import running_files
 from session_cluster.shared.visits.in_redis import forget
 from tests.unit.doubles.answering_hosts import AnsweringHosts
@@ -124,7 +123,7 @@ def forget_on_a_draining_slot(hosts: AnsweringHosts) -> None:
         with patch.object(run, "facts", run.first_facts.get):
             run.first_facts |= {m: parse_facts([]) for m in run.members if m not in run.first_facts}
             list_sessions(run)
-        RedisHistory(run).follow_running_slots()
+        run.redis_history.follow_running_slots()
 
 
 def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:

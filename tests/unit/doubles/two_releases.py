@@ -9,9 +9,8 @@ from pyinfra.api.host import Host
 from roles.agent.machine.network import TEST_HEADER
 from roles.agent.queries.read_journey import StoredJourney
 from roles.profile import Profile
-from session_cluster.rollout.handover import BrokenCopyError
 from session_cluster.rollout.plan.actions import Action
-from session_cluster.rollout.plan.model import Goal, Plan, Slot, Step
+from session_cluster.rollout.plan.model import BrokenCopyError, Goal, Plan, Slot, Step
 from session_cluster.rollout.plan.model import Site as Servers
 from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.cluster.stored_journey import stored_text

@@ -34,8 +34,8 @@ from session_cluster.rollout.routing import Router
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.evidence import losses_on_hosts
 from session_cluster.shared.reports.harm import unplanned_harm
-from session_cluster.shared.reports.redis_history import ObservedRedis
 from session_cluster.shared.run.record import RunRecord, Unknown
+from session_cluster.shared.run.redis_history import ObservedRedis
 from tests.unit.doubles.app_machine import SESSION_SECONDS
 from tests.unit.doubles.balancer import SETTINGS
 from tests.unit.doubles.examples import site_of

@@ -16,15 +16,14 @@ from session_cluster.rollout.plan import model
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import Goal, Problem, Step, StepError
 from session_cluster.shared.reports import measuring
-from session_cluster.shared.reports.redis_history import (
-    EMPTIED,
-    EVICTED,
-    RESTARTED,
-    redis_history_of,
-)
 from session_cluster.shared.reports.requests import ClassifiedRequests
 from session_cluster.shared.run import hosts as cluster_hosts
 from session_cluster.shared.run.record import HealthCheckResult
+from session_cluster.shared.run.redis_history import (
+    EMPTIED,
+    EVICTED,
+    RESTARTED,
+)
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.mocked_rollout import rollout_for
 from tests.unit.doubles.replies import printed
@@ -84,7 +83,7 @@ def run(hosts, monkeypatch):
     run.facts(run.members[0])
     for member in run.members:
         run.facts(member)
-    redis_history_of(run).follow_running_slots()
+    run.redis_history.follow_running_slots()
     return run
 
 
@@ -192,7 +191,7 @@ def harm_of(hosts, before, after=(), redis=WELL, work="deploy", prepare=None, **
     run = hosts.run(work, **data)
     for member in run.members:
         run.facts(member)
-    redis_history_of(run).follow_running_slots()
+    run.redis_history.follow_running_slots()
     hosts.all_facts["app1"] = [*after, *hosts.all_facts["app1"]]
     hosts.answers["observe_redis"] = printed(redis)
     if prepare:

@@ -8,9 +8,9 @@ import pytest
 from roles.agent.slots.reasons import Code
 from roles.agent.steps.slot import HAVE_OPEN_REQUESTS, Actions
 from roles.profile import Profile
-from session_cluster.rollout.handover import BrokenCopyError
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import (
+    BrokenCopyError,
     Goal,
     Method,
     Plan,

@@ -21,10 +21,10 @@ from session_cluster.commands.deploy import session_check
 from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
-from session_cluster.rollout.handover import BrokenCopyError
 from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.plan.model import (
     Abilities,
+    BrokenCopyError,
     Goal,
     Plan,
     Server,
@@ -462,7 +462,9 @@ def test_restart_in_place_must_keep_a_session_that_the_library_has_agreed_to_sav
     rollout.events["start"] = rollout.app.lose_sessions
     assert rollout.plan(ports=IN_PLACE).failure()
     rollout.app.has_library = False
-    assert rollout.plan(ports=IN_PLACE).go() == [] and "0.4.0" in rollout.last_line
+    assert rollout.plan(ports=IN_PLACE).go() == [] and rollout.last_line.startswith(
+        SESSIONS_NOT_CHECKED
+    )
 
 
 @pytest.mark.parametrize("second_login", ["is refused", "ends the first"])

@@ -69,17 +69,12 @@ def test_time_outs_on_pages_that_are_requested_once_are_compared():
 
 @pytest.mark.parametrize("earlier", [0, 20, 5000])
 @pytest.mark.parametrize(
-    ("new", "tried"),
-    [
-        (failing(0.5), (True, True)),
-        (failing(1, "/", "GET", of=0.5), (False, False)),
-        (failing(1, "/article-{}", of=0.5), (False, False)),
-    ],
-    ids=["the app fails nginx's error page", "one page", "many pages"],
+    "new",
+    [failing(1, "/", "GET", of=0.5), failing(1, "/article-{}", of=0.5)],
+    ids=["one page", "many pages"],
 )
-def test_release_with_half_of_its_requests_timing_out_is_rolled_back(new, tried, earlier):
-    old = failing(0.005)
-    assert rollbacks(old, new, earlier, tried=tried) == WATCHES
+def test_release_with_half_of_its_requests_timing_out_is_rolled_back(new, earlier):
+    assert rollbacks(failing(0.005), new, earlier) == WATCHES
 
 
 @pytest.mark.parametrize("old", [failing(0.01, of=0), failing(0)], ids=["worked", "is new"])

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import KW_ONLY, dataclass, field
-from functools import cache
 from typing import Literal
 
 from gevent.pool import Group
@@ -16,7 +15,7 @@ from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
 from roles.redis.access import slot_target
 from session_cluster.shared.cluster.redis_sessions import is_configured_redis, serves_store
-from session_cluster.shared.run.run import Run
+from session_cluster.shared.run.hosts import ClusterHosts
 
 READ_SECONDS = 10
 # Reasons that complete "…, because".
@@ -112,8 +111,9 @@ class ObservedRedis:
 class RedisHistory:
     """The states of each Redis that holds sessions during a run."""
 
-    def __init__(self, run: Run) -> None:
-        self._run, self.observed = run, list[ObservedRedis]()
+    def __init__(self, hosts: ClusterHosts, run_id: str) -> None:
+        self._hosts, self.observed = hosts, list[ObservedRedis]()
+        self._marker = f"session-cluster:run:{run_id}"
 
     def follow(self, store: SessionStore, server: Member, slot: str) -> None:
         """Observe the Redis that a slot uses from now on."""
@@ -122,8 +122,8 @@ class RedisHistory:
         known.logins.add((server, slot))
 
     def follow_running_slots(self) -> None:
-        for server, facts in list(self._run.first_facts.items()):
-            for slot in facts.slots if server in self._run.cluster.app else ():
+        for server, facts in list(self._hosts.first_facts.items()):
+            for slot in facts.slots if server in self._hosts.cluster.app else ():
                 if slot.session_store:
                     self.follow(slot.session_store, server, slot.name)
         self.read_new()
@@ -153,30 +153,25 @@ class RedisHistory:
         return list(dict.fromkeys(loss for each in self.observed for loss in each.losses))
 
     def _hosts_of(self, store: SessionStore) -> list[Member]:
-        cluster, known = self._run.cluster, self._run.first_facts.items()
+        cluster, known = self._hosts.cluster, self._hosts.first_facts.items()
         found = [member for member, facts in known if serves_store(member, facts, store)]
         is_own = not cluster.settings.redis_address and is_configured_redis(cluster, store)
         return list(dict.fromkeys([*found, *(cluster.redis if is_own else ())]))
 
     def _read(self, redis: ObservedRedis, marker_action: MarkerAction = "") -> None:
-        run = self._run
-        marker = observe_redis.Marker(f"session-cluster:run:{run.lease.id}", marker_action)
+        paths = self._hosts.settings.paths
+        marker = observe_redis.Marker(self._marker, marker_action)
 
         def reading_of(place: tuple[Member, RedisTarget]) -> RedisReading:
             host, target = place
-            run.restore_connection(host)
-            call = call_of(observe_redis.main, run.paths.redis_layout, target, marker)
-            reply = reply_in(RedisReading, run.ask(host, *call, READ_SECONDS))
+            self._hosts.restore_connection(host)
+            call = call_of(observe_redis.main, paths.redis_layout, target, marker)
+            reply = reply_in(RedisReading, self._hosts.ask(host, *call, READ_SECONDS))
             return RedisReading() if isinstance(reply, NoReply) else reply
 
         own = [(host, RedisTarget()) for host in redis.hosts]
         external = (
-            (server, slot_target(redis.store, f"{run.paths.configuration}/{slot}.env"))
+            (server, slot_target(redis.store, f"{paths.configuration}/{slot}.env"))
             for server, slot in redis.logins
         )
         redis.note(*Group().map(reading_of, own or list(external)))
-
-
-@cache
-def redis_history_of(run: Run) -> RedisHistory:
-    return RedisHistory(run)

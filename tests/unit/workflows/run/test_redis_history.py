@@ -7,13 +7,12 @@ from roles.agent.redis.evictions import total_evictions
 from roles.agent.slots.session_store import SessionStore
 from roles.engine.steps import run as engine_run
 from session_cluster.commands.check.redis import local_redis
-from session_cluster.shared.reports import redis_history
-from session_cluster.shared.reports.redis_history import (
+from session_cluster.shared.run import redis_history
+from session_cluster.shared.run.redis_history import (
     EMPTIED,
     EVICTED,
     RESTARTED,
     ObservedRedis,
-    RedisHistory,
 )
 from tests.unit.doubles.redis_vms import RedisVm
 
@@ -23,7 +22,7 @@ STORE = SessionStore("spring:session", ("192.0.2.21:6379",))
 class Site:
     def __init__(self, hosts, folder, patch):
         self.run, self.vm = hosts.run(), RedisVm(folder / "host")
-        self.history = RedisHistory(self.run)
+        self.history = self.run.redis_history
         patch.setattr(engine_run, "run_script", self.run_script)
 
     def run_script(self, host, script, variables, timeout):
