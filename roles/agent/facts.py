@@ -1,9 +1,11 @@
-"""Parses a host's facts, which the kit's scripts print as `name value` lines (`nginx active`)."""
+"""Parses a host's facts: `name value` lines from shell (`nginx active`), and agent replies."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
+from roles.agent.decoding import Reply, decoded
 from roles.agent.machine.machine import Machine
+from roles.agent.replies import reply_name
 
 Found = Mapping[str, Sequence[str]]
 # Pairs of name and value. A fact whose value is None or False isn't printed.
@@ -39,3 +41,8 @@ class ReportedFacts:
 
     def all(self, name: str) -> Sequence[str]:
         return self._values.get(name, ())
+
+    def reply(self, kind: type[Reply]) -> Reply:
+        """Return the reply of that type; its defaults if the script has not asked the agent."""
+        text = self[reply_name(kind)]
+        return decoded(kind, text) if text else kind()

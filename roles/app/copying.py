@@ -12,8 +12,8 @@ from pyinfra import host
 from pyinfra.api import FunctionCommand, operation
 from pyinfra.api.state import StateStage
 
+from roles.agent.slots.facts import Revision
 from roles.agent.steps import receive
-from roles.app.facts import Revision
 from roles.app.revisions import has_stored_revision
 from roles.app.steps import AppRun, incoming_file
 from roles.engine.agent import call_of

@@ -3,7 +3,8 @@
 import re
 from collections.abc import Collection, Mapping, Sequence
 
-from roles.app.facts import AppFacts, Revision
+from roles.agent.slots.facts import Revision
+from roles.app.facts import AppFacts
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
 

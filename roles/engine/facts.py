@@ -3,6 +3,8 @@
 Each role declares its facts as a dataclass, with fields made by the functions in this module. By
 default, a field is parsed from the lines that start with the field's name. For example, the line
 `worker_connections 768` sets a field declared as `worker_connections = number()` to 768.
+
+The dataclass may also inherit from the type of a query's reply, which then fills those fields.
 """
 
 from base64 import b64decode
@@ -10,7 +12,9 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import field, fields
 from typing import Any, TypeVar
 
+from roles.agent.decoding import decoded
 from roles.agent.facts import Found
+from roles.agent.replies import reply_name
 
 Facts = TypeVar("Facts")
 
@@ -21,8 +25,12 @@ def lines_after(word: str, lines: Iterable[str]) -> list[str]:
 
 
 def read_facts(kind: type[Facts], found: Found) -> Facts:
-    readers = {each.name: each.metadata["read"] for each in fields(kind)}  # type: ignore[arg-type]
-    return kind(**{name: read(name, found) for name, read in readers.items()})
+    declared = [each for each in fields(kind) if each.metadata]  # type: ignore[arg-type]
+    values = {each.name: each.metadata["read"](each.name, found) for each in declared}
+    for base in kind.__mro__:
+        for text in found.get(reply_name(base), ()):
+            values |= vars(decoded(base, text))
+    return kind(**values)
 
 
 def fact(read: Callable[[Sequence[str]], Any], name: str = "") -> Any:

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from math import ceil
 
-from roles.app.facts import SlotFacts
+from roles.agent.slots.facts import SlotFacts
 from roles.app.heap import heap_mb, heap_mb_with
 from roles.app.spring import shutdown_seconds_for, stop_seconds
 from roles.engine.member import Member

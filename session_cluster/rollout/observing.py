@@ -7,10 +7,11 @@ from time import time
 from gevent.pool import Group
 
 from roles.agent.queries import look_at_slot
+from roles.agent.slots.facts import SlotFacts
 from roles.agent.slots.fingerprint import sum_of
 from roles.agent.slots.names import families_of
 from roles.agent.slots.readiness import PROBE_SECONDS
-from roles.app.facts import AppFacts, SlotFacts
+from roles.app.facts import AppFacts
 from roles.app.heap import heap_mb
 from roles.app.log import printable
 from roles.engine.agent import call_of

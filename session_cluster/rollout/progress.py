@@ -6,9 +6,9 @@ from time import time
 
 from pyinfra import logger
 
+from roles.agent.slots.facts import SlotFacts
 from roles.agent.slots.reply import SlotReply
 from roles.agent.steps.slot import Actions
-from roles.app.facts import SlotFacts
 from roles.engine.steps.run import FAILED, PHASE
 from session_cluster.rollout.migration_log import outcomes, summary
 from session_cluster.rollout.plan.actions import Action, Trait

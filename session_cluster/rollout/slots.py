@@ -13,13 +13,13 @@ from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS, REN
 from roles.agent.slots.candidate import CurrentRedisAccess, NewRevision, file_lines
 from roles.agent.slots.description import Description
 from roles.agent.slots.environment_file import environment_text
+from roles.agent.slots.facts import SlotFacts
 from roles.agent.slots.migrating import silence_limit
 from roles.agent.slots.reasons import Code
 from roles.agent.slots.reply import ActionFailure, SlotReply
 from roles.agent.steps import slot as agent
 from roles.agent.steps.slot import Actions, SlotOrder
 from roles.app.environment import render_redis_lines
-from roles.app.facts import SlotFacts
 from roles.app.files import readiness_checks
 from roles.app.log import log_summary, masked
 from roles.app.own_files import read_app_files

@@ -1,7 +1,7 @@
 """Computes a host's health and configuration drift, as a pure function of the host's facts.
 
 The commands `status` and `verify` use this module on the control machine. The systemd timer that
-writes Prometheus metrics uses this module on the host. The facts are the `name value` lines that
+writes Prometheus metrics uses this module on the host. The facts are the lines that
 session_cluster/shared/run/scripts/facts.sh prints.
 """
 
@@ -11,8 +11,9 @@ from itertools import permutations
 from typing import NamedTuple
 
 from roles.agent.facts import ReportedFacts
-from roles.agent.health.symptoms import SENTENCES, Symptom
+from roles.agent.health.symptoms import SENTENCES, Symptom, parse_warning
 from roles.agent.hold.backends import UpstreamEntry, backends_in
+from roles.agent.slots.facts import DeployedApp
 
 REDIS_ROOM_UNIT = "session-cluster-redis-room.service"
 
@@ -55,6 +56,10 @@ def health_of(role: str, facts: ReportedFacts, expected: Expected) -> Health:
     return Health(outage, failover_problem, symptoms, list(_drift(role, facts, expected)))
 
 
+def warnings_in(facts: ReportedFacts) -> tuple[str, ...]:
+    return (*facts.reply(DeployedApp).slot_warnings, *map(parse_warning, facts.all("warning")))
+
+
 def is_other_certificate(served: bytes | None, installed: bytes | None) -> bool:
     """Return whether two PEM chains begin with different certificates; False if either is empty."""
     first, second = (
@@ -67,7 +72,7 @@ def _outage(role: str, facts: ReportedFacts) -> str:
     if role == "lb":
         return "" if _serves_site(facts) else SENTENCES["not_serving"]
     if role == "app":
-        return "" if facts["answered"] == "200" else SENTENCES["not_ready_active"]
+        return "" if facts.reply(DeployedApp).answered == 200 else SENTENCES["not_ready_active"]
     if not facts["redis_answers"] or not facts["redis_replication"]:
         return SENTENCES["no_answer"]
     redis_role, _, link = _replication(facts)
@@ -139,14 +144,15 @@ def _lb_drift(facts: ReportedFacts, expected: Expected) -> Iterator[str]:
 
 
 def _app_drift(facts: ReportedFacts) -> Iterator[str]:
-    if facts["healthy"] not in ("", facts["fingerprint"]):
+    app = facts.reply(DeployedApp)
+    if app.healthy not in (None, app.fingerprint):
         yield "its files are not what the last deploy left"
-    if facts["exposed"]:
+    if app.exposed:
         yield "other users can read its environment or its properties"
-    if facts["active"] == "active" and not facts["fresh"]:
+    if app.active and not app.slot("active").is_fresh:
         yield "the app's files have changed since its JVM started"
-    if facts["release"] not in ("", *facts.all("whole")):
-        yield f"release {facts['release']} has missing or modified files"
+    if app.release not in (None, *app.whole):
+        yield f"release {app.release} has missing or modified files"
     if facts["old_app"] and facts["adoption"] == "done" and not facts["old_draining"]:
         yield "the app from before the adoption still runs: deploy again"
 

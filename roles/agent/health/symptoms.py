@@ -2,8 +2,6 @@
 
 from typing import NamedTuple
 
-from roles.agent.health.broken_hooks import ADVICE, loss_of
-
 # The message for each symptom, by name. A host prints a symptom's name followed by details. {0} is
 # the first word of the details, {1} is the second, and {rest} is all words from the second onwards.
 SENTENCES = {
@@ -45,14 +43,6 @@ WARNINGS = {
         "the disk of {0} has used {1} of its inodes: `du -x --inodes {0} | sort -n | tail` shows "
         "where"
     ),
-    "old_java": (
-        "Java was replaced under the JVM of {0}, which may fail to start programs or load "
-        "libraries: `session-cluster patch` restarts it"
-    ),
-    "hung": (
-        "the JVM of {0} was {1}, and was restarted {2} minutes ago: `journalctl -u {3}` has its "
-        "thread dump, if it could write one"
-    ),
     "repaired": (
         "the end of Redis's append-only file was damaged, and was cut off: delete the copy with "
         "`rm {0}` if no data is missing"
@@ -62,9 +52,6 @@ WARNINGS = {
 
 def parse_warning(value: str) -> str:
     name, *details = value.split()
-    if name == "broken_hook":
-        slot, hook = details
-        return f"in the JVM of {slot}, {loss_of(hook)}. {ADVICE}"
     return WARNINGS[name].format(*details)
 
 

@@ -1,23 +1,25 @@
-"""Prints an app server's facts, which roles/app/facts.py parses.
+"""Reports an app server's facts.
 
 The facts describe the two slots (the blue and green JVM instances), the installed releases, and the
 stored revisions (each a release plus its settings).
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from os.path import basename
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from roles.agent.earlier_formats.single_unit import (
     has_earlier_format,
     instances,
     runs_healthy_revision,
 )
+from roles.agent.health.broken_hooks import ADVICE, loss_of
 from roles.agent.limits import HUNG_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.accounts import account_lines, name_of_jvm, remembered_jvm
+from roles.agent.slots.accounts import account_lines, name_of_jvm, parse_account, remembered_jvm
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.counts import Counts, count_sessions, is_vacant, names_store_outside
 from roles.agent.slots.description import (
@@ -43,6 +45,14 @@ from roles.agent.slots.environment_file import (
     parse_environment,
     read_environment,
 )
+from roles.agent.slots.facts import (
+    ActiveSlotFacts,
+    DeployedApp,
+    ReleaseFacts,
+    Revision,
+    RevisionFacts,
+    SlotFacts,
+)
 from roles.agent.slots.fingerprint import app_fingerprint, installed_fingerprint, shared_sum, sum_of
 from roles.agent.slots.handover import is_heir, is_shared, staying
 from roles.agent.slots.installing import has_its_app_files
@@ -63,8 +73,8 @@ from roles.agent.slots.slot import HostSlot, is_bypassed, is_suspended, read_slo
 
 # The library renames the first to the second before it loads the sessions.
 FILES_TO_LOAD = ("SESSIONS.ser", "SESSIONS.next")
-# Pairs of name and value. A fact whose value is None or False isn't printed.
-Facts = Iterator[tuple[str, object]]
+Source = TypeVar("Source")
+Value = TypeVar("Value")
 
 
 class AppFactsQuery(NamedTuple):
@@ -84,52 +94,92 @@ class AppFactsQuery(NamedTuple):
     answer_seconds: int
 
 
-def main(machine: Machine, layout: Layout, asked: AppFactsQuery) -> None:
-    stored_facts = (
-        *_revision_facts(machine.files, layout),
-        *_release_facts(machine, layout, asked.desired_release),
-    )
-    for name, value in (*_slots(machine, layout, asked), *stored_facts):
-        if value is not None and value is not False:
-            machine.say(f"{name} {'yes' if value is True else value}")
+class FoundSlot(NamedTuple):
+    """A slot's own facts, and what it adds to those of the server."""
+
+    facts: SlotFacts
+    active: ActiveSlotFacts | None = None
+    redis_in_clear: tuple[str, ...] = ()
+    warnings: tuple[str, ...] = ()
 
 
-def _slots(machine: Machine, layout: Layout, asked: AppFactsQuery) -> Facts:
+def main(machine: Machine, layout: Layout, asked: AppFactsQuery) -> DeployedApp:
     files = machine.files
+    stored = DeployedApp(
+        **vars(_revision_facts(files, layout)),
+        **vars(_release_facts(machine, layout, asked.desired_release)),
+    )
     if has_earlier_format(files, layout):
-        for slot, process in instances(machine, layout):
-            is_fresh = slot.state != "active" or runs_healthy_revision(files, layout)
-            yield from _running(machine, slot, asked, process, is_fresh)
-        return
-    for slot in read_slots(files, layout):
-        yield f"{slot.name}_is_suspended", is_suspended(files, slot)
-        yield f"{slot.name}_candidate", files.line(slot.path("candidate/release"))
-        yield f"{slot.name}_lost", files.line(slot.path("lost"))
-        if slot.state != "empty":
-            process = machine.systemd.main_process(slot.unit)
-            yield from _running(machine, slot, asked, process, _is_fresh(files, slot))
-            yield from _warnings(machine, slot, process)
-    # Read the accounts after the slots, because a JVM's account is written before it stops.
-    yield from (("account", line) for line in account_lines(files, layout))
-    if copies := files.status(layout.copies_in_redis, follow_link=False):
-        yield "age_of_copies", max(int(machine.clock.now() - copies.modified), 0)
-    yield "has_move_order", files.exists(layout.move_order)
-    yield "is_only_server", files.exists(layout.only_server_marker)
-    yield "runs_side_by_side", files.exists(layout.side_by_side_marker)
-    if files.exists(layout.slots) and machine.systemd.is_enabled(layout.unit):
-        paths = asked.shared_paths.split()
-        yield "shared_by_slots", shared_sum({path: files.read(path) for path in paths})
+        return _with_slots(stored, list(_slots_of_earlier_format(machine, layout, asked)))
+    slots = [_slot(machine, slot, asked) for slot in read_slots(files, layout)]
+    copies = files.status(layout.copies_in_redis, follow_link=False)
+    return replace(
+        _with_slots(stored, slots),
+        # Read the accounts after the slots, because a JVM's account is written before it stops.
+        accounts=tuple(map(parse_account, account_lines(files, layout))),
+        age_of_copies=max(int(machine.clock.now() - copies.modified), 0) if copies else None,
+        has_move_order=files.exists(layout.move_order),
+        is_only_server=files.exists(layout.only_server_marker),
+        runs_side_by_side=files.exists(layout.side_by_side_marker),
+        shared_by_slots=_shared_by_slots(machine, layout, asked.shared_paths.split()),
+    )
 
 
-def _warnings(machine: Machine, slot: HostSlot, process: int) -> Facts:
+def _with_slots(app: DeployedApp, found: Sequence[FoundSlot]) -> DeployedApp:
+    by_name = {each.facts.name: each.facts for each in found}
+    active = next((each.active for each in found if each.active), ActiveSlotFacts())
+    return replace(
+        app,
+        slots=tuple(by_name.get(each.name, each) for each in app.slots),
+        redis_in_clear=tuple(host for each in found for host in each.redis_in_clear),
+        slot_warnings=tuple(warning for each in found for warning in each.warnings),
+        **vars(active),
+    )
+
+
+def _shared_by_slots(machine: Machine, layout: Layout, paths: Sequence[str]) -> str | None:
+    if not (machine.files.exists(layout.slots) and machine.systemd.is_enabled(layout.unit)):
+        return None
+    return shared_sum({path: machine.files.read(path) for path in paths})
+
+
+def _slots_of_earlier_format(
+    machine: Machine, layout: Layout, asked: AppFactsQuery
+) -> Iterator[FoundSlot]:
+    for slot, process in instances(machine, layout):
+        is_fresh = slot.state != "active" or runs_healthy_revision(machine.files, layout)
+        yield _running(machine, slot, asked, process, is_fresh)
+
+
+def _slot(machine: Machine, slot: HostSlot, asked: AppFactsQuery) -> FoundSlot:
+    files, found = machine.files, FoundSlot(SlotFacts(name=slot.name))
+    suspended = is_suspended(files, slot)
+    candidate, lost = (
+        files.line(slot.path(name)) or None for name in ("candidate/release", "lost")
+    )
+    if slot.state != "empty":
+        process = machine.systemd.main_process(slot.unit)
+        found = _running(machine, slot, asked, process, _is_fresh(files, slot))
+        found = found._replace(warnings=tuple(_warnings(machine, slot, process)))
+    facts = replace(found.facts, is_suspended=suspended, candidate=candidate, lost=lost)
+    return found._replace(facts=facts)
+
+
+def _warnings(machine: Machine, slot: HostSlot, process: int) -> Iterator[str]:
     if machine.processes.has_replaced_program(process):
-        yield "warning", f"old_java {slot.name}"
+        yield (
+            f"Java was replaced under the JVM of {slot.name}, which may fail to start programs or "
+            "load libraries: `session-cluster patch` restarts it"
+        )
     for hook in broken_hooks(machine.files, slot):
-        yield "warning", f"broken_hook {slot.name} {hook}"
+        yield f"in the JVM of {slot.name}, {loss_of(hook)}. {ADVICE}"
     hung = machine.files.status(slot.runtime(".hung"))
     if hung and (seconds := int(machine.clock.now() - hung.modified)) < HUNG_SECONDS:
         cause = machine.files.line(slot.runtime(".hung"))
-        yield "warning", f"hung {slot.name} {cause} {seconds // 60} {slot.unit}"
+        yield (
+            f"the JVM of {slot.name} was {cause}, and was restarted {seconds // 60} minutes ago: "
+            f"`journalctl -u {slot.unit}` has its thread dump, if it could write one"
+        )
 
 
 def _is_fresh(files: Files, slot: HostSlot) -> bool:
@@ -140,7 +190,7 @@ def _is_fresh(files: Files, slot: HostSlot) -> bool:
 
 def _running(
     machine: Machine, slot: HostSlot, asked: AppFactsQuery, process: int, is_fresh: bool
-) -> Facts:
+) -> FoundSlot:
     # Ask first, so that the other facts describe a busy or starting JVM as it is afterwards.
     status = _readiness(machine, slot, asked, process) if slot.state == "active" else 0
     files, counts = machine.files, _counts(machine, slot, asked)
@@ -151,63 +201,68 @@ def _running(
     # Read the session store from the slot's last revision that passed the health checks. The
     # installed environment file may belong to a newer revision, which may still be rolled back.
     checked_environment = read_environment(files, f"{slot.files}/environment")
-    store = session_store_in(checked_environment)
     listens = machine.network.listens(slot.record.port)
-    slot_facts = {
-        **slot.record._asdict(),
-        "state": slot.state,
-        "release": release,
-        "cookie": files.line(f"{slot.files}/cookie"),
-        "cookie_scope": reported_cookie_scope(files, slot),
-        "process": process,
-        "jvm": remembered_jvm(files, slot)
-        if is_restarting
-        else name_of_jvm(machine, slot, process),
-        "mb": machine.processes.megabytes(process),
-        "heap_options": heap_options_in(environment, unit) or None,
-        "session_seconds": session_seconds_in(environment),
-        "stop_seconds": stop_seconds_in(unit),
-        "is_fresh": is_fresh,
-        "fingerprint": app_fingerprint(installed, properties, unit, release),
-        "session_store": store.text() if store else None,
-        "redis_password_sum": _redis_password_sum(environment, slot.layout),
-        "sessions": counts.real,
-        "stores_outside": counts.real == 0 and names_store_outside(files, slot),
-        "hides_sessions": counts.are_hidden,
-        "is_bypassed": is_bypassed(files, slot),
-        "reason_to_keep_release": foreseen_reason(machine, slot, counts) or None,
-        "unsaveable": counts.unsaveable,
-        "needs_inspection": counts.needs_inspection,
-        "is_vacant": is_vacant(machine, slot, counts),
-        "can_share": counts.can_share,
-        "can_give": counts.can_give,
-        "can_take": can_take(files, slot),
-        "can_import": can_import(files, slot),
-        "is_outdated": listens and has_library(files, slot) and not follows_orders(files, slot),
-        "unchecked": counts.unchecked,
-        "reason_to_stay": remaining.reason or counts.reason_to_stay,
-        "staying": remaining.sessions,
-        "unmovable": remaining.sessions if remaining.reason else 0,
-        "is_shared": is_shared(files, slot),
-        "listens": listens,
-        "has_sessions_to_load": not listens and _has_sessions_to_load(files, slot, process),
-        "has_sessions_to_resume": not listens and has_sessions_to_resume(machine, slot),
-    }
-    yield from ((f"{slot.name}_{name}", value) for name, value in slot_facts.items())
-    if checked_environment.value("SPRING_DATA_REDIS_SSL_ENABLED") != "true":
-        for place in redis_places(checked_environment):
-            yield "redis_in_clear", place.rpartition(":")[0]
-    if slot.state == "active":
-        yield from (("fresh", is_fresh), ("answered", status))
-        yield "sessions_in_memory", None if counts.are_hidden else counts.real
-        yield from _active(machine, slot, process)
-        yield from _settings(environment)
+    facts = SlotFacts(
+        name=slot.name,
+        revision=slot.record.revision,
+        profile=slot.record.profile,
+        id=slot.record.id,
+        families=slot.record.families,
+        prefixes=slot.record.prefixes,
+        port=slot.record.port,
+        start_mb=slot.record.start_mb,
+        until=slot.record.until,
+        is_past=slot.record.is_past,
+        state=slot.state,
+        release=release,
+        cookie=files.line(f"{slot.files}/cookie"),
+        cookie_scope=reported_cookie_scope(files, slot),
+        process=process,
+        jvm=remembered_jvm(files, slot) if is_restarting else name_of_jvm(machine, slot, process),
+        mb=machine.processes.megabytes(process),
+        heap_options=heap_options_in(environment, unit),
+        session_seconds=session_seconds_in(environment),
+        stop_seconds=stop_seconds_in(unit),
+        is_fresh=is_fresh,
+        fingerprint=app_fingerprint(installed, properties, unit, release),
+        session_store=session_store_in(checked_environment),
+        redis_password_sum=_redis_password_sum(environment, slot.layout),
+        sessions=counts.real,
+        stores_outside=counts.real == 0 and names_store_outside(files, slot),
+        hides_sessions=counts.are_hidden,
+        is_bypassed=is_bypassed(files, slot),
+        reason_to_keep_release=foreseen_reason(machine, slot, counts),
+        unsaveable=counts.unsaveable,
+        needs_inspection=counts.needs_inspection,
+        is_vacant=is_vacant(machine, slot, counts),
+        can_share=counts.can_share,
+        can_give=counts.can_give,
+        can_take=can_take(files, slot),
+        can_import=can_import(files, slot),
+        is_outdated=listens and has_library(files, slot) and not follows_orders(files, slot),
+        unchecked=counts.unchecked,
+        reason_to_stay=remaining.reason or counts.reason_to_stay,
+        staying=remaining.sessions,
+        unmovable=remaining.sessions if remaining.reason else 0,
+        is_shared=is_shared(files, slot),
+        listens=listens,
+        has_sessions_to_load=not listens and _has_sessions_to_load(files, slot, process),
+        has_sessions_to_resume=not listens and has_sessions_to_resume(machine, slot),
+    )
+    active = _active(machine, slot, facts, environment, status) if slot.state == "active" else None
+    return FoundSlot(facts, active, _redis_in_clear(checked_environment))
 
 
-def _redis_password_sum(environment: Environment, layout: Layout) -> str | None:
+def _redis_in_clear(environment: Environment) -> tuple[str, ...]:
+    if environment.value("SPRING_DATA_REDIS_SSL_ENABLED") == "true":
+        return ()
+    return tuple(place.rpartition(":")[0] for place in redis_places(environment))
+
+
+def _redis_password_sum(environment: Environment, layout: Layout) -> str:
     # Only the kit's own passwords are random enough that a checksum reveals nothing.
     if not uses_own_redis(environment, layout.app_name):
-        return None
+        return ""
     return sum_of(environment.value("SPRING_DATA_REDIS_PASSWORD"))
 
 
@@ -248,92 +303,117 @@ def _counts(machine: Machine, slot: HostSlot, asked: AppFactsQuery) -> Counts:
     return Counts(live=int(values[-1]) if values else None)
 
 
-def _active(machine: Machine, slot: HostSlot, process: int) -> Facts:
-    files, layout = machine.files, slot.layout
+def _active(
+    machine: Machine, slot: HostSlot, jvm: SlotFacts, environment: Environment, status: int
+) -> ActiveSlotFacts:
+    files, layout, process = machine.files, slot.layout, jvm.process
     unit_file = layout.unit_file if slot.unit == layout.unit else slot.unit_file
-    yield "release", basename(files.link_target(layout.current))
-    yield "fingerprint", installed_fingerprint(files, layout, unit_file)
-    yield "active", "active" if process else None
+    unit = files.text(unit_file)
     is_restarting = not process and machine.systemd.value(slot.unit, "ActiveState") == "activating"
-    yield "is_restarting", is_restarting
-    yield "port", slot.record.port
     secrets = map(files.status, (layout.environment_file, layout.properties_file))
-    yield "exposed", any(status and status.mode & 0o007 for status in secrets)
-    for folder in re.findall(r"(?m)^RequiresMountsFor=(.+)", files.text(unit_file)):
-        yield "running_folders", folder
-    user = user_in(files.text(unit_file))
-    yield "running_user", user
-    opened = machine.processes.open_files(process)
+    may_set_up_redis = environment.value(CONFIGURE_ACTIONS[0]) != "none"
+    return ActiveSlotFacts(
+        release=basename(files.link_target(layout.current)) or None,
+        fingerprint=installed_fingerprint(files, layout, unit_file) or None,
+        active=bool(process),
+        is_restarting=is_restarting,
+        exposed=any(each and each.mode & 0o007 for each in secrets),
+        port=slot.record.port,
+        running_user=user_in(unit),
+        running_folders=tuple(re.findall(r"(?m)^RequiresMountsFor=(.+)", unit)),
+        log_file=_log_file(machine.processes.open_files(process), layout, user_in(unit)),
+        answered=status,
+        actuator=environment.note(ACTUATOR) or None,
+        profile=environment.profile,
+        sessions_in_memory=None if jvm.hides_sessions else jvm.sessions,
+        sets_up_redis=bool(redis_places(environment)) and may_set_up_redis,
+    )
+
+
+def _log_file(opened: Sequence[str], layout: Layout, user: str) -> str:
+    """Return an open file that a second JVM would write to as well, whether a log or data."""
     if user in ("", layout.app_name):
-        # Find open files that a second JVM would write to as well, whether logs or the app's data.
-        # The fact `log_file` reports the first one, so that a deploy can avoid running two JVMs
-        # side by side.
         app_folders = (f"{layout.app_logs}/", f"{layout.app_state}/")
         logs = [path for path in opened if path.startswith(app_folders)]
     else:
         logs = [path for path in opened if path.endswith(".log") and not path.startswith("/tmp/")]
-    yield "log_file", re.sub(r"[\x00-\x1f]", "?", logs[0]) if logs else None
+    return re.sub(r"[\x00-\x1f]", "?", logs[0]) if logs else ""
 
 
-def _settings(environment: Environment) -> Facts:
-    places = redis_places(environment)
-    yield "profile", environment.profile
-    yield "actuator", environment.note(ACTUATOR)
-    yield "sets_up_redis", bool(places) and environment.value(CONFIGURE_ACTIONS[0]) != "none"
-
-
-def _revision_facts(files: Files, layout: Layout) -> Facts:
-    yield "healthy", files.line(f"{layout.healthy}/fingerprint")
-    yield "revision", healthy_revision(files, layout)
+def _revision_facts(files: Files, layout: Layout) -> RevisionFacts:
     # This path is normally a file that holds the previous revision's name. In kit version 0.1.0,
     # the path was a folder. If the host still has that folder, report no previous revision.
-    previous = f"{layout.state}/previous"
-    yield "previous", None if files.names(previous) else files.line(previous)
-    if moved := files.status(f"{layout.state}/moved"):
-        yield from (("moved", True), ("moved_at", int(moved.modified)))
-        before = files.text(f"{layout.revisions}/{files.line(previous)}/migrations")
-        yield "has_migrated", before != files.text(f"{layout.healthy}/migrations")
-    for list_name in ("history", "rolled-back"):
-        yield from ((list_name, name) for name in read_list(files, layout, list_name))
-    yield from (
-        ("location", each) for each in files.text(f"{layout.healthy}/locations").splitlines()
+    previous_path = f"{layout.state}/previous"
+    previous = "" if files.names(previous_path) else files.line(previous_path)
+    moved = files.status(f"{layout.state}/moved")
+    folders = {
+        name: f"{layout.revisions}/{name}"
+        for name in visible_names(files, layout.revisions)
+        if files.line(f"{layout.revisions}/{name}/fingerprint")
+    }
+    stored = {
+        name: read_environment(files, f"{each}/environment") for name, each in folders.items()
+    }
+    return RevisionFacts(
+        healthy=files.line(f"{layout.healthy}/fingerprint") or None,
+        revision=healthy_revision(files, layout) or None,
+        previous=previous or None,
+        moved=bool(moved),
+        moved_at=int(moved.modified) if moved else 0,
+        has_migrated=bool(moved) and _has_migrated(files, layout, previous),
+        history=tuple(read_list(files, layout, "history")),
+        rolled_back=tuple(read_list(files, layout, "rolled-back")),
+        locations=tuple(files.text(f"{layout.healthy}/locations").splitlines()),
+        revisions=tuple(_revision(files, folders[name], each) for name, each in stored.items()),
+        with_migrations=tuple(
+            name for name in stored if files.exists(f"{folders[name]}/migrations")
+        ),
+        cookie_of=_known(folders, lambda folder: files.line(f"{folder}/cookie")),
+        missing_java=_known(folders, lambda each: missing_java(files, files.text(f"{each}/unit"))),
+        static_of=_known(stored, lambda each: each.note(STATIC_FILES)),
+        upload_limit_of=_known(stored, _upload_limit),
+        session_store_of=_known(stored, session_store_in),
+        redis_data_of=_known(stored, lambda each: each.value(REDIS_DATA)),
+        with_own_redis=tuple(
+            name for name in stored if uses_own_redis(stored[name], layout.app_name)
+        ),
     )
-    for name in visible_names(files, layout.revisions):
-        folder = f"{layout.revisions}/{name}"
-        if not (fingerprint := files.line(f"{folder}/fingerprint")):
-            continue
-        release = files.line(f"{folder}/release")
-        environment = read_environment(files, f"{folder}/environment")
-        profile, actuator = environment.profile, environment.note(ACTUATOR)
-        yield "kept", f"{name} {release} {fingerprint} {profile} {actuator}"
-        if store := session_store_in(environment):
-            yield "session_store_of", f"{name} {store.text()}"
-        if uses_own_redis(environment, layout.app_name):
-            yield "with_own_redis", name
-        if redis_data := environment.value(REDIS_DATA):
-            yield "redis_data_of", f"{name} {redis_data}"
-        if static := environment.note(STATIC_FILES):
-            yield "static_of", f"{name} {static}"
-        if (upload_limit := environment.note(UPLOAD_LIMIT)).isdecimal():
-            yield "upload_limit_of", f"{name} {upload_limit}"
-        if cookie := files.line(f"{folder}/cookie"):
-            yield "cookie_of", f"{name} {cookie}"
-        if files.exists(f"{folder}/migrations"):
-            yield "with_migrations", name
-        if java := missing_java(files, files.text(f"{folder}/unit")):
-            yield "missing_java", f"{name} {java}"
 
 
-def _release_facts(machine: Machine, layout: Layout, desired: str) -> Facts:
+def _has_migrated(files: Files, layout: Layout, previous: str) -> bool:
+    before = files.text(f"{layout.revisions}/{previous}/migrations")
+    return before != files.text(f"{layout.healthy}/migrations")
+
+
+def _revision(files: Files, folder: str, environment: Environment) -> Revision:
+    release, fingerprint = files.line(f"{folder}/release"), files.line(f"{folder}/fingerprint")
+    actuator = environment.note(ACTUATOR)
+    return Revision(basename(folder), release, fingerprint, environment.profile, actuator)
+
+
+def _upload_limit(environment: Environment) -> int | None:
+    limit = environment.note(UPLOAD_LIMIT)
+    return int(limit) if limit.isdecimal() else None
+
+
+def _known(
+    sources: Mapping[str, Source], read: Callable[[Source], Value | None]
+) -> dict[str, Value]:
+    """Return what `read` finds in each source, by name, without the sources that lack it."""
+    found = {name: read(source) for name, source in sources.items()}
+    return {name: value for name, value in found.items() if value is not None and value != ""}
+
+
+def _release_facts(machine: Machine, layout: Layout, desired: str) -> ReleaseFacts:
     files, running = machine.files, basename(machine.files.link_target(layout.current))
     names = visible_names(files, layout.releases)
     installed = [name for name in names if files.exists(f"{layout.releases}/{name}/SHA256SUMS")]
-    for name in installed:
-        yield "installed", name
-        if version := files.line(f"{layout.releases}/{name}/version"):
-            yield "versions", f"{name} {version}"
-        if name in (running, desired) and is_whole(machine, f"{layout.releases}/{name}"):
-            yield "whole", name
-    if desired not in installed:
-        sums = jar_sums(files, layout.current).items()
-        yield from (("library", checksum) for path, checksum in sums if path.endswith(".jar"))
+    folders = {name: f"{layout.releases}/{name}" for name in installed}
+    checked = (name for name in installed if name in (running, desired))
+    sums = {} if desired in installed else jar_sums(files, layout.current)
+    return ReleaseFacts(
+        installed=tuple(installed),
+        versions=_known(folders, lambda folder: files.line(f"{folder}/version")),
+        whole=tuple(name for name in checked if is_whole(machine, folders[name])),
+        libraries=tuple(checksum for path, checksum in sums.items() if path.endswith(".jar")),
+    )

@@ -4,8 +4,9 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from roles.agent.facts import ReportedFacts, facts_in
-from roles.agent.health.judging import Expected, health_of
+from roles.agent.health.judging import Expected, health_of, warnings_in
 from roles.agent.machine.machine import Machine
+from roles.agent.slots.facts import DeployedApp
 
 # write_metrics.sh passes the facts on this file descriptor.
 FACTS = "/dev/fd/3"
@@ -49,16 +50,16 @@ class MonitoredSite(NamedTuple):
 
 
 class Sample(NamedTuple):
-    """One sample of a metric. An unknown `value` is "", and such a sample is not printed."""
+    """One sample of a metric. An unknown `value` is "" or None, and is not printed."""
 
     name: str
-    value: float | str
+    value: float | str | None
     role: str = ""
 
 
 def main(machine: Machine, site: MonitoredSite, expected: Expected) -> None:
-    facts = ReportedFacts(facts_in(machine.files.text(FACTS).splitlines()))
-    known = [each for each in samples(facts, site, expected) if each.value != ""]
+    facts = ReportedFacts(facts_in(machine.files.text(FACTS).split("\n")))
+    known = [each for each in samples(facts, site, expected) if each.value not in ("", None)]
     for name in dict.fromkeys(each.name for each in known):
         metric = f"session_cluster_{name}"
         machine.say(f"# HELP {metric} {HELP[name]}\n# TYPE {metric} gauge")
@@ -72,7 +73,7 @@ def main(machine: Machine, site: MonitoredSite, expected: Expected) -> None:
 def samples(facts: ReportedFacts, site: MonitoredSite, expected: Expected) -> Iterator[Sample]:
     roles = site.roles.split()
     yield Sample("written_timestamp_seconds", facts["now"])
-    yield Sample("warnings", len(facts.all("warning")))
+    yield Sample("warnings", len(warnings_in(facts)))
     yield from (Sample("role_needed", 1, role) for role in site.needed_roles.split())
     for role in roles:
         health = health_of(role, facts, expected)
@@ -84,8 +85,9 @@ def samples(facts: ReportedFacts, site: MonitoredSite, expected: Expected) -> It
         servers = facts.all("upstream")
         yield Sample("servers", len(servers))
         yield Sample("servers_in_rotation", sum(each.endswith(" up") for each in servers))
-    if "app" in roles and facts["profile"] != "clustered":
-        yield Sample("sessions", facts["sessions_in_memory"], "app")
+    app = facts.reply(DeployedApp)
+    if "app" in roles and not app.profile.in_redis:
+        yield Sample("sessions", app.sessions_in_memory, "app")
     if "redis" in roles:
         yield from _redis_samples(facts, expected)
     if site.backup_hours:

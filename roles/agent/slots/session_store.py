@@ -33,11 +33,3 @@ class SessionStore(NamedTuple):
         if self.uses_sentinel or other.uses_sentinel or self.uses_tls != other.uses_tls:
             return True
         return self.addresses == other.addresses
-
-    def text(self) -> str:
-        return " ".join([self.namespace, "tls" if self.uses_tls else "plain", *self.addresses])
-
-
-def parse_session_store(text: str) -> SessionStore:
-    namespace, protocol, *addresses = text.split()
-    return SessionStore(namespace, tuple(addresses), uses_tls=protocol == "tls")

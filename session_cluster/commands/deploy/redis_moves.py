@@ -4,8 +4,8 @@ The checks compare the new configuration with the session store of each running 
 server's two JVM instances).
 """
 
+from roles.agent.slots.facts import Revision, SlotFacts
 from roles.agent.slots.session_store import SessionStore
-from roles.app.facts import Revision, SlotFacts
 from roles.engine.member import Member
 from roles.profile import Profile
 from session_cluster.rollout.plan.advice import deploy_command, stop_draining_command

@@ -5,7 +5,7 @@ from dataclasses import KW_ONLY, dataclass, field, replace
 from datetime import UTC, datetime
 
 from roles.agent.limits import LATEST_RESTART
-from roles.app.facts import SlotFacts
+from roles.agent.slots.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
 from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member

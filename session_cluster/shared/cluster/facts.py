@@ -6,8 +6,7 @@ from datetime import datetime
 from urllib.parse import unquote
 
 from roles.agent.facts import ReportedFacts, facts_in
-from roles.agent.health.judging import Expected, Health, health_of
-from roles.agent.health.symptoms import parse_warning
+from roles.agent.health.judging import Expected, Health, health_of, warnings_in
 from roles.app.facts import AppFacts
 from roles.engine.errors import RefusedError
 from roles.engine.facts import all_of, fact, facts, flag, number, read_facts, text
@@ -58,7 +57,7 @@ class HostFacts(
     """The state that facts.sh has read from a host. None means that an item doesn't exist yet."""
 
     # Problems that the operator must fix, but that don't affect visitors yet.
-    warnings: tuple[str, ...] = all_of("warning", parse_warning)
+    warnings: tuple[str, ...] = facts(lambda found: warnings_in(ReportedFacts(found)))
     # All facts as unparsed text, which `role_health` evaluates.
     reported: ReportedFacts = facts(ReportedFacts)
     redis_accepts_writes: bool = flag()

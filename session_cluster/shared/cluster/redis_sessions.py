@@ -3,8 +3,9 @@
 A slot is one of the two JVM instances of an app server, blue or green.
 """
 
+from roles.agent.slots.facts import SlotFacts
 from roles.agent.slots.session_store import SessionStore
-from roles.app.facts import AppFacts, SlotFacts
+from roles.app.facts import AppFacts
 from roles.engine.member import Member
 from roles.redis.access import redis_places
 from roles.redis.facts import RedisFacts

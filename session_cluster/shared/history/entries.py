@@ -10,7 +10,7 @@ from typing import Any
 
 from pydantic_core import from_json
 
-from roles.app.facts import Revision
+from roles.agent.slots.facts import Revision
 from roles.engine.short_messages import LONGEST_MESSAGE, shortened
 from session_cluster.shared.catalog import DEPLOY, ROLLBACK
 

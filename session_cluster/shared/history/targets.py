@@ -5,7 +5,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
 
-from roles.app.facts import AppFacts, Revision
+from roles.agent.slots.facts import Revision
+from roles.app.facts import AppFacts
 from roles.app.revisions import rollback_target_revision, version_of
 from roles.engine.errors import RefusedError
 from session_cluster.shared.history.entries import Entry, deploying_run

@@ -8,7 +8,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from roles.agent.slots.accounts import DOWN, Account
-from roles.app.facts import AppFacts, SlotFacts
+from roles.agent.slots.facts import SlotFacts
+from roles.app.facts import AppFacts
 from roles.engine.errors import UnreadableError
 from roles.engine.member import Member
 from roles.lb.backends import Backend

@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 from gevent import Greenlet, GreenletExit, spawn
 
 from roles.agent.queries.observe_redis import RedisReading
-from roles.app.facts import SlotFacts
+from roles.agent.slots.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
 from roles.engine.errors import UnreadableError
 from roles.engine.member import Member

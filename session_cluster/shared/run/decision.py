@@ -9,9 +9,10 @@ from functools import cached_property
 
 from pyinfra.api.state import StateStage
 
+from roles.agent.slots.facts import Revision, SlotFacts
 from roles.agent.slots.fingerprint import app_fingerprint
 from roles.app.artifact import Artifact
-from roles.app.facts import AppFacts, Revision, SlotFacts
+from roles.app.facts import AppFacts
 from roles.app.files import render_environment, render_properties, render_unit, revision_name
 from roles.app.java import java_path
 from roles.app.packaged_actuator import actuator_url

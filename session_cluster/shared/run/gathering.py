@@ -11,6 +11,7 @@ from roles.app.java import DEVICE_LIBRARIES, FONT_LIBRARIES, OPENJDK, VERSIONS
 from roles.engine.errors import UnreachableError, UnreadableError
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import is_disconnected
+from roles.engine.replies import last_messages
 from roles.engine.ssh.connecting import ADVICE
 from roles.engine.ssh.session_limit import respect_session_limit
 from roles.engine.ssh.sudo import SUDO_ADVICE
@@ -59,9 +60,7 @@ def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> 
     result = hosts.ask(member, "facts", variables, FACTS_TIMEOUT)
     if not result.succeeded:
         advice = "" if is_disconnected(host) else f" {SUDO_ADVICE}"
-        raise UnreadableError(
-            f"{host.name} could not be read: {' / '.join(result.lines[-3:])}.{advice}"
-        )
+        raise UnreadableError(f"{host.name} could not be read: {last_messages(result)}.{advice}")
     facts = parse_facts(result.lines)
     respect_session_limit(host, facts.max_sessions)
     return facts

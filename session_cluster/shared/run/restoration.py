@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from roles.app.facts import Revision, SlotFacts
+from roles.agent.slots.facts import Revision, SlotFacts
 from roles.app.revisions import has_same_jar, most_recent_server
 from roles.engine.member import Member
 from roles.engine.steps.once import Once

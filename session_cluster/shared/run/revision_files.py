@@ -8,7 +8,7 @@ from roles.agent.queries import read_settings
 from roles.agent.queries.read_settings import SettingsQuery
 from roles.agent.slots.candidate import decoded_files
 from roles.agent.slots.environment_file import Environment, parse_environment
-from roles.app.facts import SlotFacts
+from roles.agent.slots.facts import SlotFacts
 from roles.app.passwords import SECRET_NAME, passwords_in_urls, secrets_in_text
 from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError

@@ -11,11 +11,11 @@ import yaml
 from roles.agent.queries import read_release
 from roles.agent.queries.read_release import ReleaseContent, ReleaseQuery
 from roles.agent.slots.candidate import decoded_files
+from roles.agent.slots.facts import SlotFacts
 from roles.app.artifact import Artifact
 from roles.app.classes import CLASSES
 from roles.app.configuration import Configuration
 from roles.app.documents import read_documents
-from roles.app.facts import SlotFacts
 from roles.app.own_files import configuration_in
 from roles.app.revisions import has_same_jar
 from roles.app.schema_drops import ReadResource, resource_in

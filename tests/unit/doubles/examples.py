@@ -1,5 +1,6 @@
 """The whole example site and its facts, for tests of workflows."""
 
+from collections.abc import Iterable
 from copy import deepcopy
 from dataclasses import replace
 from functools import cache
@@ -19,6 +20,7 @@ from session_cluster.shared.cluster.validation import SAMPLE_JOURNEY, is_cluster
 from session_cluster.shared.run import hosts as run_hosts
 from session_cluster.shared.run.hosts import cluster_of
 from tests.unit.doubles.role import FRESH_HOST, group_data
+from tests.unit.doubles.short_facts import with_replies
 
 # The examples stand for runs that have read the kit's config.py.
 run_hosts.are_readers_replaced = lambda: True
@@ -27,7 +29,7 @@ INVENTORY = Path(__file__).parent / "site_inventory.py"
 UPLOAD = SAMPLE_JOURNEY
 # Further facts lines: of a running app server, and of a load balancer that sends it requests.
 RUNNING = [
-    *("release 0ld", "profile sticky", "active active", "answered 200", "port 8080"),
+    *("release 0ld", "profile sticky", "active yes", "answered 200", "port 8080"),
     *("sessions_in_memory 3", "healthy sum1"),
     *("blue_state active", "blue_revision 0ld.1", "blue_release 0ld", "blue_profile sticky"),
     *("blue_id 0123456789", "blue_port 8080", "blue_process 7", "blue_listens yes"),
@@ -37,7 +39,7 @@ SENDING = ["nginx active", "site_enabled yes", "upstream 192.0.2.11:8080 up"]
 # Of an app server that was updated from release 0ld to 2ew.
 KEPT_REVISIONS = [
     *("history 0ld.1", "history 2ew.1", "revision 2ew.1", "installed 0ld", "installed 2ew"),
-    *("kept 0ld.1 0ld sum1 clustered", "kept 2ew.1 2ew sum2 clustered"),
+    *("revisions 0ld.1 0ld sum1 clustered", "revisions 2ew.1 2ew sum2 clustered"),
 ]
 
 
@@ -83,6 +85,10 @@ def _defaults() -> dict[str, Any]:
 def defaults(**changes: object) -> dict[str, Any]:
     """Return the settings of the example site for a deploy, with changes."""
     return _defaults() | changes
+
+
+def host_facts(lines: Iterable[str]) -> HostFacts:
+    return parse_facts(with_replies(lines))
 
 
 @cache

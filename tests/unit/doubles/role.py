@@ -19,6 +19,7 @@ from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.steps.lock import FoundLock
 from roles.engine.steps.run import RoleRun
+from tests.unit.doubles.short_facts import with_replies
 
 PROJECT = Path(__file__).parents[3]
 ARTIFACT = Artifact(Path("site.jar"), sha256="0123456789abcdef" * 4, size=20 * 2**20)
@@ -62,7 +63,9 @@ def role_settings(kind, **changes):
 
 def role_facts(kind, *lines: str, **changes):
     """Return a role's facts of a newly installed host; earlier lines of facts.sh win."""
-    return replace(read_facts(kind, facts_in([*lines, *FRESH_HOST.splitlines()])), **changes)
+    return replace(
+        read_facts(kind, facts_in(with_replies([*lines, *FRESH_HOST.splitlines()]))), **changes
+    )
 
 
 COMMANDS = {

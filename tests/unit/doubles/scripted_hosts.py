@@ -14,6 +14,7 @@ from roles.engine.steps.deploy_lock import DeployLock
 from roles.engine.steps.lock import FoundLock, read_holder
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.role import FRESH_HOST, OneRole
+from tests.unit.doubles.short_facts import with_replies
 
 NAMES = ("192.0.2.1", "app1", "app2", "redis1")
 
@@ -44,7 +45,7 @@ class ScriptedHosts:
     ) -> ScriptResult:
         self.given[script] = variables
         reported = self.all_facts.get(host.name, FRESH_HOST.splitlines())
-        lines = reported if script == "facts" else self.answers.get(script, [])
+        lines = with_replies(reported) if script == "facts" else self.answers.get(script, [])
         if script == "connections" and not lines:
             lines = [f"open {each}" for each in variables["endpoints"].split()]
         return ScriptResult(script not in self.failing, lines)

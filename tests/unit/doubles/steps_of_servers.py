@@ -34,12 +34,11 @@ from session_cluster.rollout import load_balancers
 from session_cluster.rollout.out_of_redis import list_sessions
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.slots import SlotController
-from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.comparison.steps import record_site
 from session_cluster.shared.run.revision_files import running_files
 from session_cluster.shared.visits.in_redis import forget
 from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.examples import INVENTORY, KEPT_REVISIONS
+from tests.unit.doubles.examples import INVENTORY, KEPT_REVISIONS, host_facts
 from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 
@@ -115,13 +114,13 @@ def forget_on_a_draining_slot(hosts: AnsweringHosts) -> None:
     """Delete and list sessions in the kit's Redis and in an external one, in a swap."""
     run = hosts.run(session_profile="sticky")
     redis = run.cluster.redis[0]
-    run.first_facts[redis] = parse_facts(["redis_listens 6379"])
+    run.first_facts[redis] = host_facts(["redis_listens 6379"])
     for address in (redis.address, "redis.example"):
         slot = ["blue_state draining", f"blue_session_store shop plain {address}:6379"]
-        run.first_facts[run.cluster.app[0]] = parse_facts(slot)
+        run.first_facts[run.cluster.app[0]] = host_facts(slot)
         forget(run, ["shop:sessions:1"])
         with patch.object(run, "facts", run.first_facts.get):
-            run.first_facts |= {m: parse_facts([]) for m in run.members if m not in run.first_facts}
+            run.first_facts |= {m: host_facts([]) for m in run.members if m not in run.first_facts}
             list_sessions(run)
         run.redis_history.follow_running_slots()
 

@@ -17,6 +17,7 @@ import httpx
 from session_cluster.shared.visits import clients, site
 from session_cluster.shared.visits.visitor import cookie_jar
 from session_cluster.verify.target import Target
+from tests.unit.doubles.short_facts import with_replies
 from tests.verify import access_log
 
 SERVERS = ("app1", "app2")
@@ -75,10 +76,8 @@ class ImitatedSite:
 
     def facts(self, member, *_):
         profile = dict(zip(SERVERS, cycle(self.profiles)))[member.name]
-        return [
-            f"profile {profile}",
-            f"blue_cookie {self.cookie if self.reports_cookie else 'JSESSIONID'}",
-        ]
+        cookie = self.cookie if self.reports_cookie else "JSESSIONID"
+        return with_replies([f"profile {profile}", f"blue_cookie {cookie}"])
 
     # The methods of testinfra's Host, for the Redis host.
 

@@ -3,9 +3,7 @@
 import re
 
 from lab.topology import PROJECT
-from roles.agent.facts import facts_in
 from roles.agent.health.broken_hooks import LOSSES, loss_of
-from roles.agent.health.symptoms import parse_warning
 from tests.unit.doubles.lone_server import LoneServer
 from tests.unit.doubles.tomcat import App
 
@@ -17,7 +15,7 @@ def test_every_hook_of_the_library_has_its_loss():
 
 
 def test_hook_of_a_newer_library_is_named():
-    assert "(telepathy)" in parse_warning("broken_hook blue telepathy")
+    assert "(telepathy)" in loss_of("telepathy")
 
 
 def test_start_and_facts_report_a_broken_hook():
@@ -25,6 +23,5 @@ def test_start_and_facts_report_a_broken_hook():
     assert server.start("blue", "new", app=App(broken_hook="handover"))
     assert server.reply.started.broken_hooks == ("handover",)
     assert server.do("accept", "blue")
-    server.facts()
-    (warning,) = facts_in(server.said)["warning"]
-    assert loss_of("handover") in parse_warning(warning)
+    (warning,) = server.facts().slot_warnings
+    assert loss_of("handover") in warning

@@ -4,7 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from roles.app.facts import AppFacts, Revision
+from roles.agent.slots.facts import Revision
+from roles.app.facts import AppFacts
 from roles.app.revisions import (
     UnclearTargetError,
     has_stored_revision,

@@ -7,9 +7,11 @@ import sys
 
 import pytest
 
+from roles.agent.slots.facts import DeployedApp
 from roles.app.paths import AppPaths
 from roles.engine.agent import PYTHON, program, sources
 from roles.engine.without_python import with_query_results
+from tests.unit.doubles.replies import read
 from tests.unit.doubles.role import PROJECT
 
 AGENT = PROJECT / "roles/agent"
@@ -76,7 +78,8 @@ def test_host_without_python_reports_the_same_facts(tmp_path):
     os.symlink(tmp_path / "releases/r1", tmp_path / "current")
 
     on_host = run_program(program(["queries.app_facts"], variables), "queries.app_facts")
-    assert {"blue_sessions 7", "profile sticky", "whole r1", "exposed yes"} <= set(on_host)
+    app = read(DeployedApp, on_host)
+    assert (app.slots[0].sessions, app.profile, app.whole) == (7, "sticky", ("r1",)) and app.exposed
     assert (
         list(with_query_results(["without_python queries.app_facts"], variables, shell)) == on_host
     )

@@ -24,8 +24,11 @@ def test_reply_is_found_among_other_lines():
         (False, []),
         (False, [LINE]),
         (True, [LINE[:-9]]),
-        (True, ["reply [null]"]),
-        (True, ['reply [["Redis is full"], null, "", null, 0, null, [], [], ["s3cret"]]']),
+        (True, ["reply:SlotReply [null]"]),
+        (
+            True,
+            ['reply:SlotReply [["Redis is full"], null, "", null, 0, null, [], [], ["s3cret"]]'],
+        ),
         (True, [LINE.replace("REDIS_FAILURE", "UNKNOWN")]),
     ],
     ids=["silent", "killed", "failed", "cut off", "short", "short part", "wrong value"],

@@ -143,7 +143,7 @@ STORED = [
         "versions b 1.10",
     ),
     *(f"history {name}" for name in ("gone.1", "a.1", "b.1", "b.2")),
-    *(f"kept {name} {name[:-2]} sum clustered" for name in ("gone.1", "a.1", "b.1", "b.2")),
+    *(f"revisions {name} {name[:-2]} sum clustered" for name in ("gone.1", "a.1", "b.1", "b.2")),
     f"run {line(1, None, 'a')}",
     f"run {line(2, 'a', 'b', revision='b.1', who='bo@pc')}",
     f"run {line(3, 'b', 'b', revision='b.2')}",

@@ -10,9 +10,8 @@ from session_cluster.commands.patch import steps
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.plan import patch_order, restart_error, sentences
 from session_cluster.commands.status.health import refuse_unhealthy
-from session_cluster.shared.cluster.facts import parse_facts
 from tests.advice import settings_in
-from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING, cluster, facts, site_of
+from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING, cluster, facts, host_facts, site_of
 from tests.unit.doubles.replies import printed
 
 KERNEL = Updates(packages=("linux-image-amd64",))
@@ -23,7 +22,7 @@ LINES = {
     REDIS[0]: ["redis_replication master", "redis_version 7.0.15"],
     **{name: ["redis_version 8.0.2"] for name in REDIS[1:]},
 }
-FACTS = {each: parse_facts(LINES.get(each.name, [])) for each in SITE.members}
+FACTS = {each: host_facts(LINES.get(each.name, [])) for each in SITE.members}
 
 
 def test_unfinished_host_comes_first_and_spares_before_those_they_replace():
@@ -119,6 +118,6 @@ def test_reboot_of_a_host_without_a_spare_needs_permission(role):
 
 
 def test_reboot_that_stops_another_app_needs_permission():
-    shared = FACTS | {SITE.app[0]: parse_facts(["neighbour blog app_port 9090"])}
+    shared = FACTS | {SITE.app[0]: host_facts(["neighbour blog app_port 9090"])}
     assert "also stop blog" in restart_error(SITE, shared, SITE.app[0], "app", KERNEL)
     assert restart_error(SITE, FACTS, SITE.app[0], "app", KERNEL) is None

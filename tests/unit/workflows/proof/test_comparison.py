@@ -15,8 +15,8 @@ from roles.engine.errors import RefusedError
 from session_cluster.features.adoption.comparison import SiteComparison
 from session_cluster.features.adoption.questions import ComparisonRequests, comparison_requests_for
 from session_cluster.rollout.proof.asking import ask_site
-from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.certificates import make_certificate
+from tests.unit.doubles.examples import host_facts
 from tests.unit.doubles.loopback_nginx import reload_nginx, running_nginx, unused_port
 from tests.unit.doubles.loopback_site import Edge, edge
 
@@ -58,7 +58,7 @@ def compare(here, tmp_path):
                 "# configuration file /etc/nginx/nginx.conf:\nhttp { include sites-enabled/*; }\n"
                 f"# configuration file {OLD_FILE}:\n{by_hand}\n"
             )
-            facts = parse_facts([f"nginx_files {b64encode(printed.encode()).decode()}"])
+            facts = host_facts([f"nginx_files {b64encode(printed.encode()).decode()}"])
             own = {"nginx_site": site.folder / "own.conf", "adopt_nginx": [OLD_FILE]}
             run = here.run(**own, **data)
             questions = comparison_requests_for(run.settings, facts, [])
@@ -177,7 +177,7 @@ def test_request_has_the_name_in_tls_and_uses_the_proxy_protocol(here, agent, tm
 @pytest.mark.parametrize("name", ["SESSION", "OWN"])
 def test_sessions_that_the_requests_have_made_in_redis_are_deleted(here, tmp_path, name):
     port, run = unused_port(), here.run(session_profile="clustered")
-    run.first_facts[run.cluster.app[0]] = parse_facts(["blue_state active", "blue_cookie OWN"])
+    run.first_facts[run.cluster.app[0]] = host_facts(["blue_state active", "blue_cookie OWN"])
     cookies = f'add_header Set-Cookie "{name}=YWJj; Path=/"; add_header Set-Cookie theme=dark;'
     with running_nginx(tmp_path, "", f"server {{ listen {port}; {cookies} return 200; }}"):
         ask_site(
@@ -201,7 +201,7 @@ def test_nothing_is_sent_to_another_host_or_after_the_time():
 
 def test_load_balancer_that_cannot_ask_is_an_error_without_responses(hosts):
     run, hosts.failing = hosts.run(), {"ask_site"}
-    hosts.answers["ask_site"] = ["out of memory", 'reply [[[0, [302, "/?key=s3cret"']
+    hosts.answers["ask_site"] = ["out of memory", 'reply:Responses [[[0, [302, "/?key=s3cret"']
     with pytest.raises(RefusedError, match=r"could not request the site \(out of memory\)"):
         ask_site(
             run, run.cluster.lb[0], [ProbeRequest(Entrance("a", "127.0.0.1", 80), "/")], PATIENT

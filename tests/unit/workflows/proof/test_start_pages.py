@@ -32,8 +32,7 @@ from session_cluster.rollout.plan.model import Goal, Step, StepError
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.proof.start_pages import StartPages, start_pages
 from session_cluster.rollout.start_page_check import StartPageCheck
-from session_cluster.shared.cluster.facts import parse_facts
-from tests.unit.doubles.examples import SENDING
+from tests.unit.doubles.examples import SENDING, host_facts
 from tests.unit.doubles.loopback_site import edge
 from tests.unit.doubles.mocked_rollout import rollout_for
 from tests.unit.workflows.rollout.model import PORTS
@@ -104,7 +103,7 @@ class Site:
         self.run = hosts.run(journey=[{"get": "/"}], server_names=["shop.example"], **data)
         self.statuses, self.asked, self.written = list(statuses), [], []
         record = record_text([PAGE._replace(status=recorded)])
-        facts = parse_facts([*lines, f"start_pages {record}"])
+        facts = host_facts([*lines, f"start_pages {record}"])
         lb = self.run.cluster.lb[0]
         self.pages = StartPages(
             settings=self.run.settings, lb=lb, facts=facts, ask=self.ask, write_record=self.write
@@ -291,7 +290,7 @@ def test_status_sees_a_front_end_without_its_index(here, agent, tmp_path, monkey
         pages = StartPages(
             settings=run.settings,
             lb=run.cluster.lb[0],
-            facts=parse_facts([]),
+            facts=host_facts([]),
             ask=partial(ask_site, run),
             write_record=write,
         )
@@ -307,7 +306,7 @@ def test_previous_files_are_known_only_if_they_are_complete(hosts):
     settings, own = hosts.run().settings, "server {}\n\n"
     paths = settings.paths
     files = {paths.site_link: "the kit's\n\n", paths.own_site_link: "server {}\n"}
-    facts = replace(parse_facts([]), nginx_files=files, own_site_sum=checksum(own))
+    facts = replace(host_facts([]), nginx_files=files, own_site_sum=checksum(own))
     found = previous_site(settings, facts)
     assert (found[paths.site_file], found[paths.own_site_file]) == ("the kit's\n", own)
     assert previous_site(settings, replace(facts, own_site_sum=checksum(own * 2))) == {}

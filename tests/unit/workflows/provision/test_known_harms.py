@@ -42,7 +42,7 @@ class Site:
 
     def runs(self, profile, *facts, on=("app1", "app2"), jar="", libraries=(), environment=""):
         running = [each.replace("sticky", profile) for each in RUNNING]
-        running += ["revision 0ld.1", "installed 0ld", f"kept 0ld.1 0ld sum1 {profile}"]
+        running += ["revision 0ld.1", "installed 0ld", f"revisions 0ld.1 0ld sum1 {profile}"]
         for server in on:
             self.hosts.all_facts[server] = [*FRESH_HOST.splitlines(), *running, *facts]
         packaged = file_lines({"application.properties": jar.encode()})

@@ -5,10 +5,10 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.slots.facts import Revision
 from roles.app.artifact import read_artifact
 from roles.app.caches import CacheCode
 from roles.app.classes import RedisCode
-from roles.app.facts import Revision
 from roles.app.redis_needs import RedisNeed
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
@@ -33,7 +33,12 @@ NO_CODE = RedisCode()
 OWNER = f"redis_user site ~{SESSIONS} ~prices::* ~*"
 NEIGHBOUR = "redis_user blog ~blog:*"
 STORED = "redis_data_of 0ld.1 rates::*,*"
-REVISION = ["revision 0ld.1", "installed 0ld", "kept 0ld.1 0ld sum1 sticky", "blue_revision 0ld.1"]
+REVISION = [
+    "revision 0ld.1",
+    "installed 0ld",
+    "revisions 0ld.1 0ld sum1 sticky",
+    "blue_revision 0ld.1",
+]
 
 
 @pytest.fixture

@@ -21,14 +21,13 @@ from session_cluster.commands.deploy import rollout
 from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.plan import restart_error
-from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import refused_sessions
 from tests.advice import command_in, settings_in
 from tests.unit.doubles.answering_hosts import command_for
 from tests.unit.doubles.certificates import make_certificate
 from tests.unit.doubles.environments import variables_in
-from tests.unit.doubles.examples import KEPT_REVISIONS, facts
+from tests.unit.doubles.examples import KEPT_REVISIONS, facts, host_facts
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST, group_data
@@ -45,7 +44,7 @@ from tests.unit.workflows.provision.test_redis_moves import (
     draining,
 )
 
-DEPLOYED = parse_facts([*FRESH_HOST.splitlines(), *KEPT_REVISIONS])
+DEPLOYED = host_facts([*FRESH_HOST.splitlines(), *KEPT_REVISIONS])
 CACHES = {"redis_key_prefixes": ["cache:"]}
 EXTERNAL = {"redis": [], "redis_address": REDIS}
 TLS = {"redis_tls": True}
@@ -405,7 +404,7 @@ def test_refused_run_prints_no_plan(site, monkeypatch, caplog):
 @pytest.mark.parametrize("data", [{}, CACHES])
 def test_rotation_advises_sticky_only_if_it_accepts_that(site, data):
     lines = [line.replace("clustered", "sticky") for line in KEPT_REVISIONS]
-    found = {APP1: parse_facts([*FRESH_HOST.splitlines(), *lines])}
+    found = {APP1: host_facts([*FRESH_HOST.splitlines(), *lines])}
     given = {"work": "rotation", "found": found, **data}
     refusal = site.refusal(**given)
     assert "deploy first" in refusal

@@ -7,8 +7,8 @@ import pytest
 
 from roles.agent.slots.environment import with_profile_of
 from roles.agent.slots.environment_file import parse_environment
+from roles.agent.slots.facts import Revision, SlotFacts
 from roles.agent.slots.session_store import SessionStore
-from roles.app.facts import Revision, SlotFacts
 from roles.app.files import render_environment
 from roles.profile import Profile
 from roles.redis.facts import RedisUser

@@ -15,12 +15,12 @@ from roles.engine.errors import UnreadableError
 from roles.engine.steps.interruption import INTERRUPTED
 from roles.engine.steps.run import Outcome
 from session_cluster.commands.drill.impact import VisitorImpact
-from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.reports.measuring import Measured, sentence
 from session_cluster.shared.reports.requests import classify_requests, timeline
 from session_cluster.shared.reports.steps import write_report
 from session_cluster.shared.run.record import HealthCheckResult
 from tests.unit.doubles.access_logs import requests
+from tests.unit.doubles.examples import host_facts
 from tests.unit.doubles.held_lock import HELD
 from tests.unit.doubles.replies import printed
 
@@ -55,7 +55,7 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     run.record.begin_phase("Start")
     run.record.fail_phase()
     run.record.note_uncounted_loss("a server has left")
-    hosts.all_facts["app1"] = [*SERVER, 'account [1, "green", [], 2, "", ""]']
+    hosts.all_facts["app1"] = [*SERVER, 'accounts [1, "green", [], 2, "", ""]']
     write_report(
         run, Outcome(replace(HELD, since=now), "the page <script>", changed_or_failed=True)
     )
@@ -131,7 +131,7 @@ def last_line(run, before, after, redis_after=("sessions_in_redis 3",)):
     """Both servers have the same facts. Redis had 5 sessions before the run."""
 
     def site(server, redis):
-        return {m: parse_facts(server if m in run.cluster.app else redis) for m in run.members}
+        return {m: host_facts(server if m in run.cluster.app else redis) for m in run.members}
 
     earlier = site(before, ["sessions_in_redis 5"])
     return sentence(run, Measured(earlier, site(after, redis_after), {}))
@@ -176,7 +176,7 @@ def test_crash_makes_the_requests_and_the_loss_unknown(hosts):
 
 def test_server_that_cannot_be_read_at_the_end_has_no_numbers(hosts):
     run = hosts.run()
-    before = {member: parse_facts(slots(blue="active sticky old 7")) for member in run.members}
+    before = {member: host_facts(slots(blue="active sticky old 7")) for member in run.members}
     after = before | {run.cluster.app[0]: UnreadableError()}
     assert sentence(run, Measured(before, after, {})).endswith(
         "an unknown number still on the old release, an unknown number ended. The loss is unknown, "

@@ -23,7 +23,6 @@ from roles.engine.steps.run import PLAN, Outcome
 from roles.profile import Profile
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.progress import Progress
-from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.output.phases import Phases
 from session_cluster.shared.output.plan import Topic, plan_lines
 from session_cluster.shared.output.quiet_run import QuietRun
@@ -36,6 +35,7 @@ from session_cluster.shared.reports.transcript import PlanLine, transcript_of
 from session_cluster.shared.run.record import Serving
 from tests.browser.accessible import assert_accessible
 from tests.browser.chromium import chromium
+from tests.unit.doubles.examples import host_facts
 from tests.unit.doubles.held_lock import HELD
 from tests.unit.doubles.replies import printed
 
@@ -190,7 +190,7 @@ def test_change_comes_from_the_facts(before, after, change):
     member = Member("app1", "192.0.2.11")
 
     def reading(revision):
-        facts = parse_facts(server(revision, "sticky") if revision else [])
+        facts = host_facts(server(revision, "sticky") if revision else [])
         return {member: UnreadableError() if revision is None else facts}
 
     assert changes([member], reading(before), reading(after)) == [f"{change} on app1."]

@@ -5,7 +5,6 @@ from unittest.mock import Mock
 
 import pytest
 
-from roles.agent.slots.session_store import SessionStore
 from roles.agent.steps.slot import Actions
 from roles.app.revisions import require_running_revision
 from roles.profile import Profile
@@ -131,8 +130,7 @@ def test_higher_memory_limit_counts_before_redis_has_it(hosts):
 
 @pytest.mark.parametrize(("old_host", "is_adapted"), [("192.0.2.21", True), ("192.0.2.99", False)])
 def test_failed_sticky_deploy_restores_a_revision_with_its_own_redis(hosts, old_host, is_adapted):
-    store = SessionStore("spring:session", (f"{old_host}:6379",))
-    kept = f"session_store_of 0ld.1 {store.text()}"
+    kept = f"session_store_of 0ld.1 spring:session plain {old_host}:6379"
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *RUNNING, kept]
     run = hosts.run(session_profile="sticky", redis_key_prefixes=["cache:"])
     SlotController(run, is_recovery=True).act(

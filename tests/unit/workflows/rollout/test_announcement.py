@@ -39,7 +39,7 @@ def plan(hosts, tmp_path, monkeypatch):
             "revision 0ld.1",
             "history 0ld.1",
             "installed 0ld",
-            f"kept 0ld.1 0ld sum1 {before}",
+            f"revisions 0ld.1 0ld sum1 {before}",
         ]
         for server in running_on:
             hosts.all_facts[server] = ["available_mb 9000", *FRESH_HOST.splitlines(), *running]
@@ -102,8 +102,8 @@ def test_visitors_of_a_draining_slot_keep_their_release(plan, profiles, data, li
     ("after", "facts", "limit"),
     [
         ("sticky", ["blue_unsaveable 2", "blue_reason_to_stay a class"], Limit.STAY),
-        ("sticky", ["blue_unsaveable unknown"], Limit.UNKNOWN),
-        ("clustered", ["blue_unsaveable unknown"], Limit.DRAIN_AFTER_SWAP),
+        ("sticky", ["blue_unsaveable ?"], Limit.UNKNOWN),
+        ("clustered", ["blue_unsaveable ?"], Limit.DRAIN_AFTER_SWAP),
     ],
 )
 def test_plan_names_the_limit_that_keeps_sessions_on_the_old_jvm(plan, after, facts, limit):

@@ -181,7 +181,7 @@ FLUSHED, EVICTING = WELL._replace(flushes=1), WELL._replace(evictions=3)
 
 
 def account(lost):
-    return ["blue_jvm 8", f"account {json.dumps([1, 'blue', ['7'], lost, '8', 'sticky'])}"]
+    return ["blue_jvm 8", f"accounts {json.dumps([1, 'blue', ['7'], lost, '8', 'sticky'])}"]
 
 
 def harm_of(hosts, before, after=(), redis=WELL, work="deploy", prepare=None, **data):

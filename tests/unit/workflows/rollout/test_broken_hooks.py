@@ -33,7 +33,7 @@ def test_deploy_warns_of_the_hook_that_a_start_has_reported():
     [
         ("repository", ["revision 0ld.1", "profile sticky"], True),
         ("repository", IN_REDIS, True),
-        ("changes", [*IN_REDIS, "warning broken_hook blue changes"], False),
+        ("changes", [*IN_REDIS, f"slot_warnings {loss_of('changes')}"], False),
         ("repository", [], False),
         ("buffering", IN_REDIS, False),
     ],

@@ -56,7 +56,7 @@ class SmallSite:
             available = memory_mb - jvm_mb - (used >> 20 if name == "app1" else 0)
             hosts.all_facts[name] = [
                 *(f"memory_mb {memory_mb}", f"available_mb {available}", *FRESH_HOST.splitlines()),
-                *("release 0ld", f"profile {profile}", "active active", "answered 200"),
+                *("release 0ld", f"profile {profile}", "active yes", "answered 200"),
                 *(f"blue_{line}" for line in slot),
                 *(redis if name == "app1" else ()),
             ]

@@ -200,7 +200,11 @@ def rollback(monkeypatch):
         facts = [*FRESH_HOST.splitlines(), f"revision {running}", "healthy sum", *more_facts]
         for name in ("0ld.1", running):
             release = name.rpartition(".")[0]
-            facts += [f"history {name}", f"installed {release}", f"kept {name} {release} 1 sticky"]
+            facts += [
+                f"history {name}",
+                f"installed {release}",
+                f"revisions {name} {release} 1 sticky",
+            ]
         hosts.all_facts |= {"app1": facts, "app2": facts}
         return hosts.run("rollback", session_profile="sticky")
 

@@ -4,10 +4,10 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.slots.facts import SlotFacts
 from roles.agent.slots.reply import ActionFailure, SlotReply
 from roles.agent.slots.saved_sessions import SessionCounts
 from roles.agent.steps.slot import Actions
-from roles.app.facts import SlotFacts
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.progress import Progress, count_moved_sessions
 from session_cluster.shared.run.record import RunRecord

@@ -51,7 +51,9 @@ def test_old_actuator_paths_stay_blocked_during_the_rollout(
 
 
 def test_rollback_blocks_actuator_path_of_restored_revision(hosts: AnsweringHosts) -> None:
-    kept = [f"{line} :8080/old" if line.startswith("kept 0ld") else line for line in KEPT_REVISIONS]
+    kept = [
+        f"{line} :8080/old" if line.startswith("revisions 0ld") else line for line in KEPT_REVISIONS
+    ]
     for server in ("app1", "app2"):
         hosts.all_facts[server] = [*FRESH_HOST.splitlines(), *kept, "actuator :8080/shop/actuator"]
     run = hosts.run("rollback", spring_properties=SHOP)
@@ -71,7 +73,7 @@ def test_port_in_the_jar_is_refused_before_any_change(hosts, tmp_path):
 
 
 def test_path_of_a_draining_release_stays_blocked(hosts, tmp_path):
-    old = ["kept a.1 a x sticky :8080/old", "blue_id 1", "blue_revision a.1"]
+    old = ["revisions a.1 a x sticky :8080/old", "blue_id 1", "blue_revision a.1"]
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *old]
     router = Router(hosts.run(app_jar=str(write_jar(tmp_path / "site.jar"))))
     draining = Backend("1", "192.0.2.11:8080", Profile.STICKY, "draining")
@@ -83,7 +85,7 @@ def test_path_of_a_draining_release_stays_blocked(hosts, tmp_path):
     ("on_server", "on_lb", "has_swapped"),
     [
         ([], [], False),
-        (["kept a.1 a x sticky"], [], True),
+        (["revisions a.1 a x sticky"], [], True),
         ([], ["backend 0123456789 192.0.2.11:8080 sticky active 0"], True),
         ([], ["backend 0123456789 192.0.2.11:8080 none out 0"], False),
         ([], ["cookie_of_profile sticky", "cookie_of_profile clustered DESK"], True),
@@ -101,7 +103,12 @@ def test_any_host_can_show_that_the_site_has_swapped(
 
 
 def test_cookie_names_come_from_the_hosts_and_from_the_slots_that_the_run_accepts(hosts, tmp_path):
-    kept = ["kept a.1 a x clustered", "kept b.1 b x clustered", "history a.1", "history b.1"]
+    kept = [
+        "revisions a.1 a x clustered",
+        "revisions b.1 b x clustered",
+        "history a.1",
+        "history b.1",
+    ]
     names = ["cookie_of a.1 OLDER", "cookie_of b.1 NEWER", "blue_id 1", "blue_cookie BEFORE"]
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *kept, *names]
     run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")))

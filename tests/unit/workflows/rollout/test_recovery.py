@@ -5,7 +5,8 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 
-from roles.app.facts import AppFacts, Revision
+from roles.agent.slots.facts import Revision
+from roles.app.facts import AppFacts
 from roles.profile import Profile
 from session_cluster.rollout import recovery
 from session_cluster.rollout.plan.actions import Action

@@ -32,7 +32,7 @@ from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import plan, site_after, with_slots
 
 LB = "192.0.2.1"
-KEPT = ["revision 0ld.1", "history 0ld.1", "installed 0ld", "kept 0ld.1 0ld sum1 sticky"]
+KEPT = ["revision 0ld.1", "history 0ld.1", "installed 0ld", "revisions 0ld.1 0ld sum1 sticky"]
 UNSAVEABLE = SlotInspection(unsaveable=2, reason_to_stay="shop.User is not Serializable")
 SMALL = ["available_mb 300", "blue_mb 350", "blue_needs_inspection yes"]
 
@@ -137,7 +137,7 @@ def test_release_that_cannot_load_the_saved_sessions_goes_back_unless_allowed(is
 
 def test_rollback_and_recovery_need_no_permission(hosts):
     hosts.all_facts["app1"] = [*RUNNING, *KEPT, "history 2ew.1", *FRESH_HOST.splitlines()]
-    hosts.all_facts["app1"] += ["kept 2ew.1 2ew sum2 sticky", "installed 2ew"]
+    hosts.all_facts["app1"] += ["revisions 2ew.1 2ew sum2 sticky", "installed 2ew"]
     goal = goal_of(hosts.run("drain"))
     assert not goal.may_end_sessions and recovery_goal(goal, {}).may_end_sessions
     assert goal_of(hosts.run("rollback", release="2ew")).may_end_sessions

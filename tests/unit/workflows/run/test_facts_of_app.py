@@ -180,9 +180,9 @@ def test_release_is_read_again_only_after_a_change(host: FolderHost) -> None:
 def test_process_is_fresh_only_with_the_files_of_its_start(host):
     host.activate_slot(unit="unit")
     host.write("run/site@blue.sum", f"{sha256(b'unit').hexdigest()}  -\n")
-    assert host.facts().reported["fresh"]
+    assert host.facts().slot("active").is_fresh
     host.write("etc/site.env", "edited")
-    assert not host.facts().reported["fresh"]
+    assert not host.facts().slot("active").is_fresh
 
 
 @pytest.mark.parametrize(

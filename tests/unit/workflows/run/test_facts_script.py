@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from roles.app.facts import Revision
+from roles.agent.slots.facts import Revision
 from roles.engine.steps.lock import new_lock
 from roles.redis.facts import RedisUser
 from session_cluster.features.virtual_ip.facts import FoundKeepalived, VirtualAddress
@@ -25,7 +25,7 @@ def test_new_host_reports_its_system_and_no_deploy(host: FolderHost) -> None:
     assert found.packages == ("dpkg",)
     assert found.release is found.fingerprint is found.healthy is found.lb_installed is None
     assert not (found.installed or found.upstream or found.revisions)
-    assert not found.active and not found.reported["fresh"] and not found.site_enabled
+    assert not found.active and not found.slot("active").is_fresh and not found.site_enabled
 
 
 def test_failure_of_the_agent_fails_the_whole_script(host: FolderHost) -> None:

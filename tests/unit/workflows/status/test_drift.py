@@ -4,8 +4,8 @@ import pytest
 
 from roles.agent.queries.metrics import MonitoredSite, Sample, samples
 from session_cluster.commands.status.rows import status_rows
-from session_cluster.shared.cluster.facts import expected_of, parse_facts
-from tests.unit.doubles.examples import cluster
+from session_cluster.shared.cluster.facts import expected_of
+from tests.unit.doubles.examples import cluster, host_facts
 
 
 @pytest.mark.parametrize(
@@ -23,7 +23,7 @@ from tests.unit.doubles.examples import cluster
         ("app", "release a; whole a; whole b; firewall_files a; firewall_loaded yes", ""),
         ("app", "release a; whole b", "missing or modified files"),
         ("app", "healthy a; fingerprint b", "its files"),
-        ("app", "active active", "changed since its JVM started"),
+        ("app", "active yes", "changed since its JVM started"),
         ("app", "old_app 8080 300; adoption done", "before the adoption"),
         ("app", "firewall_files a", "the firewall"),
         ("app", "port_filter_files a", "the firewall"),
@@ -35,7 +35,7 @@ from tests.unit.doubles.examples import cluster
 )
 def test_metric_is_set_if_the_status_shows_drift(role, lines, drift):
     site = cluster(tls="acme", server_names=["shop.example"], acme_email="owner@shop.example")
-    facts = parse_facts(lines.split("; "))
+    facts = host_facts(lines.split("; "))
     rows = status_rows(site, {member.name: facts for member in site.members})
     row = next(each for each in rows if each.role == role)
     assert [drift in each for each in row.drift] == ([True] if drift else [])

@@ -9,11 +9,11 @@ from roles.agent.queries.metrics import MonitoredSite, Sample, samples
 from session_cluster.commands.monitoring import summary
 from session_cluster.commands.status.rows import status_rows
 from session_cluster.commands.status.states import backup_warning, problem_lines, with_states
-from session_cluster.shared.cluster.facts import expected_of, parse_facts
-from tests.unit.doubles.examples import SENDING, cluster
+from session_cluster.shared.cluster.facts import expected_of
+from tests.unit.doubles.examples import SENDING, cluster, host_facts
 from tests.unit.doubles.forked import run_forked
 
-READY = ["active active", "fresh yes", "answered 200"]
+READY = ["active yes", "blue_state active", "blue_is_fresh yes", "answered 200"]
 REDIS = ["redis_answers yes", "redis_replication master", "redis_accepts_writes yes"]
 BACKED_UP = [*REDIS, f"backup_time {time():.0f}"]
 HEALTHY = {"192.0.2.1": SENDING, "app1": READY, "app2": READY, "redis1": BACKED_UP}
@@ -64,7 +64,7 @@ HEALTHY = {"192.0.2.1": SENDING, "app1": READY, "app2": READY, "redis1": BACKED_
 )
 def test_state_is_critical_only_if_visitors_are_affected(facts, data, expected):
     site = cluster(**data)
-    found = {name: parse_facts(lines) for name, lines in (HEALTHY | facts).items()}
+    found = {name: host_facts(lines) for name, lines in (HEALTHY | facts).items()}
     backup = backup_warning(site, found, is_scheduled=False)
     rows = with_states(site, status_rows(site, found), found, backup)
     assert " ".join(summary(list(map(asdict, rows)))).startswith(expected)
@@ -77,7 +77,7 @@ def test_state_is_critical_only_if_visitors_are_affected(facts, data, expected):
 
 
 def test_scheduled_backup_that_has_never_run_is_missed():
-    found = {"redis1": parse_facts(REDIS)}
+    found = {"redis1": host_facts(REDIS)}
     assert backup_warning(cluster(), found, is_scheduled=True) == "no backup yet"
 
 
@@ -86,7 +86,7 @@ def test_scheduled_backup_that_has_never_run_is_missed():
 )
 def test_metrics_ask_for_backups_only_after_the_first(record, hours):
     site, monitored = cluster(), MonitoredSite("shop", "production", "", "", "26")
-    found = samples(parse_facts(record).reported, monitored, expected_of(site, site.redis[0]))
+    found = samples(host_facts(record).reported, monitored, expected_of(site, site.redis[0]))
     assert Sample("backup_max_age_seconds", 3600 * hours) in found
 
 
@@ -128,7 +128,7 @@ DRAINING = [*DEPLOYED, "green_state draining", "green_id 3fa85f6457", "green_lis
 )
 def test_status_names_the_command_that_helps(facts, state, remedy):
     site = cluster()
-    found = {name: parse_facts(lines) for name, lines in (HEALTHY | facts).items()}
+    found = {name: host_facts(lines) for name, lines in (HEALTHY | facts).items()}
     rows = with_states(site, status_rows(site, found), found)
     worst, text = summary([asdict(row) for row in rows])
     assert worst == state and f"What to do: {remedy}" in text

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from roles.app.facts import SlotFacts
+from roles.agent.slots.facts import SlotFacts
 from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member
 from roles.lb.facts import FoundServer

@@ -60,7 +60,7 @@ class Site:
 
     def checks(self, *facts: str, **settings: object) -> HealthChecks:
         port = self.release.server_port
-        running = ["active active", f"port {port}"]
+        running = ["active yes", f"port {port}"]
         self.hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *running, *facts]
         jar = str(write_jar(self.folder / "site.jar"))
         defaults = {

@@ -92,7 +92,7 @@ def test_later_release_keeps_the_old_apps_unless_it_breaks_the_database(adoption
     advised = settings_in(refusal, after="`session-cluster drain INVENTORY")
     drain = adoption(
         DRAINING,
-        [*RUNNING, "revision 0ld.1", "kept 0ld.1 0ld sum1 sticky"],
+        [*RUNNING, "revision 0ld.1", "revisions 0ld.1 0ld sum1 sticky"],
         "drain",
         **{"session_profile": "clustered"} | advised,
     )

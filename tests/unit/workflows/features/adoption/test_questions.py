@@ -6,7 +6,7 @@ import pytest
 
 from session_cluster.features.adoption.questions import MOST_REQUESTS, comparison_requests_for
 from session_cluster.rollout.proof.differences import described
-from session_cluster.shared.cluster.facts import parse_facts
+from tests.unit.doubles.examples import host_facts
 
 OLD_FILE, APP = "/etc/nginx/sites-enabled/shop", "proxy_pass http://APP;"
 TEST = "session-cluster-test"
@@ -22,7 +22,7 @@ def questions(hosts, tmp_path):
             **(files or {}),
         }
         printed = "".join(f"# configuration file {path}:\n{t}\n" for path, t in texts.items())
-        facts = parse_facts([f"nginx_files {b64encode(printed.encode()).decode()}"])
+        facts = host_facts([f"nginx_files {b64encode(printed.encode()).decode()}"])
         old = {
             "adopt_nginx": [OLD_FILE],
             "adopt_apps": ["127.0.0.1:8000"],
