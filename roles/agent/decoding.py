@@ -34,6 +34,8 @@ def _converted(kind: Any, value: Any) -> Any:
         return _record(kind, {each.name: each.type for each in fields(kind)}, value)
     if hasattr(kind, "_fields"):
         return _record(kind, kind.__annotations__, value)
+    if kind is bytes:
+        return bytes.fromhex(value)
     return kind(value) if isinstance(kind, EnumMeta) else value
 
 

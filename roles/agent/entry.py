@@ -5,8 +5,7 @@ named tuples. The control machine sends the inputs as a flat mapping of variable
 Each field of a tuple gets the variable of the same name, converted to the field's type (`str`,
 `int`, `bool` or `Profile`).
 
-If the control machine needs a result, `main` returns it as a named tuple, the reply. The queries
-that scripts/parts/facts.sh calls print facts instead, like the rest of that script.
+If the control machine needs a result, `main` returns it as a named tuple or a dataclass, the reply.
 """
 
 import os

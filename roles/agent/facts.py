@@ -1,21 +1,12 @@
 """Parses a host's facts: `name value` lines from shell (`nginx active`), and agent replies."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from roles.agent.decoding import Reply, decoded
-from roles.agent.machine.machine import Machine
 from roles.agent.replies import reply_name
 
 Found = Mapping[str, Sequence[str]]
-# Pairs of name and value. A fact whose value is None or False isn't printed.
-Facts = Iterator[tuple[str, object]]
-
-
-def say_facts(machine: Machine, facts: Iterable[tuple[str, object]]) -> None:
-    for name, value in facts:
-        if value is not None and value is not False:
-            machine.say(f"{name} {'yes' if value is True else value}")
 
 
 def facts_in(lines: Iterable[str]) -> Found:
@@ -44,5 +35,7 @@ class ReportedFacts:
 
     def reply(self, kind: type[Reply]) -> Reply:
         """Return the reply of that type; its defaults if the script has not asked the agent."""
-        text = self[reply_name(kind)]
-        return decoded(kind, text) if text else kind()
+        return next(iter(self.replies(kind)), None) or kind()
+
+    def replies(self, kind: type[Reply]) -> list[Reply]:
+        return [decoded(kind, text) for text in self.all(reply_name(kind))]

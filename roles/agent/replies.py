@@ -17,4 +17,6 @@ def reply_line(reply: object) -> str:
 
 
 def _plain(value: object) -> object:
+    if isinstance(value, bytes):
+        return value.hex()
     return value.value if isinstance(value, Enum) else list(vars(value).values())

@@ -4,6 +4,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Self
 
+from roles.agent.redis.facts import RedisUser
+
 # Among key prefixes, this one stands for the ACL pattern ~*.
 EVERY_KEY = ""
 
@@ -33,6 +35,13 @@ class OwnData:
     @classmethod
     def parse(cls, text: str) -> Self:
         return cls(frozenset(each.removesuffix("*") for each in text.split(",")[:-1]))
+
+
+def own_data_of(user: RedisUser) -> OwnData | None:
+    """Return what an app's user may store besides sessions, if it has every key."""
+    if EVERY_KEY not in user.prefixes:
+        return None
+    return OwnData(frozenset(user.prefixes[1:]) - {EVERY_KEY})
 
 
 def combined(uses: Iterable[OwnData | None]) -> OwnData | None:

@@ -3,10 +3,12 @@
 import json
 from collections.abc import Sequence
 
+from roles.agent.redis.facts import FoundRedis, RedisUser
 from roles.engine.member import Member
-from roles.redis.facts import FoundRedis, RedisFacts, RedisUser
+from roles.redis.facts import RedisFacts
 from roles.redis.group import RedisGroup
 from roles.redis.memory import memory_error, redis_memory_mb
+from roles.redis.own_data import own_data_of
 from roles.redis.primary import RETIRE
 from roles.redis.settings import overlap
 from roles.redis.tls_plan import redis_tls_error
@@ -142,7 +144,7 @@ def shared_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -> 
 
 def _owner_conflict(others: Sequence[RedisUser]) -> str | None:
     for user in others:
-        if data := user.own_data:
+        if data := own_data_of(user):
             caches = f", including {json.dumps(sorted(data.caches))}" if data.caches else ""
             return (
                 f"{user.name} is the only app of its Redis and may use every key there, so it "

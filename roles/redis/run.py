@@ -14,7 +14,7 @@ from roles.engine.member import Member
 from roles.engine.steps.run import RoleRun
 from roles.redis.facts import RedisFacts
 from roles.redis.group import RedisGroup
-from roles.redis.own_data import OwnData, combined
+from roles.redis.own_data import OwnData, combined, own_data_of
 from roles.redis.preflight import other_apps
 from roles.redis.primary import (
     departed_primary,
@@ -90,7 +90,9 @@ class RedisRun:
     def installed_data(self) -> OwnData | None:
         """Return the app's own data according to the rights that its Redis user has now."""
         users = (user for member in self.group.members for user in self.facts(member).redis_users)
-        return combined(each.own_data for each in users if each.name == self.run.settings.app_name)
+        return combined(
+            own_data_of(each) for each in users if each.name == self.run.settings.app_name
+        )
 
     def granted_data(self) -> OwnData | None:
         """Return the data for which the app gets every key. Only a Redis's only app does."""

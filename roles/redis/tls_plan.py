@@ -3,9 +3,10 @@
 from collections.abc import Iterator
 from datetime import UTC, datetime
 
+from roles.agent.redis.facts import FoundRedisTls
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.redis.facts import FoundRedisTls, RedisFacts
+from roles.redis.facts import RedisFacts
 from roles.redis.group import RedisGroup
 from roles.redis.primary import RETIRE
 from roles.redis.settings import RedisSettings

@@ -11,8 +11,17 @@ from itertools import permutations
 from typing import NamedTuple
 
 from roles.agent.facts import ReportedFacts
-from roles.agent.health.symptoms import SENTENCES, Symptom, parse_warning
+from roles.agent.health.symptoms import (
+    NO_ANSWER,
+    NOT_READY,
+    NOT_SERVING,
+    Symptom,
+    Symptoms,
+    parse_warning,
+)
 from roles.agent.hold.backends import UpstreamEntry, backends_in
+from roles.agent.redis.facts import FoundReplication, InstalledRedis
+from roles.agent.redis.health import RedisHealth
 from roles.agent.slots.facts import DeployedApp
 
 REDIS_ROOM_UNIT = "session-cluster-redis-room.service"
@@ -50,7 +59,9 @@ class Health(NamedTuple):
 
 
 def health_of(role: str, facts: ReportedFacts, expected: Expected) -> Health:
-    symptoms = [each for each in map(Symptom.parse, facts.all("symptom")) if each.role == role]
+    found = [each for reply in facts.replies(Symptoms) for each in reply.found]
+    found += facts.reply(RedisHealth).redis_symptoms
+    symptoms = [each for each in found if each.role == role]
     outage = next((each.sentence for each in symptoms if each.is_down), "") or _outage(role, facts)
     failover_problem = _failover_problem(role, facts, expected)
     return Health(outage, failover_problem, symptoms, list(_drift(role, facts, expected)))
@@ -70,13 +81,14 @@ def is_other_certificate(served: bytes | None, installed: bytes | None) -> bool:
 
 def _outage(role: str, facts: ReportedFacts) -> str:
     if role == "lb":
-        return "" if _serves_site(facts) else SENTENCES["not_serving"]
+        return "" if _serves_site(facts) else NOT_SERVING
     if role == "app":
-        return "" if facts.reply(DeployedApp).answered == 200 else SENTENCES["not_ready_active"]
-    if not facts["redis_answers"] or not facts["redis_replication"]:
-        return SENTENCES["no_answer"]
-    redis_role, _, link = _replication(facts)
-    return "" if redis_role == "master" or link == "up" else "Redis does not follow the primary"
+        return "" if facts.reply(DeployedApp).answered == 200 else NOT_READY
+    redis = facts.reply(InstalledRedis)
+    if not redis.redis_answers or not redis.redis_replication:
+        return NO_ANSWER
+    follows = redis.redis_replication.is_primary or redis.redis_replication.link_is_up
+    return "" if follows else "Redis does not follow the primary"
 
 
 def _serves_site(facts: ReportedFacts) -> bool:
@@ -100,28 +112,29 @@ def _contested_hosts(facts: ReportedFacts) -> list[str]:
     return sorted({a.host for a, b in pairs if a.host != b.host and {*a.prefixes} & {*b.prefixes}})
 
 
-def _replication(facts: ReportedFacts) -> Sequence[str]:
-    """Return Redis's role, followed on a replica by the primary's address and the link status."""
-    return [*facts["redis_replication"].split(), "", "", ""][:3]
-
-
 def _failover_problem(role: str, facts: ReportedFacts, expected: Expected) -> str:
     if role == "lb" and expected.virtual_ip and facts["keepalived"] != "runs":
         return "keepalived does not run"
     if role == "redis" and expected.replicas:
-        redis_role, primary, _ = _replication(facts)
-        if facts["sentinel_primary"] != (
-            expected.own_address if redis_role == "master" else primary
-        ):
+        redis = facts.reply(InstalledRedis)
+        if redis.sentinel_primary != _primary_of(redis.redis_replication, expected):
             return "Sentinel is down, or names another primary"
     return ""
+
+
+def _primary_of(replication: FoundReplication | None, expected: Expected) -> str | None:
+    if replication is None:
+        return None
+    return expected.own_address if replication.is_primary else replication.primary_address
 
 
 def _drift(role: str, facts: ReportedFacts, expected: Expected) -> Iterator[str]:
     if role == "lb":
         yield from _lb_drift(facts, expected)
+    elif role == "app":
+        yield from _app_drift(facts)
     else:
-        yield from _app_drift(facts) if role == "app" else _redis_drift(facts)
+        yield from _redis_drift(facts.reply(InstalledRedis))
     if (facts["firewall_files"] or facts["port_filter_files"]) and not facts["firewall_loaded"]:
         yield "the firewall is not what the last deploy loaded"
 
@@ -157,12 +170,12 @@ def _app_drift(facts: ReportedFacts) -> Iterator[str]:
         yield "the app from before the adoption still runs: deploy again"
 
 
-def _redis_drift(facts: ReportedFacts) -> Iterator[str]:
-    if facts["redis"] not in ("", facts["redis_files"]):
+def _redis_drift(redis: InstalledRedis) -> Iterator[str]:
+    if redis.redis not in (None, redis.redis_files):
         yield "Redis' files are not what the last deploy loaded"
-    if facts["redis_service"] == "stopped":
+    if redis.redis_service == "stopped":
         yield f"{REDIS_ROOM_UNIT} does not run: caches may take the sessions' memory"
-    if facts["rotates_passwords"]:
+    if redis.rotates_passwords:
         yield (
             "a rotation of the Redis passwords is unfinished, so the old passwords are still valid"
         )

@@ -1,12 +1,10 @@
-"""Runs health checks on each slot (blue or green JVM) that serves visitors.
-
-Prints a `symptom` line for each problem, which roles/agent/health/symptoms.py parses.
-"""
+"""Runs health checks on each slot (blue or green JVM) that serves visitors."""
 
 from collections.abc import Iterator
 from typing import NamedTuple
 
 from roles.agent.earlier_formats.single_unit import has_earlier_format, instances
+from roles.agent.health.symptoms import NOT_READY, Symptom, Symptoms, shown_status
 from roles.agent.limits import CRASH_SECONDS, MANY_CRASHES
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
@@ -24,16 +22,15 @@ class HealthUrls(NamedTuple):
     health_page: str
 
 
-def main(machine: Machine, layout: Layout, pages: HealthUrls) -> None:
+def main(machine: Machine, layout: Layout, pages: HealthUrls) -> Symptoms:
     slots = read_slots(machine.files, layout)
     if has_earlier_format(machine.files, layout):
         slots = [each.slot for each in instances(machine, layout)]
-    for slot in slots:
-        if _has_visitors(machine.files, slot):
-            for symptom in _symptoms(machine, slot, pages):
-                machine.say(f"symptom {symptom}")
+    serving = (slot for slot in slots if _has_visitors(machine.files, slot))
+    found = [symptom for slot in serving for symptom in _symptoms(machine, slot, pages)]
     if not any(slot.state == "active" for slot in slots):
-        machine.say("symptom down app not_ready_active")
+        found.append(Symptom("app", is_down=True, sentence=NOT_READY))
+    return Symptoms(tuple(found))
 
 
 def _has_visitors(files: Files, slot: HostSlot) -> bool:
@@ -47,20 +44,25 @@ def _has_visitors(files: Files, slot: HostSlot) -> bool:
     return not is_standby(files, slot) and not is_suspended(files, slot)
 
 
-def _symptoms(machine: Machine, slot: HostSlot, pages: HealthUrls) -> Iterator[str]:
+def _symptoms(machine: Machine, slot: HostSlot, pages: HealthUrls) -> Iterator[Symptom]:
     # Probe a draining slot with OPTIONS. A GET may create a session, which would keep the slot from
     # being stopped.
-    degree, method = ("down", "GET") if slot.state == "active" else ("degraded", "OPTIONS")
+    is_active = slot.state == "active"
+    method = "GET" if is_active else "OPTIONS"
     url = url_of(machine.files, slot, "Readiness", pages.readiness, pages.url_address)
     if readiness_of(machine.files, slot, url, machine.network.ask_from_loopback(url)).status != 200:
-        yield f"{degree} app not_ready_{slot.state}"
+        yield Symptom(
+            "app", is_active, NOT_READY if is_active else "the draining slot is not ready"
+        )
         return
     page = f"http://{pages.url_address}:{slot.record.port}{pages.health_page}"
     answer = machine.network.ask_from_loopback(page, method)
     if not answer.is_from_app:
-        yield f"{degree} app slot_fails {slot.state} {answer.status:03}"
+        status = shown_status(answer.status)
+        yield Symptom("app", is_active, f"a request to the {slot.state} slot gets {status}")
     # Ignore crashes from before the slot got its current release and settings.
     release = machine.files.status(f"{slot.files}/release")
     since = max(release.changed if release else 0, machine.clock.now() - CRASH_SECONDS)
     if (crashes := machine.systemd.restarts(slot.unit, since)) >= MANY_CRASHES:
-        yield f"degraded app crashes {slot.state} {crashes}"
+        sentence = f"the {slot.state} slot has crashed {crashes} times within ten minutes"
+        yield Symptom("app", is_down=False, sentence=sentence)

@@ -1,8 +1,6 @@
-"""Runs a load balancer's health checks, by requesting the site through the local nginx.
+"""Runs a load balancer's health checks, by requesting the site through the local nginx."""
 
-Prints a `symptom` line for each problem, which roles/agent/health/symptoms.py parses.
-"""
-
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from roles.agent.access_log.requests import HEALTH_CHECK
@@ -14,10 +12,15 @@ from roles.agent.entrance.start_pages import (
     recorded_pages,
     shown,
 )
+from roles.agent.health.symptoms import NOT_SERVING, Symptom, Symptoms, shown_status
 from roles.agent.machine.machine import Machine
 from roles.agent.machine.network import TIMED_OUT
 
 HEALTH_TIMEOUTS = ProbeTimeouts(request_seconds=4, round_seconds=4)
+REJECTED = (
+    f"{NOT_SERVING}, and its configuration is invalid: `nginx -t` shows the error, and a deploy "
+    "rewrites the kit's files"
+)
 
 
 class LbHealthInputs(NamedTuple):
@@ -44,23 +47,25 @@ class HealthPage(NamedTuple):
     health_page: str
 
 
-def main(machine: Machine, site: LbHealthInputs, page: HealthPage) -> None:
+def main(machine: Machine, site: LbHealthInputs, page: HealthPage) -> Symptoms:
     is_enabled = machine.files.exists(site.site_link)
     if not is_enabled or not machine.systemd.is_active("nginx"):
         is_rejected = is_enabled and not machine.commands.succeeds("nginx", "-t")
-        machine.say(f"symptom down lb not_serving{'_rejected' if is_rejected else ''}")
-        return
+        return _outage(REJECTED if is_rejected else NOT_SERVING)
     in_maintenance = "\n# Maintenance: on" in f"\n{machine.files.text(site.site_file)}"
     if status := _failed_status(machine, page, in_maintenance):
-        machine.say(f"symptom down lb request {status}")
-    else:
-        _check_start_pages(machine, site, in_maintenance)
+        return _outage(f"a request through nginx gets {status}")
+    return Symptoms(tuple(_failing_start_pages(machine, site, in_maintenance)))
+
+
+def _outage(sentence: str) -> Symptoms:
+    return Symptoms((Symptom("lb", is_down=True, sentence=sentence),))
 
 
 def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> str:
     """Request the health page, with one retry, and return "" on success.
 
-    If both attempts fail, return the last HTTP status, or "000" if there was no response.
+    If both attempts fail, return the last HTTP status, or "no answer".
     """
     entrance = Entrance(
         page.site_host, "127.0.0.1", page.visitor_port, page.has_tls, page.has_proxy_protocol
@@ -82,11 +87,13 @@ def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> 
     # version. Don't report the site as down in that case.
     if not machine.commands.succeeds("curl", "--version"):
         return ""
-    return str(response.status) if response.status > TIMED_OUT else "000"
+    return shown_status(response.status if response.status > TIMED_OUT else 0)
 
 
-def _check_start_pages(machine: Machine, site: LbHealthInputs, in_maintenance: bool) -> None:
-    """Print a symptom for each start page that worked after a deploy, but now fails twice.
+def _failing_start_pages(
+    machine: Machine, site: LbHealthInputs, in_maintenance: bool
+) -> Iterator[Symptom]:
+    """Yield a symptom for each start page that worked after a deploy, but now fails twice.
 
     Start pages are the URLs, such as /, whose HTTP statuses each deploy records.
     """
@@ -103,6 +110,5 @@ def _check_start_pages(machine: Machine, site: LbHealthInputs, in_maintenance: b
         ]
         pages = [page for page, _ in failed]
     for page, response in failed:
-        degree = "down" if page.name == "/" else "degraded"
-        result = shown(page.request, response)
-        machine.say(f"symptom {degree} lb start_page {page.request.url} {result}")
+        sentence = f"the start page {page.request.url} gets {shown(page.request, response)}"
+        yield Symptom("lb", is_down=page.name == "/", sentence=sentence)

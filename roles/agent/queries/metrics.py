@@ -6,6 +6,8 @@ from typing import NamedTuple
 from roles.agent.facts import ReportedFacts, facts_in
 from roles.agent.health.judging import Expected, health_of, warnings_in
 from roles.agent.machine.machine import Machine
+from roles.agent.redis.facts import InstalledRedis
+from roles.agent.redis.health import RedisHealth
 from roles.agent.slots.facts import DeployedApp
 
 # write_metrics.sh passes the facts on this file descriptor.
@@ -99,11 +101,13 @@ def samples(facts: ReportedFacts, site: MonitoredSite, expected: Expected) -> It
 
 
 def _redis_samples(facts: ReportedFacts, expected: Expected) -> Iterator[Sample]:
-    yield Sample("redis_accepts_writes", bool(facts["redis_accepts_writes"]))
-    yield Sample("redis_memory_bytes", facts["redis_used_bytes"])
-    yield Sample("redis_memory_limit_bytes", facts["redis_limit_bytes"])
-    yield Sample("redis_evicting", any(" redis evicts " in each for each in facts.all("symptom")))
+    redis, health = facts.reply(InstalledRedis), facts.reply(RedisHealth)
+    yield Sample("redis_accepts_writes", health.redis_accepts_writes)
+    yield Sample("redis_memory_bytes", redis.redis_used_bytes)
+    if redis.redis_used_bytes is not None:
+        yield Sample("redis_memory_limit_bytes", redis.redis_limit_bytes)
+    yield Sample("redis_evicting", health.redis_evicts)
     yield Sample("redis_replicas_expected", expected.replicas)
-    if facts["redis_replication"] == "master":
-        yield Sample("redis_replicas", facts["redis_online_replicas"])
-        yield Sample("sessions", facts["sessions_in_redis"], "redis")
+    if redis.redis_replication and redis.redis_replication.is_primary:
+        yield Sample("redis_replicas", redis.redis_online_replicas)
+        yield Sample("sessions", redis.sessions_in_redis, "redis")

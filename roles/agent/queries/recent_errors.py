@@ -1,4 +1,4 @@
-"""Prints `symptom` lines (see health/symptoms.py) for recent errors in nginx's access log.
+"""Reports recent errors in nginx's access log.
 
 Errors from before the kit's last change of nginx's configuration, such as a cutover, are ignored.
 """
@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from roles.agent.access_log.pages import PageHistories, RequestGroup
 from roles.agent.access_log.requests import ABANDONED, NOTHING, LoggedRequest, requests_after
+from roles.agent.health.symptoms import Symptom, Symptoms
 from roles.agent.limits import RECENT_ERRORS_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
@@ -39,11 +40,11 @@ class RecentErrorsInputs(NamedTuple):
     removed_pages: str
 
 
-def main(machine: Machine, site: RecentErrorsInputs) -> None:
+def main(machine: Machine, site: RecentErrorsInputs) -> Symptoms:
     files = machine.files
     log, cutover = files.status(site.access_log), files.status(f"{site.state}/lb")
     if log is None:
-        return
+        return Symptoms(())
     since = max(machine.clock.now() - RECENT_ERRORS_SECONDS, cutover.modified if cutover else 0)
     end = files.read(site.access_log, max(0, log.size - MOST_BYTES), MOST_BYTES) or b""
     in_maintenance = "\n# Maintenance: on" in f"\n{files.text(site.site_file)}"
@@ -58,10 +59,14 @@ def main(machine: Machine, site: RecentErrorsInputs) -> None:
         if each.status != ABANDONED or _has_hung(_as_group(each), pages)
         if not (in_maintenance and each.upstream == NOTHING)
     ]
-    for symptom in (*_many_errors(requests), *_failing_page(requests)):
-        machine.say(f"symptom degraded lb {symptom}")
-    for refused in [each for each in pages.refusing() if each.time > since][:3]:
-        machine.say(f"symptom degraded lb refuses {refused.method} {refused.path} {refused.status}")
+    refusals = [
+        f"{each.method} {each.path} has worked, and now refuses its visitors with {each.status} "
+        "(if that is intended, add it to removed_pages)"
+        for each in pages.refusing()
+        if each.time > since
+    ]
+    sentences = (*_many_errors(requests), *_failing_page(requests), *refusals[:3])
+    return Symptoms(tuple(Symptom("lb", is_down=False, sentence=each) for each in sentences))
 
 
 def _as_group(each: LoggedRequest) -> RequestGroup:
@@ -92,9 +97,9 @@ def _many_errors(requests: Sequence[LoggedRequest]) -> Iterator[str]:
     if (total - failed[-1]) * len(failed) / (failed[-1] - failed[0] + 1) >= RECOVERY_THRESHOLD:
         return
     if len(failed) >= LEAST_SHARE * total:
-        yield f"errors {len(failed)} {total}"
+        yield f"{len(failed)} of the last {total} requests have failed"
     elif len(failed) >= BURST and total - failed[-BURST] < LAST_REQUESTS:
-        yield f"errors {BURST} {total - failed[-BURST] + 1}"
+        yield f"{BURST} of the last {total - failed[-BURST] + 1} requests have failed"
 
 
 def _failing_page(requests: Sequence[LoggedRequest]) -> Iterator[str]:
@@ -105,7 +110,7 @@ def _failing_page(requests: Sequence[LoggedRequest]) -> Iterator[str]:
             streaks[page] = streaks.get(page, 0) + 1 if each.status >= ABANDONED else 0
     longest, page = max(((streak, page) for page, streak in streaks.items()), default=(0, ""))
     if longest >= BURST:
-        yield f"page {longest} {page}"
+        yield f"the last {longest} requests for {page} have failed"
 
 
 def _has_reached_no_server(request: LoggedRequest) -> bool:

@@ -1,16 +1,16 @@
-"""Prints the facts about a host's Redis and Sentinel, which roles/redis/facts.py parses."""
+"""Reports the facts about a host's Redis and Sentinel."""
 
 import re
-from base64 import b64encode
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 from typing import NamedTuple
 
-from roles.agent.facts import Facts, say_facts
 from roles.agent.machine.connections import CERTIFICATE
 from roles.agent.machine.machine import Machine
 from roles.agent.redis.client import Redis, RedisError
-from roles.agent.redis.found import found_redis, found_settings
+from roles.agent.redis.facts import FoundRedisTls, FoundReplication, InstalledRedis, RedisUser
+from roles.agent.redis.found import found_redis, found_settings, redis_version
 from roles.agent.redis.hand_over import online_replicas
 from roles.agent.redis.host import RedisHost, value_in
 from roles.agent.redis.layout import RedisApp, RedisLayout
@@ -21,7 +21,7 @@ from roles.agent.redis.sessions import (
     is_logged_out,
     session_keys,
 )
-from roles.agent.redis.users import is_rotating, key_prefixes, user_lines
+from roles.agent.redis.users import is_rotating, user_lines
 from roles.agent.slots.fingerprint import sum_of
 
 # How many sessions are examined one by one. Redis lists them in a random order.
@@ -36,127 +36,132 @@ class RedisFactsQuery(NamedTuple):
     test_session_ids: str
 
 
-def main(machine: Machine, layout: RedisLayout, app: RedisApp, asked: RedisFactsQuery) -> None:
+def main(
+    machine: Machine, layout: RedisLayout, app: RedisApp, asked: RedisFactsQuery
+) -> InstalledRedis:
     host, files = RedisHost(machine, layout), machine.files
-    password = files.line(app.redis_password_file)
-    say_facts(
-        machine,
-        [*_file_facts(host), *_tls_facts(host, app), *found_redis(host), *found_settings(host)],
-    )
-    if password:
-        say_facts(machine, _service_facts(host))
-    if password and host.as_app(app, host.endpoint()).attempt("PING") == "PONG":
-        machine.say("redis_answers yes")
-        with suppress(RedisError):
-            say_facts(machine, _session_facts(host, app, asked))
+    found = _installed(host, app)
+    if files.line(app.redis_password_file):
+        found = replace(found, redis_files=host.installed_sum(), redis_service=_service(host))
+        if host.as_app(app, host.endpoint()).attempt("PING") == "PONG":
+            found = _with_sessions(replace(found, redis_answers=True), host, app, asked)
     if files.line(layout.redis_admin_password_file):
-        say_facts(machine, [*_info_facts(host.redis().info()), *_password_facts(host, app)])
+        found = _with_passwords(_with_info(found, host.redis().info()), host, app)
     if files.exists(layout.sentinel_password_file):
-        say_facts(machine, _sentinel_facts(host))
+        port, primary = host.sentinel_conf().port, host.sentinel().primary_of(layout.redis_group)
+        found = replace(found, sentinel_listens=port or None, sentinel_primary=primary or "-")
+    return found
 
 
-def _file_facts(host: RedisHost) -> Facts:
+def _installed(host: RedisHost, app: RedisApp) -> InstalledRedis:
     files, layout = host.files, host.layout
-    yield (
-        "overcommits",
-        value_in(files.text(layout.sysctl_of_redis), "vm.overcommit_memory =") or None,
+    foreign, folder = found_redis(host)
+    found = InstalledRedis(
+        overcommits=_number(value_in(files.text(layout.sysctl_of_redis), "vm.overcommit_memory =")),
+        redis_version=redis_version(host),
+        redis=host.loaded_sum() or None,
+        redis_tls=_tls(host, app) if files.exists(layout.redis_tls) else None,
+        found_redis=foreign,
+        found_folder=folder,
+        found_settings=tuple(found_settings(host)),
     )
-    yield "redis", host.loaded_sum() or None
     if not (acl := files.text(layout.redis_users)):
-        return
-    yield "redis_listens", host.installed_port() or None
+        return found
     settings = "\n".join(map(files.text, (layout.redis_settings, layout.redis_conf)))
-    yield from (
-        ("redis_memory_mb", each) for each in re.findall(r"(?m)^maxmemory (\d+)mb$", settings)
+    memory = re.search(r"(?m)^maxmemory (\d+)mb$", settings)
+    return replace(
+        found,
+        redis_listens=host.installed_port() or None,
+        redis_memory_mb=int(memory[1]) if memory else None,
+        redis_users=tuple(_user(name, line) for name, line in user_lines(acl).items()),
     )
-    for name, line in user_lines(acl).items():
-        yield (
-            "redis_user",
-            " ".join([name, *(word for word in line.split() if word.startswith("~"))]),
-        )
 
 
-def _service_facts(host: RedisHost) -> Facts:
-    layout, paths = host.layout, host.layout.redis_service_files.split()
-    yield "redis_files", host.installed_sum()
-    if host.machine.systemd.is_active(layout.redis_service_unit):
-        yield "redis_service", sum_of(*map(host.files.text, paths))
-    elif any(
-        path.endswith(layout.redis_service_unit) and host.files.exists(path) for path in paths
-    ):
-        yield "redis_service", "stopped"
+def _user(name: str, line: str) -> RedisUser:
+    patterns = (word for word in line.split() if word.startswith("~"))
+    return RedisUser(name, tuple(each.removeprefix("~").removesuffix("*") for each in patterns))
 
 
-def _tls_facts(host: RedisHost, app: RedisApp) -> Facts:
+def _number(text: str) -> int | None:
+    return int(text) if text.isdecimal() else None
+
+
+def _service(host: RedisHost) -> str | None:
+    unit, paths = host.layout.redis_service_unit, host.layout.redis_service_files.split()
+    if host.machine.systemd.is_active(unit):
+        return sum_of(*map(host.files.text, paths))
+    is_installed = any(path.endswith(unit) and host.files.exists(path) for path in paths)
+    return "stopped" if is_installed else None
+
+
+def _tls(host: RedisHost, app: RedisApp) -> FoundRedisTls:
     files, layout = host.files, host.layout
-    if not files.exists(layout.redis_tls):
-        return
     paths, settings = layout.redis_tls_files.split(), host.tls_settings()
-    protocols = files.line(f"{layout.redis_tls}/apps/{app.app_name}")
-    yield "redis_tls", f"{sum_of(*map(files.text, paths))} {protocols}"
-    yield "redis_tls_renews", any(path.endswith(".timer") and files.exists(path) for path in paths)
-    yield "redis_tls_listens", value_in(settings, "tls-port")
     # The file also has the private key.
     pem = files.text(file) if (file := value_in(settings, "tls-cert-file")) else ""
-    chain = "".join(f"{each[0]}\n" for each in CERTIFICATE.finditer(pem))
-    yield "redis_certificate", b64encode(chain.encode()).decode()
-
-
-def replication_in(info: dict[str, str]) -> str:
-    return " ".join(info.get(name, "") for name in ("role", "master_host", "master_link_status"))
-
-
-def _info_facts(info: dict[str, str]) -> Facts:
-    if not info:
-        return
-    yield "redis_replication", replication_in(info)
-    yield "redis_online_replicas", len(online_replicas(info))
-    yield "redis_used_bytes", info["used_memory"]
-    yield "redis_limit_bytes", info["maxmemory"]
-    yield from (
-        ("redis_expiring_keys", each)
-        for each in re.findall(r"\bexpires=(\d+)", info.get("db0", ""))
+    return FoundRedisTls(
+        files=sum_of(*map(files.text, paths)),
+        protocols=files.line(f"{layout.redis_tls}/apps/{app.app_name}"),
+        renews=any(path.endswith(".timer") and files.exists(path) for path in paths),
+        port=_number(value_in(settings, "tls-port")),
+        chain="".join(f"{each[0]}\n" for each in CERTIFICATE.finditer(pem)).encode(),
     )
 
 
-def _session_facts(host: RedisHost, app: RedisApp, asked: RedisFactsQuery) -> Facts:
+def replication_in(info: dict[str, str]) -> FoundReplication:
+    link_is_up = info.get("master_link_status") == "up"
+    return FoundReplication(info["role"] == "master", info.get("master_host"), link_is_up)
+
+
+def _with_info(found: InstalledRedis, info: dict[str, str]) -> InstalledRedis:
+    if not info:
+        return found
+    expiring = re.search(r"\bexpires=(\d+)", info.get("db0", ""))
+    return replace(
+        found,
+        redis_replication=replication_in(info),
+        redis_online_replicas=len(online_replicas(info)),
+        redis_used_bytes=int(info["used_memory"]),
+        redis_limit_bytes=int(info["maxmemory"]),
+        redis_expiring_keys=int(expiring[1]) if expiring else 0,
+    )
+
+
+def _with_sessions(
+    found: InstalledRedis, host: RedisHost, app: RedisApp, asked: RedisFactsQuery
+) -> InstalledRedis:
     """Count as the administrator, because the app's user may not list keys."""
     # The deployed namespace counts, because the setting may have changed since.
-    prefixes = key_prefixes(
-        user_lines(host.files.text(host.layout.redis_users)).get(app.app_name, "")
-    )
+    prefixes = next((each.prefixes for each in found.redis_users if each.name == app.app_name), ())
     namespace = prefixes[0].removesuffix(":") if prefixes else asked.session_namespace
-    redis, keys, clock = host.redis(), dict[str, None](), host.machine.clock
-    deadline = clock.now() + COUNT_SECONDS
-    for batch in redis.scan(f"{namespace}{SESSIONS}*"):
-        if clock.now() > deadline:
-            return
-        keys |= dict.fromkeys(batch)
-    sessions = session_keys(keys, asked.test_session_ids.split())
-    doubtful = [key for key in sessions if expires_key(key) not in keys]
-    yield "sessions_in_redis", len(sessions) - _count_logged_out(redis, doubtful[:SAMPLE])
-    sizes = redis.ask_all(("MEMORY", "USAGE", key, "SAMPLES", 0) for key in sessions[:SAMPLE])
-    yield (
-        "redis_session_bytes",
-        " ".join(str(each) for each in sizes if isinstance(each, int)) or None,
-    )
+    with suppress(RedisError):
+        redis, keys, clock = host.redis(), dict[str, None](), host.machine.clock
+        deadline = clock.now() + COUNT_SECONDS
+        for batch in redis.scan(f"{namespace}{SESSIONS}*"):
+            if clock.now() > deadline:
+                return found
+            keys |= dict.fromkeys(batch)
+        sessions = session_keys(keys, asked.test_session_ids.split())
+        doubtful = [key for key in sessions if expires_key(key) not in keys]
+        count = len(sessions) - _count_logged_out(redis, doubtful[:SAMPLE])
+        found = replace(found, sessions_in_redis=count)
+        sizes = redis.ask_all(("MEMORY", "USAGE", key, "SAMPLES", 0) for key in sessions[:SAMPLE])
+        known = tuple(each for each in sizes if isinstance(each, int))
+        found = replace(found, redis_session_bytes=known)
+    return found
 
 
 def _count_logged_out(redis: Redis, keys: Sequence[str]) -> int:
     return sum(map(is_logged_out, redis.ask_all(("HGET", key, TIMEOUT_FIELD) for key in keys)))
 
 
-def _password_facts(host: RedisHost, app: RedisApp) -> Facts:
+def _with_passwords(found: InstalledRedis, host: RedisHost, app: RedisApp) -> InstalledRedis:
     files, layout = host.files, host.layout
     shared = (app.redis_password_file, layout.sentinel_password_file)
-    if files.text(app.redis_password_file):
-        yield "redis_secrets", sum_of(*map(files.text, shared))
-    yield (
-        "rotates_passwords",
-        any(is_rotating(files, each) for each in (*shared, layout.redis_admin_password_file)),
+    every_file = (*shared, layout.redis_admin_password_file)
+    has_password = files.text(app.redis_password_file)
+    return replace(
+        found,
+        redis_secrets=sum_of(*map(files.text, shared)) if has_password else None,
+        rotates_passwords=any(is_rotating(files, each) for each in every_file),
     )
-
-
-def _sentinel_facts(host: RedisHost) -> Facts:
-    yield "sentinel_listens", host.sentinel_conf().port or None
-    yield "sentinel_primary", host.sentinel().primary_of(host.layout.redis_group) or "-"

@@ -4,10 +4,11 @@ import re
 from contextlib import suppress
 from typing import NamedTuple
 
-from roles.agent.facts import Facts, say_facts
+from roles.agent.health.symptoms import NO_ANSWER, Symptom
 from roles.agent.machine.machine import Machine
 from roles.agent.redis.client import RejectedError, UnreachableError
 from roles.agent.redis.evictions import next_record, parse_record, total_evictions
+from roles.agent.redis.health import RedisHealth
 from roles.agent.redis.host import RedisHost
 from roles.agent.redis.layout import RedisApp, RedisLayout
 from roles.agent.redis.sessions import SESSIONS
@@ -23,40 +24,47 @@ class RedisHealthQuery(NamedTuple):
     replicas: int
 
 
-def main(machine: Machine, layout: RedisLayout, app: RedisApp, asked: RedisHealthQuery) -> None:
-    say_facts(machine, _health_facts(RedisHost(machine, layout), app, asked))
-
-
-def _health_facts(host: RedisHost, app: RedisApp, asked: RedisHealthQuery) -> Facts:
-    key, as_app = (
-        f"{asked.session_namespace}{SESSIONS}health:check",
-        host.as_app(app, host.endpoint()),
-    )
+def main(
+    machine: Machine, layout: RedisLayout, app: RedisApp, asked: RedisHealthQuery
+) -> RedisHealth:
+    host, key = RedisHost(machine, layout), f"{asked.session_namespace}{SESSIONS}health:check"
+    as_app = host.as_app(app, host.endpoint())
     try:
         reply, _ = as_app.ask_all([("HMSET", key, "a", "b"), ("DEL", key)])
     except UnreachableError:
-        yield "symptom", _no_answer(host)
-        return
-    if not isinstance(reply, RejectedError):
-        yield "redis_accepts_writes", True
-    elif reply.code not in REFUSALS:
-        yield "symptom", _no_answer(host)
+        return RedisHealth(redis_symptoms=(_no_answer(host),))
+    is_rejected = isinstance(reply, RejectedError)
+    outage = _rejection(host, reply.code, asked.replicas) if is_rejected else ()
+    evictions = _evictions(host)
+    return RedisHealth(
+        redis_accepts_writes=not is_rejected,
+        redis_evicts=bool(evictions),
+        redis_symptoms=(*outage, *evictions),
+    )
+
+
+def _rejection(host: RedisHost, code: str, replicas: int) -> tuple[Symptom, ...]:
+    if code not in REFUSALS:
+        return (_no_answer(host),)
     # With several Redis hosts, only the primary has to accept writes.
-    elif not (reply.code == "READONLY" and asked.replicas):
-        yield "symptom", f"down redis refuses_writes {reply.code}"
-    yield from _evictions(host)
+    if code == "READONLY" and replicas:
+        return ()
+    return (Symptom("redis", is_down=True, sentence=f"Redis refuses writes ({code})"),)
 
 
-def _no_answer(host: RedisHost) -> str:
-    log = host.layout.redis_log
-    is_damaged = re.search(DAMAGED, "\n".join(host.log_end(log, 20)))
-    return f"down redis no_answer_damaged {log}" if is_damaged else "down redis no_answer"
+def _no_answer(host: RedisHost) -> Symptom:
+    log, sentence = host.layout.redis_log, NO_ANSWER
+    if re.search(DAMAGED, "\n".join(host.log_end(log, 20))):
+        sentence += (
+            f", because its data is damaged: read {log}, and `session-cluster docs troubleshooting`"
+        )
+    return Symptom("redis", is_down=True, sentence=sentence)
 
 
-def _evictions(host: RedisHost) -> Facts:
+def _evictions(host: RedisHost) -> tuple[Symptom, ...]:
     redis, layout, now = host.redis(), host.layout, int(host.machine.clock.now())
     if not (info := redis.info()):
-        return
+        return ()
     total = total_evictions(info, redis.attempt("GET", layout.redis_evictions_key))
     record = next_record(
         parse_record(host.files.text(layout.redis_evictions_file)), info, total, now
@@ -64,6 +72,11 @@ def _evictions(host: RedisHost) -> Facts:
     # A concurrent check may be writing the same file.
     with suppress(OSError):
         host.files.write(layout.redis_evictions_file, record.text(), 0o644)
-    if record.recent:
-        minutes = (now - record.since) // 60 + 1
-        yield "symptom", f"degraded redis evicts {record.recent} {minutes} {record.limit // 2**20}"
+    if not record.recent:
+        return ()
+    sentence = (
+        f"Redis has evicted {record.recent} sessions or other expiring keys within the last "
+        f"{(now - record.since) // 60 + 1} min, at its memory limit of {record.limit // 2**20} MB: "
+        "raise redis_memory_percent, or add memory to the host, and deploy"
+    )
+    return (Symptom("redis", is_down=False, sentence=sentence),)

@@ -1,11 +1,12 @@
 """The facts about a Redis or Sentinel that the kit didn't set up."""
 
 import re
+from collections.abc import Iterator
 
-from roles.agent.facts import Facts
 from roles.agent.machine.connections import Endpoint
 from roles.agent.machine.machine import Machine
 from roles.agent.redis.client import Redis
+from roles.agent.redis.facts import FoundRedis
 from roles.agent.redis.host import DEFAULT_PORT, LOOPBACK, RedisHost, value_in, values_in
 from roles.agent.slots.names import PORT_OPTION
 
@@ -13,22 +14,30 @@ MARK = "Made by the deploy"
 # An empty Redis also leaves files when it stops, but none above this size.
 EMPTY_BYTES = 200
 PACKAGES_PRIMARY = "mymaster 127.0.0.1 6379 2"
+TRAFFIC_COUNTERS = ("expired_keys", "keyspace_hits", "keyspace_misses")
 
 
-def found_redis(host: RedisHost) -> Facts:
+def redis_version(host: RedisHost) -> str | None:
+    if not host.files.exists(host.layout.redis_conf):
+        return None
+    shown = host.machine.commands.output(host.layout.redis_server, "--version")
+    return next(iter(re.findall(r" v=([\d.]+)", shown)), None)
+
+
+def found_redis(host: RedisHost) -> tuple[FoundRedis | None, str | None]:
+    """Return a Redis that the kit didn't set up, and its data folder if it answers."""
     machine, layout = host.machine, host.layout
-    if not host.files.exists(layout.redis_conf):
-        return
-    shown = machine.commands.output(layout.redis_server, "--version")
-    yield from (("redis_version", each) for each in re.findall(r" v=([\d.]+)", shown))
     conf = host.files.text(layout.redis_conf)
-    if re.search(f"(?m)^# {MARK}", conf):
-        return
-    if machine.systemd.is_active(layout.redis_server):
-        port = int(next(reversed(values_in(conf, "port")), DEFAULT_PORT))
-        yield from _usage(machine, host.as_admin(Endpoint(LOOPBACK, port)))
-    elif _has_data(machine, value_in(conf, "dir") or layout.redis_data_folder):
-        yield "found_redis", "stopped"
+    if not host.files.exists(layout.redis_conf) or re.search(f"(?m)^# {MARK}", conf):
+        return None, None
+    if not machine.systemd.is_active(layout.redis_server):
+        has_data = _has_data(machine, value_in(conf, "dir") or layout.redis_data_folder)
+        return FoundRedis("stopped", 0, ()) if has_data else None, None
+    port = int(next(reversed(values_in(conf, "port")), DEFAULT_PORT))
+    redis = host.as_admin(Endpoint(LOOPBACK, port))
+    if not (info := redis.info()):
+        return FoundRedis("closed", 0, ()), None
+    return _usage(machine, redis, info), redis.config("dir").get("dir")
 
 
 def _has_data(machine: Machine, folder: str) -> bool:
@@ -36,38 +45,29 @@ def _has_data(machine: Machine, folder: str) -> bool:
     return bool(machine.commands.output("find", folder, *search))
 
 
-def _usage(machine: Machine, redis: Redis) -> Facts:
-    if not (info := redis.info()):
-        yield "found_redis", "closed"
-        return
-    yield "found_redis", "runs"
+def _usage(machine: Machine, redis: Redis, info: dict[str, str]) -> FoundRedis:
     databases = " ".join(value for name, value in info.items() if re.fullmatch(r"db\d+", name))
-    yield "found_keys", sum(map(int, re.findall(r"\bkeys=(\d+)", databases)))
-    yield "found_folder", redis.config("dir").get("dir")
-    yield (
-        "found_traffic",
-        any(
-            info.get(name, "0") != "0"
-            for name in ("expired_keys", "keyspace_hits", "keyspace_misses")
-        ),
-    )
-    jvms = machine.commands.output("pgrep", "-a", "-x", "java").splitlines()
-    yield "found_jvm", any(PORT_OPTION not in each for each in jvms)
     others = (each for each in redis.clients() if not each["cmd"].startswith("client"))
-    addresses = {each["addr"].rpartition(":")[0] for each in others}
-    yield from (("found_client", address) for address in sorted(addresses))
+    jvms = machine.commands.output("pgrep", "-a", "-x", "java").splitlines()
+    return FoundRedis(
+        state="runs",
+        keys=sum(map(int, re.findall(r"\bkeys=(\d+)", databases))),
+        clients=tuple(sorted({each["addr"].rpartition(":")[0] for each in others})),
+        has_traffic=any(info.get(name, "0") != "0" for name in TRAFFIC_COUNTERS),
+        has_jvm=any(PORT_OPTION not in each for each in jvms),
+    )
 
 
-def found_settings(host: RedisHost) -> Facts:
+def found_settings(host: RedisHost) -> Iterator[str]:
     files, layout = host.files, host.layout
     is_own = any(MARK in files.text(each) for each in (layout.redis_conf, layout.redis_settings))
     if files.exists(layout.redis_conf) and not is_own:
         if not _is_packaged(host.machine, layout.redis_server, layout.redis_conf):
-            yield "found_settings", layout.redis_conf
+            yield layout.redis_conf
         if files.exists(layout.redis_users):
-            yield "found_settings", layout.redis_users
+            yield layout.redis_users
     if is_customised_sentinel(files.text(layout.sentinel_conf)):
-        yield "found_settings", layout.sentinel_conf
+        yield layout.sentinel_conf
 
 
 def _is_packaged(machine: Machine, package: str, path: str) -> bool:

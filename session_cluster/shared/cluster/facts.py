@@ -7,6 +7,7 @@ from urllib.parse import unquote
 
 from roles.agent.facts import ReportedFacts, facts_in
 from roles.agent.health.judging import Expected, Health, health_of, warnings_in
+from roles.agent.redis.health import RedisHealth
 from roles.app.facts import AppFacts
 from roles.engine.errors import RefusedError
 from roles.engine.facts import all_of, fact, facts, flag, number, read_facts, text
@@ -53,6 +54,7 @@ class HostFacts(
     LbFacts,
     AppFacts,
     RedisFacts,
+    RedisHealth,
 ):
     """The state that facts.sh has read from a host. None means that an item doesn't exist yet."""
 
@@ -60,7 +62,6 @@ class HostFacts(
     warnings: tuple[str, ...] = facts(lambda found: warnings_in(ReportedFacts(found)))
     # All facts as unparsed text, which `role_health` evaluates.
     reported: ReportedFacts = facts(ReportedFacts)
-    redis_accepts_writes: bool = flag()
     # The current end of a load balancer's access log, as "INODE SIZE". The kit can later read from
     # this position to get only the new requests.
     log_end: str = text("0 0")

@@ -8,6 +8,7 @@ from math import ceil
 
 from pyinfra import logger
 
+from roles.agent.decoding import Reply
 from roles.agent.queries import redis_denials
 from roles.agent.redis.sessions import SESSIONS
 from roles.agent.redis.targets import RedisTarget
@@ -16,7 +17,7 @@ from roles.agent.redis_steps import forget_sessions
 from roles.agent.redis_steps.forget_sessions import Forgotten
 from roles.engine.agent import AgentCall, call_of
 from roles.engine.member import Member
-from roles.engine.replies import NoReply, Reply, reply_in
+from roles.engine.replies import NoReply, reply_in
 from roles.engine.steps.changes import change
 from roles.redis.access import app_target, redis_access, slot_target
 from roles.site import NAMESPACE_PATTERN

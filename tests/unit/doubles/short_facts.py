@@ -10,6 +10,9 @@ from typing import get_args, get_origin, get_type_hints
 
 from roles.agent.decoding import decoded
 from roles.agent.facts import facts_in
+from roles.agent.queries.redis_facts import replication_in
+from roles.agent.redis.facts import FoundReplication, InstalledRedis, RedisUser
+from roles.agent.redis.health import RedisHealth
 from roles.agent.replies import reply_line
 from roles.agent.slots.accounts import Account
 from roles.agent.slots.facts import DeployedApp, SlotFacts
@@ -22,7 +25,8 @@ def with_replies(lines):
     found = facts_in(lines := list(lines))
     slots = (SlotFacts(name=name, **_values(SlotFacts, found, f"{name}_")) for name in SLOTS)
     app = DeployedApp(slots=tuple(slots), **_values(DeployedApp, found))
-    return lines if app == DeployedApp() else [*lines, reply_line(app)]
+    redis = (kind(**_values(kind, found)) for kind in (InstalledRedis, RedisHealth))
+    return [*lines, *(reply_line(each) for each in (app, *redis) if each != type(each)())]
 
 
 def _values(kind, found, prefix=""):
@@ -46,6 +50,12 @@ def _value(kind, text):
     if kind is SessionStore:
         namespace, protocol, *addresses = text.split()
         return SessionStore(namespace, tuple(addresses), protocol == "tls")
+    if kind is RedisUser:
+        name, *prefixes = text.split()
+        return RedisUser(name, tuple(each.removesuffix("*") for each in prefixes))
+    if kind is FoundReplication:
+        names = ("role", "master_host", "master_link_status")
+        return replication_in(dict(zip(names, text.split(), strict=False)))
     if kind is Account:
         return decoded(Account, text)
     if is_dataclass(kind):

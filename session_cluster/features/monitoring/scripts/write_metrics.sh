@@ -9,15 +9,17 @@ trap 'rm -f "$facts"' EXIT
 . shared/run/scripts/facts.sh
 } >"$facts" 2>/dev/null
 
-print_expiry() { # print_expiry ROLE FACT
-    ends=$(sed -n "s/^$2 //p" "$facts" | base64 -d | openssl x509 -noout -enddate -dateopt iso_8601 2>/dev/null) &&
+decode_fact() { sed -n "s/^$1 //p" "$facts" | base64 -d; }
+
+print_expiry() { # print_expiry ROLE <CERTIFICATE
+    ends=$(openssl x509 -noout -enddate -dateopt iso_8601 2>/dev/null) &&
         echo "$1_expiry $(date -d "${ends#*=}" +%s)"
 }
 
 mkdir -p "${metrics_file%/*}"
 {
     echo "now $(date +%s)"
-    print_expiry lb shown_certificate || print_expiry lb certificate
-    print_expiry redis redis_certificate
+    decode_fact shown_certificate | print_expiry lb || decode_fact certificate | print_expiry lb
+    [ ! -e "$redis_tls_settings" ] || print_expiry redis <"$redis_certificate"
 } >>"$facts"
 call_agent queries.metrics 3<"$facts" >"$metrics_file.new" && mv "$metrics_file.new" "$metrics_file"

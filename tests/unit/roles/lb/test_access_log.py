@@ -7,6 +7,7 @@ from unittest.mock import Mock
 import pytest
 
 from roles.agent.access_log.reading import CHUNK
+from roles.agent.health.symptoms import Symptoms
 from roles.agent.machine.files import Files
 from roles.agent.queries.read_log import FULL_DISK_BYTES, LogPart, Part, main
 from roles.engine.member import Member
@@ -130,12 +131,15 @@ def test_times_follow_this_machines_clock(tmp_path):
     ("parts", "symptoms"),
     [
         (([()] * 99 + [(500,)]) * 4, ""),
-        (([()] * 19 + [(500,)]) * 4 + [()] * 20, "errors 4 100"),
-        ([(502,)] * 50, "errors 50 50|page 50 GET /"),
+        (([()] * 19 + [(500,)]) * 4 + [()] * 20, "4 of the last 100 requests have failed"),
+        (
+            [(502,)] * 50,
+            "50 of the last 50 requests have failed|the last 50 requests for GET / have failed",
+        ),
         ([(502, "/pay", "a:1 : b:1")] * 50 + [()] * 10, ""),
         ([(503, "/pay", "")] * 50 + [()] * 10, ""),
-        (([()] * 99 + [(500, "/pay/7")]) * 5, "page 5 GET /pay/*"),
-        ([()] * 500 + [(500,), ()] * 5, "errors 5 10"),
+        (([()] * 99 + [(500, "/pay/7")]) * 5, "the last 5 requests for GET /pay/* have failed"),
+        ([()] * 500 + [(500,), ()] * 5, "5 of the last 10 requests have failed"),
         ([(500, "/", "-", time() - 600)] * 50, ""),
     ],
     ids=["1 %", "5 %", "all", "refused", "held", "one page", "just begun", "long ago"],
@@ -149,7 +153,7 @@ def test_recent_errors_are_a_symptom(tmp_path, parts, symptoms):
 
     def found():
         output = subprocess.check_output(["sh"], input=script, text=True)
-        return output.replace("symptom degraded lb ", "").strip().replace("\n", "|")
+        return "|".join(each.sentence for each in replies.read(Symptoms, output.splitlines()).found)
 
     assert found() == symptoms
     # A cutover.

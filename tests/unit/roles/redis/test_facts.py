@@ -6,10 +6,9 @@ import pytest
 import trustme
 
 from roles.agent.queries.redis_facts import replication_in
+from roles.agent.redis.facts import FoundRedis, FoundReplication
 from roles.engine.without_python import RemoteCommands, remote_machine
-from roles.redis.facts import FoundRedis, FoundReplication
 from roles.redis.files import render_redis_seed, render_redis_tls
-from tests.unit.doubles.redis_group import redis_facts
 from tests.unit.doubles.redis_vms import REDIS
 
 KEYS = ("0b1c", "0d2e", "expires:0b1c", "expirations")
@@ -48,8 +47,7 @@ def test_session_count_is_unknown_if_login_fails(vm, changed, answers):
 
 def test_replica_names_its_primary():
     info = {"role": "slave", "master_host": "2001:db8::22", "master_link_status": "up"}
-    found = redis_facts(f"redis_replication {replication_in(info)}")
-    assert found.redis_replication == FoundReplication(False, "2001:db8::22", True)
+    assert replication_in(info) == FoundReplication(False, "2001:db8::22", True)
 
 
 def test_only_a_sentinel_of_the_kit_is_reported(vms, vm):

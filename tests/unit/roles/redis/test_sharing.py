@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
+from roles.agent.redis.facts import RedisUser
 from roles.engine.member import Member
-from roles.redis.facts import RedisUser
 from roles.redis.paths import RedisPaths
 from tests.unit.doubles.redis_group import APP1, REDIS1, redis_error, redis_facts, redis_group
 

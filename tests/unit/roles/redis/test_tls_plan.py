@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import trustme
 
-from roles.redis.facts import FoundRedisTls
+from roles.agent.redis.facts import FoundRedisTls
 from roles.redis.group import RedisGroup
 from roles.redis.tls_plan import (
     is_tls_current,

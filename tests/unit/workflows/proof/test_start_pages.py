@@ -14,13 +14,12 @@ from roles.agent.entrance.start_pages import (
     record_text,
     recorded_pages,
 )
-from roles.agent.health.symptoms import Symptom
+from roles.agent.health.symptoms import Symptoms
 from roles.agent.machine.network import NO_RESPONSE, ProbeResponse
 from roles.agent.machine.systemd import Systemd
 from roles.agent.queries.lb_health import HealthPage
 from roles.engine.agent import variables_of
 from roles.engine.errors import RefusedError
-from roles.engine.facts import lines_after
 from roles.engine.installed_files import checksum
 from roles.lb.previous_site import previous_site
 from roles.lb.steps import Routing
@@ -35,6 +34,7 @@ from session_cluster.rollout.start_page_check import StartPageCheck
 from tests.unit.doubles.examples import SENDING, host_facts
 from tests.unit.doubles.loopback_site import edge
 from tests.unit.doubles.mocked_rollout import rollout_for
+from tests.unit.doubles.replies import read
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after
 
@@ -280,9 +280,7 @@ def test_status_sees_a_front_end_without_its_index(here, agent, tmp_path, monkey
     def symptoms():
         page = HealthPage("192.0.2.1", site.port, False, False, "/favicon.ico")
         variables = {**paths, **variables_of(page), "site_link": str(tmp_path)}
-        found = map(
-            Symptom.parse, lines_after("symptom ", agent("queries.lb_health", variables).lines)
-        )
+        found = read(Symptoms, agent("queries.lb_health", variables).lines).found
         return [(each.is_down, each.sentence) for each in found]
 
     with edge(tmp_path, own=FRONT_END) as site:

@@ -30,8 +30,8 @@ SESSIONS = "spring:session:*"
 PRICES = CacheCode(is_on=True, names=frozenset(["prices"]))
 CACHING, TEMPLATE = RedisCode(caches=PRICES), RedisCode(needs=(RedisNeed("shop.Stock"),))
 NO_CODE = RedisCode()
-OWNER = f"redis_user site ~{SESSIONS} ~prices::* ~*"
-NEIGHBOUR = "redis_user blog ~blog:*"
+OWNER = f"redis_users site {SESSIONS} prices::* *"
+NEIGHBOUR = "redis_users blog blog:*"
 STORED = "redis_data_of 0ld.1 rates::*,*"
 REVISION = [
     "revision 0ld.1",
@@ -50,7 +50,7 @@ def deploy(hosts, tmp_path, monkeypatch):
         for module in (redis_use, run_module):
             monkeypatch.setattr(module, "read_artifact", lambda path: artifact)
         fresh = FRESH_HOST.splitlines()
-        users = ["redis_user default ~*", *redis]
+        users = ["redis_users default *", *redis]
         hosts.all_facts = {"redis1": [*fresh, *users], "app1": [*fresh, *app]}
         return hosts.run(work, **{"app_jar": str(jar), "app_name": "site", **data})
 
@@ -151,7 +151,7 @@ def test_second_app_is_refused_until_the_first_lists_its_prefixes(deploy):
         return shared_redis_error(run.redis.group, member, run.facts(member))
 
     assert 'site\'s keys in its redis_key_prefixes, including ["prices::"]' in error(OWNER)
-    assert error(OWNER.removesuffix(" ~*")) is None
+    assert error(OWNER.removesuffix(" *")) is None
 
 
 @pytest.mark.parametrize("code", [TEMPLATE, CACHING])

@@ -8,9 +8,9 @@ import pytest
 from pyinfra.context import ctx_host
 
 from roles.agent.facts import facts_in
+from roles.agent.redis.facts import FoundRedis
 from roles.engine.errors import RefusedError
 from roles.lb.existing_sites import NginxSite
-from roles.redis.facts import FoundRedis
 from roles.system.entries import read_entries
 from roles.system.facts import Listener
 from session_cluster.commands.deploy import hosts as checks

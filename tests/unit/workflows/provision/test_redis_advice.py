@@ -12,9 +12,9 @@ import trustme
 from pyinfra.api import Config, Inventory, State
 
 from roles.agent.queries.redis_denials import Denials
+from roles.agent.redis.facts import FoundRedis, FoundReplication, RedisUser
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from roles.engine.errors import RefusedError
-from roles.redis.facts import FoundRedis, FoundReplication, RedisUser
 from roles.redis.password_rotation import renew_passwords
 from roles.system.facts import Listener
 from session_cluster.commands.deploy import rollout

@@ -5,13 +5,13 @@ from typing import Any
 
 import pytest
 
+from roles.agent.redis.facts import RedisUser
 from roles.agent.slots.environment import with_profile_of
 from roles.agent.slots.environment_file import parse_environment
 from roles.agent.slots.facts import Revision, SlotFacts
 from roles.agent.slots.session_store import SessionStore
 from roles.app.files import render_environment
 from roles.profile import Profile
-from roles.redis.facts import RedisUser
 from session_cluster.commands.deploy.redis_moves import (
     redis_move_error,
     rollback_move_error,

@@ -2,8 +2,8 @@
 
 import pytest
 
+from roles.agent.redis.facts import RedisUser
 from roles.lb.facts import FoundServer
-from roles.redis.facts import RedisUser
 from roles.system.facts import Listener, Neighbour
 from tests.unit.doubles.examples import host_facts
 
@@ -30,8 +30,8 @@ redis_answers yes
 redis_files r2
 redis_listens 6380
 redis_memory_mb 1187
-redis_user default ~*
-redis_user shop ~shop:* ~cache:*
+redis_users default *
+redis_users shop shop:* cache:*
 sessions_in_redis 34
 lb_installed b1
 balancing ip_hash

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
+from roles.agent.redis.facts import RedisUser
 from roles.agent.slots.facts import Revision
 from roles.engine.steps.lock import new_lock
-from roles.redis.facts import RedisUser
 from session_cluster.features.virtual_ip.facts import FoundKeepalived, VirtualAddress
 from session_cluster.shared.run.gathering import OPENS_IPV6_SOCKET
 from tests.unit.doubles.folder_host import FolderHost

@@ -8,6 +8,8 @@ from typing import Any
 
 import pytest
 
+from roles.agent.redis.facts import InstalledRedis
+from roles.agent.replies import reply_line
 from tests.unit.doubles.loopback_deploy import run
 from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.doubles.ssh_server import Shell
@@ -15,7 +17,8 @@ from tests.unit.doubles.ssh_site import HOSTS, Site
 
 pytestmark = pytest.mark.thorough
 
-HEALTHY = partial(Shell, f"{FRESH_HOST}\nnginx active\nredis_answers yes\nsessions_in_redis 3\n")
+REDIS = reply_line(InstalledRedis(redis_answers=True, sessions_in_redis=3))
+HEALTHY = partial(Shell, f"{FRESH_HOST}\nnginx active\n{REDIS}\n")
 PASSWORD = "s3cret"
 NO_SUDO = {
     "admin is not in the sudoers file.": "admin is not in the sudoers file.",

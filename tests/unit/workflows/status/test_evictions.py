@@ -4,15 +4,15 @@ from functools import partial
 
 import pytest
 
-from roles.agent.health.symptoms import Symptom
 from roles.agent.queries import redis_health
 from roles.agent.redis.evictions import next_record
+from roles.agent.redis.health import RedisHealth
 from roles.engine.agent import call_of
-from roles.engine.facts import lines_after
 from roles.redis.files import service_files
 from session_cluster.commands.check.redis import local_redis
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.redis_vms import RedisVm
+from tests.unit.doubles.replies import read
 
 FILL = "for i = 1, 60 do redis.call('set', 'session' .. i, string.rep('x', 1e5), 'ex', 999) end"
 
@@ -31,7 +31,7 @@ def check(tmp_path):
     def sentences(redis, minute):
         vm.machine.clock.now = lambda: 1_800_000_000 + 60 * minute
         lines = vm.adopt(redis).run(*call).lines
-        symptoms = list(map(Symptom.parse, lines_after("symptom ", lines)))
+        symptoms = read(RedisHealth, lines).redis_symptoms
         return "".join(each.sentence for each in symptoms if not each.is_down)
 
     return sentences

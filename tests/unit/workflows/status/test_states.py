@@ -5,7 +5,9 @@ from time import time
 
 import pytest
 
+from roles.agent.health.symptoms import Symptom, Symptoms
 from roles.agent.queries.metrics import MonitoredSite, Sample, samples
+from roles.agent.replies import reply_line
 from session_cluster.commands.monitoring import summary
 from session_cluster.commands.status.rows import status_rows
 from session_cluster.commands.status.states import backup_warning, problem_lines, with_states
@@ -19,6 +21,10 @@ BACKED_UP = [*REDIS, f"backup_time {time():.0f}"]
 HEALTHY = {"192.0.2.1": SENDING, "app1": READY, "app2": READY, "redis1": BACKED_UP}
 
 
+def symptom(*fields):
+    return reply_line(Symptoms((Symptom(*fields),)))
+
+
 @pytest.mark.parametrize(
     ("facts", "data", "expected"),
     [
@@ -28,22 +34,32 @@ HEALTHY = {"192.0.2.1": SENDING, "app1": READY, "app2": READY, "redis1": BACKED_
         ({"app1": [*READY, "exposed yes"]}, {}, "warning app1: other users"),
         ({"app1": [*READY, "wants_archive yes"]}, {}, "warning app1: its Java"),
         (
-            {"192.0.2.1": [*SENDING, "symptom down lb request 000"]},
+            {
+                "192.0.2.1": [
+                    *SENDING,
+                    symptom("lb", True, "a request through nginx gets no answer"),
+                ]
+            },
             {},
             "critical 192.0.2.1: a request through nginx gets no answer",
         ),
         (
-            {"192.0.2.1": [*SENDING, "symptom degraded lb errors 9 50"]},
+            {
+                "192.0.2.1": [
+                    *SENDING,
+                    symptom("lb", False, "9 of the last 50 requests have failed"),
+                ]
+            },
             {},
             "warning 192.0.2.1: 9 of",
         ),
         (
-            {"app1": [*READY, "symptom degraded app crashes active 2"]},
+            {"app1": [*READY, symptom("app", False, "the active slot has crashed")]},
             {},
             "warning app1: the active",
         ),
         (
-            {"redis1": [*REDIS[:2], "symptom down redis refuses_writes OOM"]},
+            {"redis1": [*REDIS[:2], symptom("redis", True, "Redis refuses writes (OOM)")]},
             {},
             "critical redis1: Redis refuses",
         ),
@@ -100,7 +116,7 @@ HELD += ["backend 3fa85f6457 192.0.2.11:8080 sticky active 0 dead-run"]
 DEPLOYED = [*READY, "release r1", "whole r1", "port 8080"]
 UNROUTED = [*HELD[:2], "upstream 192.0.2.11:18080 up"]
 UNROUTED += ["backend 3fa85f6457 192.0.2.11:18080 sticky active 0"]
-FAILING = [*SENDING, "symptom down lb request 500"]
+FAILING = [*SENDING, symptom("lb", True, "a request through nginx gets 500")]
 DRAINING = [*DEPLOYED, "green_state draining", "green_id 3fa85f6457", "green_listens yes"]
 
 

@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
+from roles.agent.redis.facts import FoundReplication
 from roles.agent.slots.facts import SlotFacts
 from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member
 from roles.lb.facts import FoundServer
-from roles.redis.facts import FoundReplication
 from session_cluster.commands.status.rows import (
     RESTART_FAILED,
     RESTART_MISSED,

@@ -6,14 +6,14 @@ from types import SimpleNamespace
 import pytest
 
 from roles.agent.entry import call
-from roles.agent.health.symptoms import Symptom
+from roles.agent.health.symptoms import Symptoms
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import machine_of
-from roles.engine.facts import lines_after
 from session_cluster.rollout.watch.watching import TrafficComparison
 from session_cluster.shared.reports.requests import classify_requests, counts_of
 from tests.unit.doubles.access_logs import line, requests
+from tests.unit.doubles.replies import read
 
 REMOVED = ["/old/*"]
 NO_WITNESS = SimpleNamespace(
@@ -73,10 +73,7 @@ def test_status(tmp_path, path, old, new, counts, seconds):
     places = {"access_log": tmp_path / "log", "state": tmp_path, "site_file": tmp_path / "site"}
     machine = machine_of(Clock(), Files(), None, said.append)
     assert call("queries.recent_errors", machine, {**places, "removed_pages": REMOVED[0]}) == 0
-    assert (
-        any(path in Symptom.parse(each).sentence for each in lines_after("symptom ", said))
-        == counts
-    )
+    assert any(path in each.sentence for each in read(Symptoms, said).found) == counts
 
 
 def test_refusal_names_the_way_through():

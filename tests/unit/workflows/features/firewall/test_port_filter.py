@@ -22,8 +22,8 @@ from tests.unit.doubles.own_network import run_in_own_network
 from tests.unit.doubles.role import FRESH_HOST
 
 POSTFIX = "socket tcp LISTEN 0.0.0.0:25 32768-60999 old postfix@-.service master"
-REDIS = ["redis_listens 6379", "redis_user image-studio ~spring:session:*"]
-SHARED_REDIS = [*REDIS, "redis_user blog ~blog:*"]
+REDIS = ["redis_listens 6379", "redis_users image-studio spring:session:*"]
+SHARED_REDIS = [*REDIS, "redis_users blog blog:*"]
 STICKY = {"session_profile": "sticky"}
 
 
