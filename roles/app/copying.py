@@ -17,9 +17,12 @@ from roles.agent.steps import receive
 from roles.app.revisions import has_stored_revision
 from roles.app.steps import AppRun, incoming_file
 from roles.engine.agent import call_of
+from roles.engine.declared_script import Script
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, script_step
 from roles.engine.steps.transfers import download, file_sum, upload
+
+GIVE_SCRIPT = Script("roles/app/scripts/give.sh", inputs="release revision")
 
 
 @operation()
@@ -39,7 +42,7 @@ def bring_revision(
         file = Path(folder) / "revision.tar"
         file.touch()
         is_executing = host.state.current_stage == StateStage.Execute
-        if is_executing and not download(run, source, "give", names, file):
+        if is_executing and not download(run, source, GIVE_SCRIPT, names, file):
             reason = (
                 f"Can't copy {revision.name} from {source.name}: it is incomplete there, the "
                 "connection failed, or this machine's disk is full."

@@ -21,10 +21,18 @@ from roles.app.revisions import has_same_jar
 from roles.app.settings import AppSettings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
 from roles.engine.agent import PYTHON_PACKAGE, call_of
+from roles.engine.declared_script import Script
 from roles.engine.installed_files import InstalledFile, environment, plain, properties
 from roles.engine.member import Member
 from roles.engine.scripts import script_text
-from roles.engine.steps.changes import Commands, script_step, step, step_variables, under_lock
+from roles.engine.steps.changes import (
+    BACKGROUND_SCRIPT,
+    Commands,
+    script_step,
+    step,
+    step_variables,
+    under_lock,
+)
 from roles.engine.steps.run import RoleRun
 from roles.engine.steps.transfers import upload
 
@@ -36,6 +44,19 @@ ACL_PACKAGES = ("acl",)
 # The timeout for checking or creating the app's folders, because a network mount may hang.
 FOLDER_SECONDS = 60
 AppRun = RoleRun[AppSettings, AppFacts]
+RESTORE_TCP_TIMEOUT_SCRIPT = Script("roles/app/scripts/restore_tcp_timeout.sh")
+RELABEL_SCRIPT = Script("roles/app/scripts/relabel.sh", inputs="release_folder same_jar version")
+RELEASE_SCRIPT = Script(
+    "roles/app/scripts/release.sh",
+    inputs=(
+        "release_folder java spring_profiles excluded sandbox jar incoming sha256 version pieces"
+    ),
+)
+ARCHIVE_SCRIPT = Script(
+    "roles/app/scripts/archive.sh", inputs="release_folder java spring_profiles excluded sandbox"
+)
+APP_FOLDERS_SCRIPT = Script("roles/app/scripts/app_folders.sh", inputs="folders user group creates")
+SHARE_FOLDERS_SCRIPT = Script("roles/app/scripts/share_folders.sh", inputs="folders shares")
 
 
 def packages(settings: AppSettings, java: str = "") -> list[str]:
@@ -47,7 +68,7 @@ def packages(settings: AppSettings, java: str = "") -> list[str]:
 @step("Restore Linux's TCP timeout")
 def restore_tcp_timeout(run: AppRun, member: Member) -> Commands:
     if run.facts(member).has_short_tcp_timeout:
-        yield script_step(run, "restore_tcp_timeout", {})
+        yield script_step(run, RESTORE_TCP_TIMEOUT_SCRIPT, {})
 
 
 @step("Set up the two slots")
@@ -93,7 +114,7 @@ def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands
     if facts.release and facts.release in facts.whole and has_same_jar(facts.release, release):
         folder_of = run.settings.paths.release
         folders = {"release_folder": folder_of(release), "same_jar": folder_of(facts.release)}
-        yield script_step(run, "relabel", {**folders, "version": artifact.version})
+        yield script_step(run, RELABEL_SCRIPT, {**folders, "version": artifact.version})
         return
     # Don't upload dependency JARs that the server can copy from its running release. Copying is
     # safe only if that release's files still match their checksums (`facts.whole`).
@@ -108,7 +129,7 @@ def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands
         "version": artifact.version,
         "pieces": parts.pieces,
     }
-    yield script_step(run, "release", variables)
+    yield script_step(run, RELEASE_SCRIPT, variables)
 
 
 def _release_variables(run: AppRun, release: str, java: str) -> dict[str, str]:
@@ -127,7 +148,10 @@ def archive_service(run: AppRun, release: str, java: str) -> dict[str, str]:
     The script is archive.sh, which creates the release's class data sharing archive.
     """
     variables = {**step_variables(run), **_release_variables(run, release, java)}
-    return {"service": run.settings.paths.archive_unit, "text": script_text("archive", variables)}
+    return {
+        "service": run.settings.paths.archive_unit,
+        "text": script_text(ARCHIVE_SCRIPT, variables),
+    }
 
 
 @step("Prepare a faster start of the release, in the background")
@@ -138,7 +162,7 @@ def archive_classes(run: AppRun, member: Member, artifact: Artifact) -> Commands
     facts, release = run.facts(member), artifact.release(run.settings.release_label)
     java = java_path(run.settings, facts, artifact)
     if release not in facts.whole or facts.wants_archive or facts.running_java not in (None, java):
-        yield script_step(run, "background", archive_service(run, release, java))
+        yield script_step(run, BACKGROUND_SCRIPT, archive_service(run, release, java))
 
 
 def installed_files(
@@ -225,8 +249,10 @@ def create_app_folders(run: AppRun, member: Member) -> Commands:
         "user": settings.user,
         "group": settings.group,
     }
-    if not run.ask(member, "app_folders", {**folders, "creates": ""}, FOLDER_SECONDS).succeeded:
-        yield script_step(run, "app_folders", {**folders, "creates": "yes"}, FOLDER_SECONDS)
+    if not run.ask(
+        member, APP_FOLDERS_SCRIPT, {**folders, "creates": ""}, FOLDER_SECONDS
+    ).succeeded:
+        yield script_step(run, APP_FOLDERS_SCRIPT, {**folders, "creates": "yes"}, FOLDER_SECONDS)
 
 
 @step("Give the app access to the old app's folders")
@@ -237,8 +263,10 @@ def share_old_folders(run: AppRun, member: Member) -> Commands:
     unless the logrotate rule has `su USER GROUP`.
     """
     folders = {"folders": " ".join(run.settings.adopt_folders)}
-    if not run.ask(member, "share_folders", {**folders, "shares": ""}, FOLDER_SECONDS).succeeded:
-        yield script_step(run, "share_folders", {**folders, "shares": "yes"})
+    if not run.ask(
+        member, SHARE_FOLDERS_SCRIPT, {**folders, "shares": ""}, FOLDER_SECONDS
+    ).succeeded:
+        yield script_step(run, SHARE_FOLDERS_SCRIPT, {**folders, "shares": "yes"})
 
 
 def apply(run: AppRun, member: Member, artifact: Artifact) -> None:

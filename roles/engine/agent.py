@@ -17,6 +17,7 @@ from typing import Any, Concatenate, NamedTuple, ParamSpec
 
 from roles.agent.entry import inputs_of, main_of
 from roles.agent.machine.machine import Machine
+from roles.engine.declared_script import Script
 from roles.engine.folders import ROOT
 from roles.engine.templates import render
 
@@ -27,9 +28,9 @@ Inputs = ParamSpec("Inputs")
 
 
 class AgentCall(NamedTuple):
-    """The script name and variables with which `run_script` calls an entry point of the agent."""
+    """The script and variables with which `run_script` calls an entry point of the agent."""
 
-    script: str
+    script: Script
     variables: Mapping[str, str]
 
 
@@ -42,7 +43,8 @@ def call_of(
 
     On the host, roles/agent/entry.py supplies the first argument, the `Machine`.
     """
-    return AgentCall(main.__module__.rpartition(".")[2], variables_of(*inputs, *named.values()))
+    script = Script(f"{main.__module__.replace('.', '/')}.py")
+    return AgentCall(script, variables_of(*inputs, *named.values()))
 
 
 def variables_of(*inputs: Any) -> dict[str, str]:
@@ -62,7 +64,7 @@ def module_file(name: str) -> Path:
 
 
 @cache
-def is_module(name: str) -> bool:
+def _is_module(name: str) -> bool:
     return module_file(name).exists()
 
 
@@ -81,7 +83,7 @@ def _imported(module: str) -> list[str]:
     for kind, arguments in ModuleFinder().scan_opcodes(code):
         if kind == "absolute_import" and arguments[1].startswith("roles."):
             names, origin = arguments
-            imported += [origin] if is_module(origin) else [f"{origin}.{name}" for name in names]
+            imported += [origin] if _is_module(origin) else [f"{origin}.{name}" for name in names]
     return imported
 
 

@@ -17,9 +17,10 @@ from paramiko import ChannelException, SSHException
 from pyinfra.api import Host, StringCommand
 from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, ConnectorArguments, pop_global_arguments
 
-from roles.engine.agent import PYTHON, is_module, program
+from roles.engine.agent import PYTHON, program
+from roles.engine.declared_script import Script
 from roles.engine.facts import lines_after
-from roles.engine.folders import PACKAGES
+from roles.engine.folders import PACKAGES, ROOT
 from roles.engine.pyinfra_internals import is_disconnected
 from roles.engine.without_python import with_query_results
 
@@ -67,7 +68,7 @@ class ScriptResult:
     refused: bool = False
 
 
-def script_text(script: str, variables: Mapping[str, str]) -> str:
+def script_text(script: Script, variables: Mapping[str, str]) -> str:
     """Return a script's text: assignments of the variables that it uses, followed by its body.
 
     Included files are inlined. The text sets the umask, so that new files get the usual modes even
@@ -77,6 +78,7 @@ def script_text(script: str, variables: Mapping[str, str]) -> str:
     could consume the rest of the script. To prevent this, the body is wrapped in a function whose
     standard input is /dev/null.
     """
+    script.require_inputs(variables)
     body = _body(script)
     if entries := _agent_calls(body):
         agent = {"agent_program": program(entries, variables), "agent_python": PYTHON}
@@ -100,20 +102,11 @@ def _words(body: str) -> frozenset[str]:
     return frozenset(re.findall(r"\w+", body))
 
 
-def _body(script: str) -> str:
-    for folder, wrapper_text in ENTRY_WRAPPERS.items():
-        if is_module(f"roles.agent.{folder}.{script}"):
-            return _with_parts(wrapper_text.format(script))
-    return _read(script_file(f"{script}.sh"))
-
-
-@cache
-def _scripts() -> Mapping[str, Path]:
-    return {path.name: path for folder in PACKAGES for path in folder.glob("**/scripts/*.*")}
-
-
-def script_file(name: str) -> Path:
-    return _scripts()[name]
+def _body(script: Script) -> str:
+    path = ROOT / script.path
+    if path.suffix == ".py":
+        return _with_parts(ENTRY_WRAPPERS[path.parent.name].format(script.name))
+    return _read(path)
 
 
 @cache
@@ -155,7 +148,7 @@ def full_disk_message(host: str, folder: str) -> str:
 
 
 def run_script(
-    host: Host, script: str, variables: Mapping[str, str], timeout: int | None = None
+    host: Host, script: Script, variables: Mapping[str, str], timeout: int | None = None
 ) -> ScriptResult:
     """Run a script as root on a host.
 

@@ -18,6 +18,7 @@ from pyinfra.api.state import State, StateStage
 
 from roles.agent.steps import static
 from roles.engine.agent import call_of
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, script_step, step
@@ -25,6 +26,7 @@ from roles.engine.steps.transfers import download, file_sum, upload
 from roles.lb.steps import LbRun
 
 VERSION_LENGTH = 12
+GIVE_STATIC_SCRIPT = Script("roles/lb/scripts/give_static.sh", inputs="version")
 
 
 @dataclass(frozen=True)
@@ -147,7 +149,7 @@ def _send(
         if folder:
             pack(folder, file)
         elif not any(
-            download(run, lb, "give_static", {"version": version}, file) for lb in sources
+            download(run, lb, GIVE_STATIC_SCRIPT, {"version": version}, file) for lb in sources
         ):
             reason = (
                 f"No load balancer could provide the static files {version} of that revision: "

@@ -9,6 +9,7 @@ from roles.agent.health.judging import is_other_certificate
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.agent.nginx_marks import rewritten_mark
 from roles.engine.agent import PYTHON_PACKAGE
+from roles.engine.declared_script import Script
 from roles.engine.installed_files import InstalledFile, checksum, plain
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
@@ -34,6 +35,18 @@ RELOAD_TIMEOUT = 20
 # The timeout for writing, testing, loading and restoring files, in seconds, excluding the drain.
 LOAD_TIMEOUT = 60
 LbRun = RoleRun[LbSettings, LbFacts]
+TRY_NGINX_SCRIPT = Script(
+    "roles/lb/scripts/try_nginx.sh",
+    inputs="file_lines removed_files rewritten_lines keeps_debians_site",
+)
+ANNOUNCE_ROUTING_SCRIPT = Script("roles/lb/scripts/announce_routing.sh", inputs="upstream")
+LB_SCRIPT = Script(
+    "roles/lb/scripts/lb.sh",
+    inputs=(
+        "file_lines removed_files rewritten_lines keeps_debians_site rewritten_mark "
+        "connections open_files fingerprint reload_timeout drain_timeout"
+    ),
+)
 
 
 @dataclass(frozen=True)
@@ -229,7 +242,7 @@ def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
         line for line in _file_lines(run, member, routing) if nginx_folder_prefix in line
     )
     variables = {"file_lines": lines, **_old_site_variables(run, member)}
-    result = run.ask(member, "try_nginx", variables, LOAD_TIMEOUT)
+    result = run.ask(member, TRY_NGINX_SCRIPT, variables, LOAD_TIMEOUT)
     return _with_operator_line_numbers(run, member, routing, result)
 
 
@@ -249,7 +262,7 @@ def announce(run: LbRun, member: Member, routing: Routing | None) -> ScriptResul
     """
     upstream = _upstream(run, member, routing) if routing else ""
     timeout = BUSY_TIMEOUT + LOAD_TIMEOUT
-    return change(run, run.host(member), "announce_routing", {"upstream": upstream}, timeout)
+    return change(run, run.host(member), ANNOUNCE_ROUTING_SCRIPT, {"upstream": upstream}, timeout)
 
 
 def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
@@ -268,5 +281,5 @@ def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     # another app's deploy to finish changing nginx. Each wait takes up to BUSY_TIMEOUT.
     timeout = 2 * BUSY_TIMEOUT + LOAD_TIMEOUT + drain_timeout
     return _with_operator_line_numbers(
-        run, member, routing, change(run, run.host(member), "lb", variables, timeout)
+        run, member, routing, change(run, run.host(member), LB_SCRIPT, variables, timeout)
     )

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection
 from gevent import Greenlet, spawn
 from pyinfra.api.state import StateStage
 
+from roles.engine.declared_script import Script
 from roles.engine.known_secrets import remember
 from roles.engine.member import Member
 from roles.engine.steps.run import RoleRun
@@ -24,6 +25,8 @@ from roles.redis.primary import (
     replication_error,
 )
 from roles.redis.settings import RedisSettings, supplied_password
+
+REDIS_PASSWORD_SCRIPT = Script("roles/redis/scripts/redis_password.sh")
 
 
 def primary_of(
@@ -134,7 +137,7 @@ class RedisRun:
         return reading is None or (reading.ready() and not reading.value)
 
     def _read_redis_passwords(self, primary: Member) -> list[str]:
-        result = self.run.ask(primary, "redis_password")
+        result = self.run.ask(primary, REDIS_PASSWORD_SCRIPT)
         # After a failure the lines are an error message.
         passwords = result.lines if result.succeeded else []
         remember(passwords)

@@ -5,12 +5,19 @@ is left. On the app servers, they install a service that makes the app reconnect
 """
 
 from roles.agent.redis.configuring import SharedSecrets
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.known_secrets import remember
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, script_step, step
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_files import follower_sum, render_follower
+
+FOLLOW_REDIS_SCRIPT = Script(
+    "roles/redis/scripts/follow_redis.sh", inputs="follower_program_text follower_unit_text"
+)
+SENTINEL_LEAVE_SCRIPT = Script("roles/redis/scripts/sentinel_leave.sh", inputs="port")
+REDIS_SECRETS_SCRIPT = Script("roles/redis/scripts/redis_secrets.sh")
 
 
 @step("Follow the Redis primary")
@@ -24,7 +31,7 @@ def follow_redis(redis: RedisRun, member: Member) -> Commands:
         return
     program, unit = render_follower(redis.group) if wanted else ("", "")
     variables = {"follower_program_text": program, "follower_unit_text": unit}
-    yield script_step(redis.run, "follow_redis", variables)
+    yield script_step(redis.run, FOLLOW_REDIS_SCRIPT, variables)
 
 
 @step("Stop the unused Sentinel")
@@ -36,7 +43,7 @@ def remove_unused_sentinel(redis: RedisRun, member: Member) -> Commands:
     if redis.group.replicates or redis.facts(member).sentinel_primary is None:
         return
     variables = {"port": str(redis.group.settings.redis_port)}
-    yield script_step(redis.run, "sentinel_leave", variables)
+    yield script_step(redis.run, SENTINEL_LEAVE_SCRIPT, variables)
 
 
 def shared_secrets(redis: RedisRun, member: Member) -> SharedSecrets:
@@ -48,7 +55,7 @@ def shared_secrets(redis: RedisRun, member: Member) -> SharedSecrets:
     primary = redis.primary()
     if member == primary or not redis.group.replicates:
         return SharedSecrets()
-    result = redis.run.ask(primary, "redis_secrets", timeout=30)
+    result = redis.run.ask(primary, REDIS_SECRETS_SCRIPT, timeout=30)
     found = dict(line.split(" ", 1) for line in result.lines if "_password " in line)
     remember(found.values())
     if not result.succeeded or len(found) < 2:

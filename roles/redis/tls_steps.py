@@ -8,6 +8,7 @@ from pyinfra.api import FunctionCommand, Host, State, operation
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.agent.redis_steps import switch_tls
 from roles.engine.agent import call_of
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import checksum, encoded
 from roles.engine.member import Member
@@ -24,6 +25,7 @@ from roles.redis.tls_plan import (
 
 # The timeout of switch_tls.py in seconds, excluding the wait for the host's lock.
 TIMEOUT = 60
+REDIS_CA_SCRIPT = Script("roles/redis/scripts/redis_ca.sh")
 
 
 def _shared_ca(redis: RedisRun, member: Member) -> str:
@@ -35,7 +37,7 @@ def _shared_ca(redis: RedisRun, member: Member) -> str:
     primary = redis.primary()
     if member == primary or not redis.group.settings.renews_redis_tls:
         return ""
-    result = redis.run.ask(primary, "redis_ca", timeout=30)
+    result = redis.run.ask(primary, REDIS_CA_SCRIPT, timeout=30)
     if not result.succeeded:
         raise RefusedError(f"{primary.name}: can't read {redis.paths.redis_ca}: deploy again.")
     return "\n".join(result.lines)

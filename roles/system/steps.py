@@ -12,6 +12,7 @@ from pyinfra.api import FunctionCommand, Host, State
 from pyinfra.operations import apt, files
 
 from roles.agent.limits import BUSY_TIMEOUT
+from roles.engine.declared_script import Script
 from roles.engine.facts import lines_after
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
@@ -32,6 +33,8 @@ PACKAGES = ("iproute2", "procps", "logrotate")
 # clocks must agree, because each server uses its own clock to decide when a session expires.
 TIME_PACKAGES = ("systemd-timesyncd", "chrony", "ntpsec", "ntp", "openntpd")
 SystemRun = RoleRun[SystemSettings, SystemFacts]
+PACKAGE_LISTS_SCRIPT = Script("roles/system/scripts/package_lists.sh", inputs="lock_timeout")
+MARK_FORMAT_SCRIPT = Script("roles/system/scripts/mark_format.sh", inputs="host_format")
 
 
 def exclude_from_needrestart(run: SystemRun, member: Member, services: Sequence[str]) -> None:
@@ -56,7 +59,7 @@ def exclude_from_needrestart(run: SystemRun, member: Member, services: Sequence[
 def _fetch(host: Host, run: SystemRun, lock_timeout: int) -> tuple[ScriptResult, str | None]:
     """Run package_lists.sh; return its result, and the process that holds an apt lock, if any."""
     timeout = BUSY_TIMEOUT + lock_timeout + FETCH_TIMEOUT
-    result = change(run, host, "package_lists", {"lock_timeout": str(lock_timeout)}, timeout)
+    result = change(run, host, PACKAGE_LISTS_SCRIPT, {"lock_timeout": str(lock_timeout)}, timeout)
     return result, next(iter(lines_after(HELD, result.lines)), None)
 
 
@@ -126,4 +129,4 @@ def install(
 @step("Store the format of the hosts' state")
 def mark_format(run: SystemRun, member: Member) -> Commands:
     if run.facts(member).host_format != HOST_FORMAT:
-        yield script_step(run, "mark_format", {"host_format": str(HOST_FORMAT)})
+        yield script_step(run, MARK_FORMAT_SCRIPT, {"host_format": str(HOST_FORMAT)})

@@ -19,6 +19,7 @@ from session_cluster.rollout.plan.model import Method, Problem, Slot, problems_o
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.routing import Router
 from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.connections import CONNECTIONS_SCRIPT
 from session_cluster.shared.run.run import Run
 
 # In seconds.
@@ -152,7 +153,7 @@ class LoadBalancers:
 
     def _try_connections(self, member: Member, places: Iterable[str]) -> Sequence[str]:
         endpoints = {"endpoints": " ".join(places)}
-        return self.role.ask(member, "connections", endpoints, REACH_TIMEOUT).lines
+        return self.role.ask(member, CONNECTIONS_SCRIPT, endpoints, REACH_TIMEOUT).lines
 
 
 def _problem(member: Member, result: ScriptResult) -> Problem | None:

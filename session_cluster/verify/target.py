@@ -14,6 +14,7 @@ from testinfra.host import Host
 
 from roles.agent.queries import shown_certificate
 from roles.engine.agent import call_of
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import InventoryHost, Member, url_address
@@ -56,7 +57,7 @@ class Target:
         """Return testinfra's connection to a member; its commands run as root."""
         return self.connections[member.name]
 
-    def ask(self, member: Member, script: str, variables: Mapping[str, str]) -> list[str]:
+    def ask(self, member: Member, script: Script, variables: Mapping[str, str]) -> list[str]:
         """Run a kit script as root and return its output lines; [] if the connection fails."""
         sudo = bool(self.hosts[member.name].data.get("_sudo"))
         shell = partial(self.logins[member.name].output, sudo=sudo)

@@ -29,7 +29,7 @@ def smoke_error(monkeypatch, tmp_path_factory):
             )
 
         def ask(member, script, *rest, **named):
-            if script != "redis_denials":
+            if script.name != "redis_denials":
                 return scripted(member, script, *rest, **named)
             vm = RedisVm(tmp_path_factory.mktemp("redis"), app_name=run.settings.app_name)
             return vm.adopt(swap.redis).run(script, rest[0])

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from roles.engine.member import Member
 from roles.profile import Profile
 from session_cluster.shared.cluster.facts import HostFacts, parse_facts
-from session_cluster.shared.run.gathering import fact_variables
+from session_cluster.shared.run.gathering import FACTS_SCRIPT, fact_variables
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, fail_check
 from tests.verify.in_parallel import read_each
@@ -53,7 +53,7 @@ class Deployed:
 
 def read_facts(target: Target, member: Member) -> HostFacts:
     variables = target.paths.variables | fact_variables(target.cluster, member)
-    return parse_facts(target.ask(member, "facts", variables))
+    return parse_facts(target.ask(member, FACTS_SCRIPT, variables))
 
 
 def read_deployed(target: Target) -> Deployed:

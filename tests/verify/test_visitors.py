@@ -8,7 +8,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts, parse_facts, role_health
-from session_cluster.shared.run.gathering import fact_variables
+from session_cluster.shared.run.gathering import FACTS_SCRIPT, fact_variables
 from session_cluster.verify.target import Target
 from tests.verify.evidence import check
 from tests.verify.expectations import NO_SERVICES
@@ -17,7 +17,7 @@ from tests.verify.in_parallel import read_each
 
 def _read_health(target: Target, member: Member) -> HostFacts:
     variables = target.paths.variables | fact_variables(target.cluster, member, checks_health=True)
-    return parse_facts(target.ask(member, "facts", variables))
+    return parse_facts(target.ask(member, FACTS_SCRIPT, variables))
 
 
 @pytest.fixture(scope="session")

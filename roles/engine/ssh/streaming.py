@@ -13,6 +13,7 @@ from pyinfra.connectors.util import make_unix_command
 from roles.agent.entry import call
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.agent.machine.commands import ProgramResult, failure_of
+from roles.engine.declared_script import Script
 from roles.engine.pyinfra_internals import transport_of
 from roles.engine.scripts import script_text
 from roles.engine.ssh.sudo import CONNECTOR_ONLY_KEYS, as_root, sudo_password
@@ -27,7 +28,7 @@ READER = 'text=$(head -c %d) && exec 3<&0 && eval "$text"'
 
 
 def streaming_script(
-    host: Host, script: str, variables: Mapping[str, str]
+    host: Host, script: Script, variables: Mapping[str, str]
 ) -> AbstractContextManager[Channel]:
     """Start a script as root, and yield the SSH channel that carries its input and output."""
     return _streaming(host, script_text(script, variables).encode())
@@ -58,7 +59,7 @@ def stderr_tail(channel: Channel) -> str:
 
 
 def stream_query(
-    host: Host, script: str, variables: Mapping[str, str], say: Callable[[str], None]
+    host: Host, script: Script, variables: Mapping[str, str], say: Callable[[str], None]
 ) -> ProgramResult:
     """Run a script that asks the agent one query, and pass each line to `say` as it arrives.
 

@@ -14,6 +14,7 @@ from pyinfra.api import Host, State, operation
 from pyinfra.api.command import FunctionCommand, PyinfraCommand, StringCommand
 
 from roles.agent.limits import BUSY_TIMEOUT
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import commands_of
@@ -36,6 +37,9 @@ TRIAL_TIMEOUT = 2 * BUSY_TIMEOUT + 2 * TRIAL_SECONDS
 
 Commands = Generator[PyinfraCommand, None, None]
 P = ParamSpec("P")
+BACKGROUND_SCRIPT = Script("roles/engine/scripts/background.sh", inputs="service text")
+COMMAND_SCRIPT = Script("roles/engine/scripts/command.sh", inputs="command")
+CONFIRM_SCRIPT = Script("roles/engine/scripts/confirm.sh", inputs="trial")
 
 
 def step_variables(run: LockedRun) -> dict[str, str]:
@@ -53,7 +57,7 @@ def lost_lock_message(host: str) -> str:
 def change(
     run: LockedRun,
     host: Host,
-    script: str,
+    script: Script,
     variables: Mapping[str, str],
     timeout: int | None = None,
 ) -> ScriptResult:
@@ -66,7 +70,7 @@ def change(
     if run.lease.lost_on is None:
         result = run_script(host, script, {**step_variables(run), **variables}, timeout)
         if not (result.succeeded or result.lines):
-            return ScriptResult(False, [f"the script {script} has failed without a message"])
+            return ScriptResult(False, [f"the script {script.name} has failed without a message"])
         if LOST not in result.lines:
             return result
         run.lease.lose(host.name)
@@ -77,7 +81,11 @@ def change(
 
 
 def required(
-    run: LockedRun, member: Member, script: str, variables: Mapping[str, str], seconds: int = 3600
+    run: LockedRun,
+    member: Member,
+    script: Script,
+    variables: Mapping[str, str],
+    seconds: int = 3600,
 ) -> list[str]:
     """Run a script that changes a host, and return its output; raises RefusedError if it fails."""
     result = change(run, run.host(member), script, variables, BUSY_TIMEOUT + seconds)
@@ -88,7 +96,7 @@ def required(
 
 def command(run: LockedRun, member: Member, text: str) -> None:
     """Run a short shell command that changes a host; raises RefusedError if it fails."""
-    required(run, member, "command", {"command": text}, seconds=120)
+    required(run, member, COMMAND_SCRIPT, {"command": text}, seconds=120)
 
 
 def refuse(state: State, host: Host, reason: str) -> bool:
@@ -111,7 +119,7 @@ def run_step(
     state: State,
     host: Host,
     run: LockedRun,
-    script: str,
+    script: Script,
     variables: Mapping[str, str],
     timeout: int | None = None,
 ) -> bool:
@@ -119,7 +127,7 @@ def run_step(
 
 
 def script_step(
-    run: LockedRun, script: str, variables: Mapping[str, str], timeout: int | None = None
+    run: LockedRun, script: Script, variables: Mapping[str, str], timeout: int | None = None
 ) -> PyinfraCommand:
     return FunctionCommand(run_step, (run, script, variables, timeout), {})
 
@@ -138,7 +146,7 @@ def steps(
     for each in commands:
         text = each.get_raw_value() if isinstance(each, StringCommand) else each
         shell = around(text) if isinstance(text, str) else "true"
-        yield script_step(run, "command", {"command": shell})
+        yield script_step(run, COMMAND_SCRIPT, {"command": shell})
         if not isinstance(text, str):
             yield text
 
@@ -190,19 +198,19 @@ def confirm(
     if error:
         reverts = f"The host reverts the change within {TRIAL_SECONDS} s."
         return ScriptResult(False, [f"{error.rstrip('.')}. {reverts}"])
-    return change(run, host, "confirm", {"trial": trial})
+    return change(run, host, CONFIRM_SCRIPT, {"trial": trial})
 
 
 def on_trial(
     state: State,
     host: Host,
     run: LockedRun,
-    script: str,
+    script: Script,
     variables: Mapping[str, str],
     find_error: Callable[[], str | None] = lambda: None,
 ) -> bool:
     """Run a script that makes a change on trial, and confirm the change if the host still works."""
-    trial = trial_folder(script.replace("_", "-"))
+    trial = trial_folder(script.name.replace("_", "-"))
     supplied = {**variables, "trial": trial, "trial_seconds": str(TRIAL_SECONDS)}
     tried = change(run, host, script, supplied, TRIAL_TIMEOUT)
     return show(host, confirm(run, host, trial, find_error) if tried.succeeded else tried)

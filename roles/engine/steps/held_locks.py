@@ -11,6 +11,7 @@ import gevent
 from pyinfra.api import Host, State
 
 from roles.agent.limits import LEASE_SECONDS, RENEW_SECONDS
+from roles.engine.declared_script import Script
 from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.scripts import ScriptResult, run_script
@@ -32,6 +33,11 @@ from roles.engine.templates import render
 from roles.engine.version import VERSION
 
 SCRIPT_TIMEOUT = 20
+LOCK_HOLDER_SCRIPT = Script("roles/engine/scripts/lock_holder.sh")
+LOCK_SCRIPT = Script(
+    "roles/engine/scripts/lock.sh",
+    inputs="action id content gone ended lease_seconds entry rotation",
+)
 
 
 def render_audit_logrotate(paths: EnginePaths) -> str:
@@ -74,7 +80,7 @@ def lock_script(
         "entry": entry,
         "rotation": render_audit_logrotate(paths),
     }
-    return run_script(host, "lock", {**paths.variables, **variables}, timeout=SCRIPT_TIMEOUT)
+    return run_script(host, LOCK_SCRIPT, {**paths.variables, **variables}, timeout=SCRIPT_TIMEOUT)
 
 
 class HeldLocks:
@@ -212,6 +218,6 @@ def under_own_lock(
 
 
 def _abandoned_lock_id(host: Host, paths: EnginePaths) -> str:
-    answer = run_script(host, "lock_holder", paths.variables, timeout=SCRIPT_TIMEOUT)
+    answer = run_script(host, LOCK_HOLDER_SCRIPT, paths.variables, timeout=SCRIPT_TIMEOUT)
     found = read_holder(answer.lines)
     return found.lock.id if found.lock and not found.holder else ""

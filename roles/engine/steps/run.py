@@ -13,6 +13,7 @@ from pyinfra.api import Host, Inventory
 from pyinfra.api.state import StateStage
 
 from roles.engine.command import Command
+from roles.engine.declared_script import Script
 from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.scripts import ScriptResult, run_script
@@ -48,7 +49,7 @@ class Hosts:
     def ask(
         self,
         member: Member,
-        script: str,
+        script: Script,
         variables: Mapping[str, str] | None = None,
         timeout: int | None = None,
     ) -> ScriptResult:

@@ -8,6 +8,7 @@ from shutil import copyfileobj
 from paramiko import SSHException
 from pyinfra.api import FileUploadCommand
 
+from roles.engine.declared_script import Script
 from roles.engine.member import Member
 from roles.engine.ssh.streaming import streaming_script
 from roles.engine.steps.changes import Commands, steps
@@ -29,7 +30,7 @@ def upload(run: LockedRun, file: Path, incoming: str, uploads: str) -> Commands:
 
 
 def download(
-    run: LockedRun, source: Member, script: str, variables: Mapping[str, str], file: Path
+    run: LockedRun, source: Member, script: Script, variables: Mapping[str, str], file: Path
 ) -> bool:
     """Write the output of a script on `source` to a local file; return whether that succeeded."""
     try:

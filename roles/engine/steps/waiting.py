@@ -12,7 +12,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
-from roles.engine.steps.held_locks import SCRIPT_TIMEOUT, HeldLocks
+from roles.engine.steps.held_locks import LOCK_HOLDER_SCRIPT, SCRIPT_TIMEOUT, HeldLocks
 from roles.engine.steps.lock import HELD, Lock, is_abandoned, read_holder, read_lock
 from roles.engine.steps.run import LockedRun
 
@@ -65,7 +65,7 @@ def current_holder(run: LockedRun, member: Member) -> Lock | None:
     Only the lock is read, which is cheaper than reading all of the host's facts. The result is also
     None if the host doesn't respond. The next read of the host's facts reports that error.
     """
-    return read_holder(run.ask(member, "lock_holder", timeout=SCRIPT_TIMEOUT).lines).holder
+    return read_holder(run.ask(member, LOCK_HOLDER_SCRIPT, timeout=SCRIPT_TIMEOUT).lines).holder
 
 
 def _holders(

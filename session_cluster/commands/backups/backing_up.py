@@ -17,6 +17,7 @@ from paramiko import ChannelFile, SSHException
 from pyinfra import logger
 
 from roles.agent.limits import BUSY_TIMEOUT
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.ssh.streaming import stderr_tail, streaming_script
@@ -48,12 +49,22 @@ MAX_EXPIRED_SESSIONS = 5
 # A glob for the timestamp in a backup's name. A plain * would also match the backups of another app
 # whose name begins with this app's name.
 TAKEN = f"{'[0-9]' * 8}T{'[0-9]' * 6}Z"
+GIVE_CERTIFICATES_SCRIPT = Script(
+    "session_cluster/commands/backups/scripts/give_certificates.sh", inputs="paths"
+)
+GIVE_SESSIONS_SCRIPT = Script(
+    "session_cluster/commands/backups/scripts/give_sessions.sh",
+    inputs="folder sessions selection port",
+)
+NOTE_BACKUP_SCRIPT = Script(
+    "session_cluster/commands/backups/scripts/note_backup.sh", inputs="name untested error"
+)
 
 
 def _certificates(stored: BackupHosts, lb: Member) -> bytes:
     stored.require_root(lb)
     paths = " ".join(certificate_paths(stored.settings, stored.paths))
-    result = stored.ask(lb, "give_certificates", {"paths": paths}, SCRIPT_TIMEOUT)
+    result = stored.ask(lb, GIVE_CERTIFICATES_SCRIPT, {"paths": paths}, SCRIPT_TIMEOUT)
     if not result.succeeded:
         reason = " / ".join(result.lines[-3:])
         raise RefusedError(f"Can't read the certificates on {lb.name}: {reason}.")
@@ -73,7 +84,7 @@ def _sessions(stored: BackupHosts) -> Iterator[tuple[Snapshot | None, Readable |
         **second_redis(stored.settings, "test"),
         "busy_timeout": str(BUSY_TIMEOUT),
     }
-    with streaming_script(stored.host(source), "give_sessions", variables) as channel:
+    with streaming_script(stored.host(source), GIVE_SESSIONS_SCRIPT, variables) as channel:
         channel.shutdown_write()
         output = channel.makefile("rb")
         try:
@@ -166,7 +177,7 @@ def _note(stored: BackupHosts, name: str = "", is_untested: bool = False, error:
     variables = {"name": name, "untested": "yes" if is_untested else "", "error": error}
     for member in hosts_to_back_up(stored.cluster):
         if isinstance(stored.facts_or_error(member), HostFacts):
-            stored.ask(member, "note_backup", variables, SCRIPT_TIMEOUT)
+            stored.ask(member, NOTE_BACKUP_SCRIPT, variables, SCRIPT_TIMEOUT)
 
 
 def _write(stored: BackupHosts) -> tuple[Path, datetime, Snapshot | None]:

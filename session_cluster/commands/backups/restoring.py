@@ -14,6 +14,7 @@ from pyinfra import logger
 from pyinfra.api import FunctionCommand, Host, State
 
 from roles.agent.limits import BUSY_TIMEOUT
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult, run_script
@@ -38,6 +39,17 @@ from session_cluster.shared.cluster.settings import Settings
 # it has received the complete snapshot.
 READY, WHOLE = "ready", "whole"
 COPY_TIMEOUT = 1800
+RECEIVE_SESSIONS_SCRIPT = Script(
+    "session_cluster/commands/backups/scripts/receive_sessions.sh",
+    inputs="folder format version bytes sha256 memory",
+)
+RESTORE_CERTIFICATES_SCRIPT = Script(
+    "session_cluster/commands/backups/scripts/restore_certificates.sh", inputs="paths copy"
+)
+RESTORE_SESSIONS_SCRIPT = Script(
+    "session_cluster/commands/backups/scripts/restore_sessions.sh",
+    inputs="folder sessions selection port taken move",
+)
 
 
 @dataclass(frozen=True, eq=False)
@@ -95,7 +107,7 @@ def upload_sessions(host: Host, settings: Settings, backup: Backup) -> dict[str,
         "memory": str(sessions.memory),
     }
     try:
-        with streaming_script(host, "receive_sessions", variables) as channel:
+        with streaming_script(host, RECEIVE_SESSIONS_SCRIPT, variables) as channel:
             output = channel.makefile("r")
             answer = output.readline().strip()
             if answer == READY:
@@ -163,7 +175,7 @@ def restore_certificates(stored: BackupHosts, member: Member) -> Commands:
             "paths": " ".join(certificate_paths(stored.settings, stored.paths)),
             "copy": b64encode(copy).decode(),
         }
-        yield FunctionCommand(_run, (stored, "restore_certificates", variables), {})
+        yield FunctionCommand(_run, (stored, RESTORE_CERTIFICATES_SCRIPT, variables), {})
 
 
 @step("Restore the sessions")
@@ -178,11 +190,11 @@ def _restore_sessions(state: State, host: Host, stored: BackupHosts, backup: Bac
         variables = upload_sessions(host, stored.settings, backup)
     except RefusedError as error:
         return refuse(state, host, str(error))
-    return _run(state, host, stored, "restore_sessions", variables | moving_sessions())
+    return _run(state, host, stored, RESTORE_SESSIONS_SCRIPT, variables | moving_sessions())
 
 
 def _run(
-    state: State, host: Host, stored: BackupHosts, script: str, variables: Mapping[str, str]
+    state: State, host: Host, stored: BackupHosts, script: Script, variables: Mapping[str, str]
 ) -> bool:
     def work(lock: Lock) -> ScriptResult:
         locked = {"lock_id": lock.id, "busy_timeout": str(BUSY_TIMEOUT)}

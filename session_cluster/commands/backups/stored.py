@@ -1,12 +1,12 @@
 """Locates the sessions and certificates on the hosts, for `backup` and `restore`."""
 
 from functools import cache
+from pathlib import Path
 
 from pyinfra.api import Inventory
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.scripts import script_file
 from roles.engine.steps.lock import new_id
 from roles.lb.tls_paths import TlsPaths
 from session_cluster.shared.cluster.cluster import Cluster
@@ -14,6 +14,8 @@ from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.hosts import ClusterHosts
+
+SCRIPTS = Path(__file__).with_name("scripts")
 
 
 class BackupHosts(ClusterHosts):
@@ -77,14 +79,14 @@ def second_redis(settings: Settings, purpose: str) -> dict[str, str]:
     return {
         "folder": f"{settings.paths.redis_state}/{purpose}-{new_id()}",
         "sessions": settings.session_keys,
-        "selection": script_file("select_sessions.lua").read_text(encoding="utf-8"),
+        "selection": (SCRIPTS / "select_sessions.lua").read_text(encoding="utf-8"),
         "port": str(settings.redis_port),
     }
 
 
 def moving_sessions() -> dict[str, str]:
     """Return the variables for parts/moving_sessions.sh, which fills the live Redis."""
-    return {"move": script_file("move_sessions.lua").read_text(encoding="utf-8")}
+    return {"move": (SCRIPTS / "move_sessions.lua").read_text(encoding="utf-8")}
 
 
 def hosts_to_back_up(cluster: Cluster) -> list[Member]:

@@ -4,11 +4,16 @@ from collections.abc import Iterator
 
 from roles.agent.facts import facts_in
 from roles.app.steps import FOLDER_SECONDS
+from roles.engine.declared_script import Script
 from roles.engine.member import Member
 from roles.engine.steps.once import once
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
+
+APP_USER_SCRIPT = Script(
+    "roles/app/scripts/app_user.sh", inputs="user group directory java_command"
+)
 
 
 @once
@@ -29,7 +34,7 @@ def app_user_error(server: tuple[Run, Member]) -> str | None:
         "directory": directory,
         "java_command": settings.java_command,
     }
-    result = run.ask(member, "app_user", variables, FOLDER_SECONDS)
+    result = run.ask(member, APP_USER_SCRIPT, variables, FOLDER_SECONDS)
     if not result.succeeded:
         return f"app_working_directory {directory} could not be read: check that it is mounted."
     errors = {

@@ -9,6 +9,7 @@ from pyinfra.api.output import format_text
 from pyinfra.operations.util.files import generate_color_diff
 
 from roles.app import steps as app
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import InstalledFile, compared, plain
 from roles.engine.member import Member
@@ -26,6 +27,9 @@ READING_TIMEOUT = 30
 # `_read` returns file contents by path, plus one special entry under this key. The entry is a
 # preview of nginx.conf with the planned worker limits, generated on the host by files.sh.
 NGINX_CONF_PREVIEW = "sized"
+FILES_SCRIPT = Script(
+    "session_cluster/commands/deploy/scripts/files.sh", inputs="paths connections open_files"
+)
 
 
 def show_differences(run: Run, routing: lb.Routing) -> None:
@@ -86,7 +90,7 @@ def _read(run: Run, member: Member, paths: Collection[str]) -> Mapping[str, str]
     if member in run.cluster.lb:
         sizes = lb.worker_limit_variables(run, member)
     variables = {"paths": "\n".join([*paths, LbPaths.nginx_conf]), **sizes}
-    result = run.ask(member, "files", variables, READING_TIMEOUT)
+    result = run.ask(member, FILES_SCRIPT, variables, READING_TIMEOUT)
     if not result.succeeded:
         raise RefusedError(
             f"{member.name}: can't read the files for --diff ({' / '.join(result.lines[-1:])}). "

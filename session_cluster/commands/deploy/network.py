@@ -8,6 +8,7 @@ from pyinfra import logger
 from pyinfra.api import FunctionCommand
 from pyinfra.api.state import StateStage
 
+from roles.engine.declared_script import Script
 from roles.engine.member import Member, url_address
 from roles.engine.pyinfra_internals import Stage, replace_stages
 from roles.engine.ssh.route import SshRoute, read_route
@@ -25,7 +26,7 @@ from session_cluster.shared.visits.site import (
 SCRIPT_SECONDS = 30
 
 
-def _ask(run: Run, member: Member, script: str, variables: Mapping[str, str]) -> list[str]:
+def _ask(run: Run, member: Member, script: Script, variables: Mapping[str, str]) -> list[str]:
     return run.ask(member, script, variables, SCRIPT_SECONDS).lines
 
 

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from roles.engine.declared_script import Script
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from session_cluster.shared.cluster.accepting import difference_id
@@ -22,6 +23,9 @@ ASKING_SECONDS = 30
 ADVICE = (
     "Mount shared storage, such as NFS, there on every app server, or keep the files in the "
     "database or an object store: docs/apps.md."
+)
+FOLDER_STORAGE_SCRIPT = Script(
+    "session_cluster/commands/deploy/scripts/folder_storage.sh", inputs="folders"
 )
 
 
@@ -113,7 +117,7 @@ def _runs_that_way(run: Run, folder: str) -> bool:
 
 
 def _storages(run: Run, server: Member, folders: Sequence[str]) -> dict[str, Storage]:
-    result = run.ask(server, "folder_storage", {"folders": " ".join(folders)}, ASKING_SECONDS)
+    result = run.ask(server, FOLDER_STORAGE_SCRIPT, {"folders": " ".join(folders)}, ASKING_SECONDS)
     found = dict.fromkeys(folders, Storage())
     for line in lines_after("storage ", result.lines):
         folder, content, *mount = line.split()

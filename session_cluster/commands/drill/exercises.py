@@ -6,6 +6,7 @@ The hosts recover from each failure automatically, even if the command is interr
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.steps.changes import command, required
 from roles.redis.sentinel_files import failover_timeout_ms
@@ -23,6 +24,9 @@ TILT_SECONDS = 30
 # tied election, the Sentinels wait for twice that timeout before they vote again. A factor of 5
 # therefore covers two ties and a third election.
 ELECTION_TIMEOUTS = 5
+KILL_PRIMARY_SCRIPT = Script(
+    "session_cluster/commands/drill/scripts/kill_primary.sh", inputs="election_seconds"
+)
 
 
 @dataclass(frozen=True)
@@ -90,7 +94,7 @@ def _kill_primary(run: Run, visitors: Sequence[Visitor]) -> str:
     old = run.redis.primary()
     timeout_ms = failover_timeout_ms(run.cluster.redis_group)
     seconds = TILT_SECONDS + ELECTION_TIMEOUTS * timeout_ms // 1000
-    required(run, old, "kill_primary", {"election_seconds": str(seconds)})
+    required(run, old, KILL_PRIMARY_SCRIPT, {"election_seconds": str(seconds)})
     _wait_for_recovery(run)
     if (new := run.redis.primary()) == old:
         raise RefusedError(

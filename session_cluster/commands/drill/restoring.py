@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from pathlib import Path
 
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.steps.changes import required
 from session_cluster.commands.backups.backing_up import backup_files
@@ -13,6 +14,15 @@ from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.sessions import session_cookies, session_keys
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
+
+RESTORE_TEST_SESSION_SCRIPT = Script(
+    "session_cluster/commands/drill/scripts/restore_test_session.sh",
+    inputs="folder sessions selection port move keys",
+)
+COUNT_SAVED_SESSIONS_SCRIPT = Script(
+    "session_cluster/commands/drill/scripts/count_saved_sessions.sh",
+    inputs="folder sessions selection port taken",
+)
 
 
 def practise_restore(run: Run, visitors: Sequence[Visitor]) -> str:
@@ -25,7 +35,7 @@ def _restore_session(run: Run, visitor: Visitor) -> str:
     settings, primary = run.settings, run.redis.primary()
     keys = " ".join(session_keys(settings, visitor.cookies))
     variables = {**second_redis(settings, "drill"), **moving_sessions(), "keys": keys}
-    lines = required(run, primary, "restore_test_session", variables, COPY_TIMEOUT)
+    lines = required(run, primary, RESTORE_TEST_SESSION_SCRIPT, variables, COPY_TIMEOUT)
     deleted, restored = map(int, lines[-1].split())
     if not deleted:
         return "a new snapshot loads, but the journey leaves no session in Redis to restore"
@@ -64,7 +74,7 @@ def _test_backup(run: Run, file: Path) -> str:
     if (snapshot := backup.manifest.sessions) is None:
         raise RefusedError(f"{file} contains no sessions: make a new backup.")
     variables = upload_sessions(run.host(primary), settings, backup)
-    lines = required(run, primary, "count_saved_sessions", variables, COPY_TIMEOUT)
+    lines = required(run, primary, COUNT_SAVED_SESSIONS_SCRIPT, variables, COPY_TIMEOUT)
     alive, ended = map(int, lines[-1].split())
     if snapshot.restored and not (alive or ended):
         raise RefusedError(

@@ -13,6 +13,7 @@ import click
 
 from roles.agent.facts import facts_in
 from roles.app.artifact import Artifact
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.facts import number, read_facts
 from roles.engine.inventory_file import read_inventory
@@ -24,6 +25,7 @@ from roles.system.facts import SystemFacts
 from session_cluster.commands.init.files import NewSite, write_files
 from session_cluster.commands.init.other_sites import avoid_site_conflicts
 from session_cluster.commands.init.readiness import deploy_error, host_errors
+from session_cluster.shared.cluster.connections import CONNECTIONS_SCRIPT
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.verify.host_keys import compare
 from session_cluster.verify.target import connect_all, write_logins
@@ -32,6 +34,7 @@ CHECKED = (
     "Checked: the settings, the JAR's libraries, and each host's SSH, sudo, Java, ports and space. "
     "Not tried: the app's start, its database and the journey."
 )
+ADDRESSES_SCRIPT = Script("roles/system/scripts/addresses.sh")
 
 
 def conclude(inventory: Path, to_do: list[str]) -> bool:
@@ -122,7 +125,7 @@ def find_addresses(inventory: Path) -> dict[str, str]:
         try:
             if errors := connect_all(logins):
                 raise RefusedError("\n".join(errors))
-            script = script_text("addresses", {})
+            script = script_text(ADDRESSES_SCRIPT, {})
             found = {
                 name: read_facts(LoginFacts, facts_in(login.output(script)))
                 for name, login in logins.items()
@@ -138,7 +141,7 @@ def _blocked(logins: Mapping[str, SshLogin], found: Mapping[str, LoginFacts]) ->
     endpoints = [
         f"{each}/{facts.ssh_port}" for facts in found.values() for each in candidates(facts)
     ]
-    script = script_text("connections", {"endpoints": " ".join(endpoints)})
+    script = script_text(CONNECTIONS_SCRIPT, {"endpoints": " ".join(endpoints)})
     with ThreadPoolExecutor(len(logins)) as pool:
         outputs = pool.map(lambda login: facts_in(login.output(script)), logins.values())
         return {each.partition("/")[0] for output in outputs for each in output.get("blocked", ())}

@@ -13,7 +13,7 @@ from session_cluster.commands.deploy.preflight import preflight_errors
 from session_cluster.shared.cluster.connections import blocked_from, opening_advice
 from session_cluster.shared.cluster.facts import HostFacts, parse_facts
 from session_cluster.shared.cluster.public_links import added_links_error
-from session_cluster.shared.run.gathering import fact_variables
+from session_cluster.shared.run.gathering import FACTS_SCRIPT, fact_variables
 from session_cluster.shared.visits.site import connection_error
 from session_cluster.verify.target import Target, open_target
 
@@ -53,7 +53,7 @@ def _is_root(target: Target, member: Member) -> bool:
 
 def _facts(target: Target, member: Member) -> HostFacts:
     variables = {**target.paths.variables, **fact_variables(target.cluster, member)}
-    return parse_facts(target.ask(member, "facts", variables))
+    return parse_facts(target.ask(member, FACTS_SCRIPT, variables))
 
 
 def _obstacles(target: Target, member: Member, artifact: Artifact) -> Iterator[str]:

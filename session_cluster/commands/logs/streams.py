@@ -14,6 +14,7 @@ from pyinfra.api import Host
 from roles.agent.log_search.search import CAUGHT_UP, ENTRY, PROBLEM, Entry, decoded
 from roles.agent.queries.search_log import POLL_SECONDS, Log, Search
 from roles.engine.agent import variables_of
+from roles.engine.declared_script import Script
 from roles.engine.ssh.streaming import stream_query
 from roles.engine.ssh.sudo import SUDO_ADVICE
 from session_cluster.shared.output.shell_run import LOST, NO_EXIT_CODE
@@ -23,6 +24,9 @@ QUEUE_LENGTH = 1000
 # A new entry waits this long for earlier entries from other hosts, which can take over two polls.
 HOLD_SECONDS = 3 * POLL_SECONDS
 PAUSE_SECONDS = 0.05
+STREAM_LOG_SCRIPT = Script(
+    "session_cluster/commands/logs/scripts/stream_log.sh", inputs="since until pattern last follows"
+)
 
 
 class Found(NamedTuple):
@@ -49,7 +53,9 @@ class Stream:
 
     def run(self, log: Log, search: Search) -> None:
         try:
-            result = stream_query(self._host, "stream_log", variables_of(log, search), self._take)
+            result = stream_query(
+                self._host, STREAM_LOG_SCRIPT, variables_of(log, search), self._take
+            )
             if result.code:
                 reason = self._other_line or result.errors.decode()
                 advice = f". {SUDO_ADVICE}" if reason.startswith("sudo") else ""

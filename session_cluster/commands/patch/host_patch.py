@@ -12,11 +12,12 @@ from tenacity import RetryError, Retrying, retry_if_not_result, stop_after_delay
 
 from roles.agent.facts import facts_in
 from roles.app.steps import archive_service
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.facts import read_facts
 from roles.engine.member import Member
 from roles.engine.ssh.sudo import reconnect
-from roles.engine.steps.changes import command, required
+from roles.engine.steps.changes import BACKGROUND_SCRIPT, command, required
 from roles.system.steps import FETCH_TIMEOUT
 from session_cluster.commands.deploy.session_check import create_test_sessions, require_sessions
 from session_cluster.commands.patch.facts import Updates, read_updates
@@ -31,6 +32,20 @@ from session_cluster.shared.run.run import Run
 
 # A marker file whose absence shows that the host has rebooted, because a reboot empties /run.
 BEFORE_REBOOT = "/run/session-cluster-rebooting"
+FIND_UPDATES_SCRIPT = Script(
+    "session_cluster/commands/patch/scripts/find_updates.sh",
+    inputs="patch_updates refreshes lock_timeout roles",
+)
+INSTALL_UPDATES_SCRIPT = Script(
+    "session_cluster/commands/patch/scripts/install_updates.sh",
+    inputs="packages lock_timeout roles",
+)
+RESTART_SERVICES_SCRIPT = Script(
+    "session_cluster/commands/patch/scripts/restart_services.sh", inputs="roles"
+)
+HAS_REBOOTED_SCRIPT = Script(
+    "session_cluster/commands/patch/scripts/has_rebooted.sh", inputs="marker"
+)
 
 
 def find_updates(run: Run, member: Member, refreshes: bool = True) -> Updates:
@@ -41,7 +56,9 @@ def find_updates(run: Run, member: Member, refreshes: bool = True) -> Updates:
         "lock_timeout": str(settings.apt_lock_timeout),
         "roles": " ".join(run.cluster.roles(member)),
     }
-    result = run.ask(member, "find_updates", variables, settings.apt_lock_timeout + FETCH_TIMEOUT)
+    result = run.ask(
+        member, FIND_UPDATES_SCRIPT, variables, settings.apt_lock_timeout + FETCH_TIMEOUT
+    )
     return read_updates(result.lines)
 
 
@@ -73,7 +90,7 @@ class HostPatch:
         facts = run.facts(member)
         if facts.wants_archive and facts.release:
             service = archive_service(run, facts.release, run.decision.java(member))
-            required(run, member, "background", service)
+            required(run, member, BACKGROUND_SCRIPT, service)
             self.host.log("makes a new class archive in the background")
         # Check which updates are still pending. Refresh apt's package lists only if the check
         # before the patch failed (`complete` is false). A needless refresh could find a newly
@@ -110,7 +127,7 @@ class HostPatch:
             "lock_timeout": str(self.run.settings.apt_lock_timeout),
             "roles": " ".join(self.roles),
         }
-        lines = required(self.run, self.member, "install_updates", variables)
+        lines = required(self.run, self.member, INSTALL_UPDATES_SCRIPT, variables)
         needs = read_facts(Updates, facts_in(lines))
         self._errors = needs.install_errors
         if needs.unsafe_to_reboot:
@@ -121,7 +138,7 @@ class HostPatch:
             self._reboot()
         elif roles := [role for role in self.roles if role in self._left or updates.unfinished]:
             self.host.log(f"restarts {' and '.join(roles)}")
-            required(self.run, self.member, "restart_services", {"roles": " ".join(roles)})
+            required(self.run, self.member, RESTART_SERVICES_SCRIPT, {"roles": " ".join(roles)})
 
     def _rollout(self, suspends: str = "", resumes: str = "") -> Rollout:
         Observer(self.run).read_again()
@@ -172,7 +189,9 @@ class HostPatch:
         command(run, self.member, f"touch {BEFORE_REBOOT} && {later} systemctl reboot")
 
         def responds(member: Member) -> bool:
-            return run.ask(member, "has_rebooted", {"marker": BEFORE_REBOOT}, timeout=10).succeeded
+            return run.ask(
+                member, HAS_REBOOTED_SCRIPT, {"marker": BEFORE_REBOOT}, timeout=10
+            ).succeeded
 
         def is_back() -> bool:
             if reconnect(self.host) or not responds(self.member):

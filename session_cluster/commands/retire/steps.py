@@ -12,6 +12,7 @@ from pyinfra.api import FunctionCommand, Host, Inventory, State, operation
 from roles.agent.facts import facts_in
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.app.ownership import foreign_files
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.scripts import ScriptResult, run_script
@@ -35,6 +36,11 @@ ROLES = ("lb", "app", "redis")
 LOOK_TIMEOUT = 30
 # How many seconds the app may take to finish its requests and stop.
 STOP_TIMEOUT = 180
+RETIRE_SCRIPT = Script(
+    "session_cluster/commands/retire/scripts/retire.sh",
+    inputs="action roles data_folders other_sites_file other_sites_text",
+)
+ENTRIES_SCRIPT = Script("roles/system/scripts/entries.sh")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -115,7 +121,7 @@ def _run(
         "other_sites_file": site.kept_file if site else "",
         "other_sites_text": b64encode(site.kept_text.encode(ANY_ENCODING)).decode() if site else "",
     }
-    return run_script(host, "retire", variables, timeout=limits[action])
+    return run_script(host, RETIRE_SCRIPT, variables, timeout=limits[action])
 
 
 def _lines(host: Host, result: ScriptResult) -> list[str]:
@@ -125,7 +131,7 @@ def _lines(host: Host, result: ScriptResult) -> list[str]:
 
 
 def _find_traces(host: Host, paths: Paths) -> AppTraces:
-    listed = run_script(host, "entries", paths.variables, timeout=LOOK_TIMEOUT)
+    listed = run_script(host, ENTRIES_SCRIPT, paths.variables, timeout=LOOK_TIMEOUT)
     entries = read_entries(facts_in(_lines(host, listed)))
     found = {"lb": list(foreign_to_lb(paths, entries)), "app": list(foreign_files(paths, entries))}
     foreign = {role: files for role, files in found.items() if files}

@@ -24,6 +24,7 @@ from roles.lb.old_files import adopted_files, remaining_files
 from roles.lb.own_site import with_host_files
 from roles.lb.syntax import Directive, parse, word
 from session_cluster.features.adoption.old_site.targets import VARIABLE, target_of
+from session_cluster.shared.cluster.connections import CONNECTIONS_SCRIPT
 from session_cluster.shared.run.gathering import FACTS_TIMEOUT
 from session_cluster.shared.run.run import Run
 
@@ -218,7 +219,7 @@ class UpstreamReader:
 
     def _is_open(self, address: str, port: int) -> bool:
         place = f"{address}/{port}"
-        result = self._run.ask(self._lb, "connections", {"endpoints": place}, FACTS_TIMEOUT)
+        result = self._run.ask(self._lb, CONNECTIONS_SCRIPT, {"endpoints": place}, FACTS_TIMEOUT)
         if not result.succeeded:
             reason = " / ".join(result.lines[-3:])
             raise RefusedError(f"{self._lb.name} could not be read: {reason}")

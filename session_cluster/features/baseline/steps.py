@@ -6,6 +6,7 @@ that confirmation, the host reverts the change automatically.
 
 from pyinfra.api import FunctionCommand
 
+from roles.engine.declared_script import Script
 from roles.engine.installed_files import InstalledFile, checksum, plain_files
 from roles.engine.member import Member
 from roles.engine.steps.changes import (
@@ -19,6 +20,11 @@ from roles.engine.steps.changes import (
 from session_cluster.features.baseline.declarations import BaselinePaths
 from session_cluster.features.baseline.files import baseline_files
 from session_cluster.shared.run.run import Run
+
+BASELINE_SCRIPT = Script(
+    "session_cluster/features/baseline/scripts/baseline.sh",
+    inputs="action sshd_text kernel_text trial",
+)
 
 
 def _variables(action: str) -> dict[str, str]:
@@ -41,6 +47,6 @@ def apply(run: Run, member: Member) -> Commands:
     found = run.facts(member).baseline
     if run.settings.baseline:
         if found != checksum(*baseline_files().values()):
-            yield FunctionCommand(on_trial, (run, "baseline", _variables("try")), {})
+            yield FunctionCommand(on_trial, (run, BASELINE_SCRIPT, _variables("try")), {})
     elif found:
-        yield script_step(run, "baseline", _variables("leave"), TRIAL_TIMEOUT)
+        yield script_step(run, BASELINE_SCRIPT, _variables("leave"), TRIAL_TIMEOUT)

@@ -12,13 +12,14 @@ from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
 from hashlib import sha256
 from ipaddress import ip_address
+from pathlib import Path
 
 from roles.agent.health.judging import is_other_certificate
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.agent import PYTHON_PACKAGE
+from roles.engine.declared_script import Script
 from roles.engine.installed_files import checksum, in_base64
 from roles.engine.member import Member
-from roles.engine.scripts import script_file
 from roles.engine.steps.changes import Commands, script_step, step
 from roles.engine.templates import render
 from roles.lb.old_files import adopted_files
@@ -49,6 +50,15 @@ NAME_TIMEOUT = 60
 # too.
 SELF_SIGNED_DAYS = 397
 SELF_SIGNED_TIMEOUT = 60
+CERTIFICATES_SCRIPT = Script(
+    "session_cluster/features/certificates/scripts/certificates.sh", inputs="alternatives days"
+)
+ACME_SCRIPT = Script(
+    "session_cluster/features/certificates/scripts/acme.sh",
+    inputs="asks moves directory email names renewal_hook_text renewal_retry_text leads_here",
+)
+ACME_LEAVE_SCRIPT = Script("session_cluster/features/certificates/scripts/acme_leave.sh")
+SCRIPTS = Path(__file__).with_name("scripts")
 
 
 def tls_files(run: Run, member: Member) -> TlsFiles:
@@ -110,7 +120,7 @@ def make_self_signed(run: Run, member: Member) -> Commands:
             "alternatives": alternatives(run.settings.server_names),
             "days": str(SELF_SIGNED_DAYS),
         }
-        yield script_step(run, "certificates", variables, SELF_SIGNED_TIMEOUT)
+        yield script_step(run, CERTIFICATES_SCRIPT, variables, SELF_SIGNED_TIMEOUT)
 
 
 def render_renewal_hook(paths: TlsPaths) -> str:
@@ -153,14 +163,14 @@ def request_from_ca(run: Run, member: Member) -> Commands:
         "names": " ".join(settings.server_names),
         "renewal_hook_text": in_base64(render_renewal_hook(paths)),
         "renewal_retry_text": in_base64(render_renewal_retry(paths)),
-        "leads_here": in_base64(script_file("leads_here.py").read_text(encoding="utf-8")),
+        "leads_here": in_base64((SCRIPTS / "leads_here.py").read_text(encoding="utf-8")),
     }
     timeout = 2 * BUSY_TIMEOUT + ACME_REQUEST_TIMEOUT + NAME_TIMEOUT * len(settings.server_names)
-    yield script_step(run, "acme", variables, timeout)
+    yield script_step(run, ACME_SCRIPT, variables, timeout)
 
 
 @step("Stop renewing the CA's certificate")
 def stop_renewing(run: Run, member: Member) -> Commands:
     """Stop renewing a certificate that is no longer configured."""
     if run.settings.tls != "acme" and run.facts(member).acme:
-        yield script_step(run, "acme_leave", {}, BUSY_TIMEOUT)
+        yield script_step(run, ACME_LEAVE_SCRIPT, {}, BUSY_TIMEOUT)

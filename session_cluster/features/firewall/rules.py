@@ -6,6 +6,7 @@ from enum import StrEnum
 
 from pyinfra.api.command import FunctionCommand, PyinfraCommand
 
+from roles.engine.declared_script import Script
 from roles.engine.installed_files import InstalledFile, checksum, plain_files
 from roles.engine.member import Member
 from roles.engine.steps.changes import (
@@ -41,6 +42,10 @@ from session_cluster.features.firewall.services import services_of
 from session_cluster.shared.run.run import Run
 
 CHOICE = 'Set firewall="on" to enable it anyway.'
+FIREWALL_SCRIPT = Script(
+    "session_cluster/features/firewall/scripts/firewall.sh",
+    inputs="action rules trial table_text port_filter_text loader_text unit_text hook_text",
+)
 
 
 def announced_firewall(run: Run) -> list[str]:
@@ -165,11 +170,13 @@ def _variables(action: FirewallAction, rules: Sequence[str]) -> dict[str, str]:
 def set_rules(run: Run, rules: Sequence[str]) -> PyinfraCommand:
     """Install rules without a trial, so they must not restrict SSH any further."""
     variables = _variables(FirewallAction.OPEN, rules)
-    return script_step(run, "firewall", variables, TRIAL_TIMEOUT)
+    return script_step(run, FIREWALL_SCRIPT, variables, TRIAL_TIMEOUT)
 
 
 def _try_rules(run: Run, rules: Sequence[str]) -> PyinfraCommand:
-    return FunctionCommand(on_trial, (run, "firewall", _variables(FirewallAction.TRY, rules)), {})
+    return FunctionCommand(
+        on_trial, (run, FIREWALL_SCRIPT, _variables(FirewallAction.TRY, rules)), {}
+    )
 
 
 def _has_current_filter_files(found: FoundFirewall) -> bool:

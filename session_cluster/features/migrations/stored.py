@@ -8,12 +8,16 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from roles.agent.facts import facts_in
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from session_cluster.features.migrations.analysis.migration import Migration
 from session_cluster.shared.run.run import Run
 
 LIST_SECONDS = 60
+LIST_MIGRATIONS_SCRIPT = Script(
+    "session_cluster/features/migrations/scripts/list_migrations.sh", inputs="revision files"
+)
 
 
 @dataclass(frozen=True)
@@ -50,7 +54,7 @@ def read_list(
         likely = [each for each in likely if each.is_callback]
     files = "\n".join(dict.fromkeys(each.file for each in likely if each.file))
     variables = {"revision": revision, "files": files}
-    result = run.ask(server, "list_migrations", variables, LIST_SECONDS)
+    result = run.ask(server, LIST_MIGRATIONS_SCRIPT, variables, LIST_SECONDS)
     if not result.succeeded:
         raise RefusedError(
             f"{server.name}: the migrations of {revision} can't be read "

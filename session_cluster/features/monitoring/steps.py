@@ -3,6 +3,7 @@
 import re
 
 from roles.engine.agent import variables_of
+from roles.engine.declared_script import Script
 from roles.engine.installed_files import checksum, encoded
 from roles.engine.member import Member
 from roles.engine.scripts import script_text
@@ -12,8 +13,18 @@ from session_cluster.commands.backups.stored import hosts_to_back_up
 from session_cluster.features.monitoring.declarations import MonitoringPaths, MonitoringSettings
 from session_cluster.shared.cluster.cluster import GROUPS
 from session_cluster.shared.cluster.facts import expected_of
-from session_cluster.shared.run.gathering import fact_variables
+from session_cluster.shared.run.gathering import FACTS_SCRIPT, fact_variables
 from session_cluster.shared.run.run import Run
+
+WRITE_METRICS_SCRIPT = Script(
+    "session_cluster/features/monitoring/scripts/write_metrics.sh",
+    inputs=(
+        f"{FACTS_SCRIPT.inputs} roles needed_roles site backup_hours metrics_file own_address tls"
+    ),
+)
+METRICS_TIMER_SCRIPT = Script(
+    "session_cluster/features/monitoring/scripts/metrics_timer.sh", inputs="texts"
+)
 
 
 def inventory_name(run: Run) -> str:
@@ -42,7 +53,7 @@ def metrics_script(run: Run, member: Member) -> str:
         "metrics_file": f"{folder}/{paths.metrics_unit}.prom",
         **variables_of(expected_of(cluster, member)),
     }
-    return script_text("write_metrics", variables)
+    return script_text(WRITE_METRICS_SCRIPT, variables)
 
 
 def metrics_files(settings: MonitoringSettings, script: str) -> dict[str, str]:
@@ -64,4 +75,4 @@ def apply(run: Run, member: Member) -> Commands:
     # method as the next line. With different methods, every deploy would reinstall the files.
     wanted = checksum(*texts.values()) if texts else None
     if run.facts(member).metrics != wanted:
-        yield script_step(run, "metrics_timer", {"texts": encoded(texts)})
+        yield script_step(run, METRICS_TIMER_SCRIPT, {"texts": encoded(texts)})

@@ -6,13 +6,15 @@ The copying happens inside Redis, so session data never reaches the control mach
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import replace
+from pathlib import Path
 from typing import NamedTuple
 from uuid import uuid4
 
 from gevent.pool import Group
 
-from roles.engine.scripts import ScriptResult, script_file, script_text
-from roles.engine.steps.changes import change, step_variables
+from roles.engine.declared_script import Script
+from roles.engine.scripts import ScriptResult, script_text
+from roles.engine.steps.changes import BACKGROUND_SCRIPT, change, step_variables
 from roles.redis.access import RedisAccess, redis_listing_access
 from session_cluster.shared.run.run import Run
 
@@ -24,6 +26,26 @@ MOST_BYTES = 256 * 2**20
 # Session's indexed repository sets the TTL to the session timeout plus 300 s. During those last
 # 300 s, the session has expired but is still in Redis. The other 30 s are a margin.
 ENDED_SECONDS = 330
+DELETE_COPIES_LATER_SCRIPT = Script(
+    "session_cluster/features/rehearsal/scripts/delete_copies_later.sh",
+    inputs="client password namespace lua copy_seconds",
+)
+COPY_SESSIONS_SCRIPT = Script(
+    "session_cluster/features/rehearsal/scripts/copy_sessions.sh",
+    inputs=(
+        "client password namespace lua test_session_ids most most_bytes least_seconds "
+        "copy_seconds new_ids"
+    ),
+)
+FIND_CLASSES_SCRIPT = Script(
+    "session_cluster/features/rehearsal/scripts/find_classes.sh",
+    inputs="client password namespace lua copies classes",
+)
+DELETE_COPIES_SCRIPT = Script(
+    "session_cluster/features/rehearsal/scripts/delete_copies.sh",
+    inputs="client password namespace lua",
+)
+SCRIPTS = Path(__file__).with_name("scripts")
 
 
 class RehearsalError(Exception):
@@ -59,9 +81,9 @@ def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
             **_login(run, access),
             "copy_seconds": str(COPY_SECONDS),
         }
-        text = script_text("delete_copies_later", variables)
+        text = script_text(DELETE_COPIES_LATER_SCRIPT, variables)
         service = {"service": run.paths.rehearsal_unit, "text": text}
-        return _change(run, access, "background", service)
+        return _change(run, access, BACKGROUND_SCRIPT, service)
 
     _on_redis_hosts(run, delete_later)
     timeout = min(run.facts(server).session_seconds for server in run.cluster.app)
@@ -74,7 +96,7 @@ def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
         "copy_seconds": str(COPY_SECONDS),
         "new_ids": "\n".join(f"{uuid4()} {uuid4()}" for _ in range(settings.rehearsal_sessions)),
     }
-    lines = _run(run, "copy_sessions", variables)
+    lines = _run(run, COPY_SESSIONS_SCRIPT, variables)
     live = sum(int(count) for (count,) in printed(lines, "live"))
     made = printed(lines, "copied")
     return [Copy(trial, control, extent == "partly") for trial, control, extent in made], live
@@ -89,7 +111,7 @@ def count_classes(run: Run, copies: Collection[str], classes: Collection[str]) -
         return Counter()
     # Search for the longest names first, because shop.Cart also matches shop.CartItem.
     names = " ".join(sorted(sorted(classes), key=len, reverse=True))
-    lines = _run(run, "find_classes", {"copies": " ".join(copies), "classes": names})
+    lines = _run(run, FIND_CLASSES_SCRIPT, {"copies": " ".join(copies), "classes": names})
     return Counter(name for (name,) in printed(lines, "contains"))
 
 
@@ -98,7 +120,7 @@ def delete_copies(run: Run) -> int:
 
     Copies that an interrupted command has left behind are deleted too.
     """
-    return sum(int(count) for (count,) in printed(_run(run, "delete_copies", {}), "used"))
+    return sum(int(count) for (count,) in printed(_run(run, DELETE_COPIES_SCRIPT, {}), "used"))
 
 
 def _login(run: Run, access: RedisAccess) -> dict[str, str]:
@@ -106,11 +128,11 @@ def _login(run: Run, access: RedisAccess) -> dict[str, str]:
         "client": " ".join(access.client),
         "password": access.password,
         "namespace": run.settings.session_namespace,
-        "lua": script_file("copies.lua").read_text(encoding="utf-8"),
+        "lua": (SCRIPTS / "copies.lua").read_text(encoding="utf-8"),
     }
 
 
-def _change(run: Run, access: RedisAccess, script: str, own: Mapping[str, str]) -> ScriptResult:
+def _change(run: Run, access: RedisAccess, script: Script, own: Mapping[str, str]) -> ScriptResult:
     # On a host, the kit's scripts run one at a time if they have the same `state` folder. Pass
     # Redis's state folder instead of the app's, so that this script doesn't wait for a restart of
     # the app on the same host.
@@ -118,7 +140,7 @@ def _change(run: Run, access: RedisAccess, script: str, own: Mapping[str, str]) 
     return change(run, run.host(access.member), script, variables, SCRIPT_SECONDS)
 
 
-def _run(run: Run, script: str, variables: Mapping[str, str]) -> list[str]:
+def _run(run: Run, script: Script, variables: Mapping[str, str]) -> list[str]:
     def on_host(access: RedisAccess) -> ScriptResult:
         return _change(run, access, script, {**_login(run, access), **variables})
 

@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 import httpx
 
 from roles.agent.machine.network import PROBE, TEST_HEADER
+from roles.engine.declared_script import Script
 from session_cluster.features.rehearsal.copies import RehearsalError, printed
 from session_cluster.features.rehearsal.plan import AppAddress, RehearsalResponse
 from session_cluster.shared.run.run import Run
@@ -22,6 +23,9 @@ from session_cluster.shared.visits.sessions import session_cookie_names, session
 # response by then count as untested.
 ROUND_SECONDS = 30
 USER_AGENT = "session-cluster rehearsal"
+REQUEST_PAGES_SCRIPT = Script(
+    "session_cluster/features/rehearsal/scripts/request_pages.sh", inputs="requests cookies seconds"
+)
 
 
 class PageRequester:
@@ -60,7 +64,7 @@ class PageRequester:
             "cookies": "|".join(re.sub(r"\W", ".", name) for name in self.cookies),
             "seconds": str(ROUND_SECONDS),
         }
-        result = self.run.ask(instance.member, "request_pages", variables, 2 * ROUND_SECONDS)
+        result = self.run.ask(instance.member, REQUEST_PAGES_SCRIPT, variables, 2 * ROUND_SECONDS)
         if not result.succeeded:
             raise RehearsalError(f"{instance.member.name} could not request the page")
         classes = printed(result.lines, "class")

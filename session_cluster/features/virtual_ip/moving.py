@@ -8,6 +8,7 @@ these connections have closed.
 from collections.abc import Sequence
 from ipaddress import ip_address
 
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import command, required
@@ -19,6 +20,16 @@ SPARE_SECONDS = 60
 # The timeout for another load balancer to take the address. A keepalived that has only just started
 # needs a few seconds to do so.
 TAKEOVER_SECONDS = 15
+PASS_BACK_SCRIPT = Script(
+    "session_cluster/features/virtual_ip/scripts/pass_back.sh",
+    inputs="virtual_ip family old_holder seconds",
+)
+GIVE_UP_ADDRESS_SCRIPT = Script(
+    "session_cluster/features/virtual_ip/scripts/give_up_address.sh",
+    inputs=(
+        "virtual_ip family old_holder drain_timeout takeover_seconds address_bits address_in_hex"
+    ),
+)
 
 
 def move_address(run: Run, member: Member, lbs: Sequence[Member]) -> None:
@@ -40,14 +51,14 @@ def move_address(run: Run, member: Member, lbs: Sequence[Member]) -> None:
     seconds = str(settings.drain_timeout + SPARE_SECONDS)
     others = [each for each in lbs if each != member]
     for other in others:
-        required(run, other, "pass_back", {**variables, "seconds": seconds})
+        required(run, other, PASS_BACK_SCRIPT, {**variables, "seconds": seconds})
     drain = {
         "drain_timeout": str(settings.drain_timeout),
         "takeover_seconds": str(TAKEOVER_SECONDS),
         "address_bits": str(address.max_prefixlen),
         "address_in_hex": hex(int(address)),
     }
-    for line in required(run, member, "give_up_address", {**variables, **drain}):
+    for line in required(run, member, GIVE_UP_ADDRESS_SCRIPT, {**variables, **drain}):
         run.host(member).log(line)
     for other in others:
         run.forget(other)

@@ -11,6 +11,7 @@ from functools import partial
 from pyinfra import host
 from pyinfra.api import FunctionCommand, operation
 
+from roles.engine.declared_script import Script
 from roles.engine.installed_files import InstalledFile, checksum, in_base64, plain_files
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, on_trial
@@ -27,6 +28,9 @@ from session_cluster.shared.run.run import Run
 
 # A function that requests the site at the virtual address, and returns an error message or None.
 Visit = Callable[[], str | None]
+VIRTUAL_IP_SCRIPT = Script(
+    "session_cluster/features/virtual_ip/scripts/virtual_ip.sh", inputs="file_lines left trial"
+)
 
 
 def desired_files(run: Run, member: Member, lbs: Sequence[Member]) -> dict[str, str]:
@@ -101,7 +105,7 @@ def configure_address(
     if unused or not _is_current(found, texts):
         file_lines = "".join(_file_line(path, text) for path, text in texts.items())
         variables = {"file_lines": file_lines, "left": " ".join(unused)}
-        yield FunctionCommand(on_trial, (run, "virtual_ip", variables, visit), {})
+        yield FunctionCommand(on_trial, (run, VIRTUAL_IP_SCRIPT, variables, visit), {})
 
 
 def apply(run: Run, member: Member) -> None:

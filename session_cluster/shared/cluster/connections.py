@@ -3,13 +3,16 @@
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from roles.engine.declared_script import Script
 from roles.engine.member import Member
 from roles.system.packet_filter import iptables_for, opening_command
 from session_cluster.shared.cluster.cluster import Cluster
 
 # A function that runs a script as root on a host, and returns the output lines. The arguments are
-# the host, the script's name and the script's variables.
-Ask = Callable[[Member, str, Mapping[str, str]], Sequence[str]]
+# the host, the script and its variables.
+Ask = Callable[[Member, Script, Mapping[str, str]], Sequence[str]]
+CONNECTIONS_SCRIPT = Script("roles/system/scripts/connections.sh", inputs="endpoints")
+PACKET_FILTER_SCRIPT = Script("roles/system/scripts/packet_filter.sh", inputs="iptables")
 
 
 @dataclass(frozen=True)
@@ -39,7 +42,7 @@ def blocked_from(
     """Yield the ports that `source` needs but can't reach, because of a firewall or routing."""
     needed = {target: needed_ports(cluster, source, target) for target in targets}
     endpoints = [f"{target.address}/{port}" for target in targets for port in needed[target]]
-    lines = ask(source, "connections", {"endpoints": " ".join(endpoints)}) if endpoints else []
+    lines = ask(source, CONNECTIONS_SCRIPT, {"endpoints": " ".join(endpoints)}) if endpoints else []
     for target in targets:
         if ports := [
             port for port in needed[target] if f"blocked {target.address}/{port}" in lines
@@ -51,7 +54,7 @@ def blocked_from(
 def opening_advice(ask: Ask, target: Member, ports: Collection[int], source: Member | None) -> str:
     """Return advice on opening `target`'s ports to `source`, or to visitors if `source` is None."""
     iptables = iptables_for(target.address)
-    rules = ask(target, "packet_filter", {"iptables": iptables})
+    rules = ask(target, PACKET_FILTER_SCRIPT, {"iptables": iptables})
     address = source.address if source else None
     commands = [each for port in ports if (each := opening_command(rules, iptables, port, address))]
     way = (

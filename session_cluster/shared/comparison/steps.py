@@ -16,6 +16,7 @@ from pyinfra.api.state import StateStage
 
 from roles.app.own_files import read_env_file
 from roles.app.own_values import Override
+from roles.engine.declared_script import Script
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import file_of
 from roles.engine.steps.changes import Commands, script_step, step
@@ -32,6 +33,10 @@ from session_cluster.shared.comparison.inventories import name_of
 from session_cluster.shared.comparison.overrides import overrides_of
 from session_cluster.shared.comparison.reading import app_changes
 from session_cluster.shared.run.run import Run
+
+RECORD_SITE_SCRIPT = Script(
+    "session_cluster/shared/comparison/scripts/record_site.sh", inputs="text"
+)
 
 
 def announced_changes(run: Run, routing: lb.Routing) -> list[str]:
@@ -134,4 +139,4 @@ def record_site(run: Run, member: Member) -> Commands:
             f"site_inventory_path {quote(fsencode(inventory))}",
             *(f"named_override {mark}" for mark in sorted(marks)),
         ]
-        yield script_step(run, "record_site", {"text": "".join(f"{line}\n" for line in lines)})
+        yield script_step(run, RECORD_SITE_SCRIPT, {"text": "".join(f"{line}\n" for line in lines)})

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from gevent.pool import Group
 
+from roles.engine.declared_script import Script
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
@@ -13,6 +14,9 @@ from roles.engine.steps.run import Hosts
 from session_cluster.shared.history.entries import Entry, parse_entries
 
 READ_SECONDS = 30
+PAST_RUNS_SCRIPT = Script(
+    "session_cluster/shared/history/scripts/past_runs.sh", inputs="latest_rollouts"
+)
 
 
 @dataclass(frozen=True)
@@ -31,7 +35,7 @@ def read_history(hosts: Hosts, members: Sequence[Member], latest_rollouts: int =
         if advice := hosts.host(member).connector_data.get(ADVICE):
             return ScriptResult(False, [advice])
         variables = {"latest_rollouts": str(latest_rollouts or "")}
-        return hosts.ask(member, "past_runs", variables, READ_SECONDS)
+        return hosts.ask(member, PAST_RUNS_SCRIPT, variables, READ_SECONDS)
 
     results = dict(zip((each.name for each in members), Group().map(read, members), strict=True))
     lines = [line for result in results.values() if result.succeeded for line in result.lines]

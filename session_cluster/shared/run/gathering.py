@@ -8,6 +8,7 @@ from roles.agent.slots.names import second_port_of
 from roles.agent.slots.readiness import PROBE_SECONDS
 from roles.app import steps as app
 from roles.app.java import DEVICE_LIBRARIES, FONT_LIBRARIES, OPENJDK, VERSIONS
+from roles.engine.declared_script import Script
 from roles.engine.errors import UnreachableError, UnreadableError
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import is_disconnected
@@ -46,6 +47,18 @@ SESSIONS_METRIC = "/metrics/tomcat.sessions.active.current"
 HIDDEN_FOLDERS = ("/home", "/root", "/run/user", "/tmp", "/var/tmp")
 # The folders whose file systems need free space for a deploy.
 GROWING_FOLDERS = ("/opt", "/var", "/etc")
+FACTS_SCRIPT = Script(
+    "session_cluster/shared/run/scripts/facts.sh",
+    inputs=(
+        "health_of site_host has_tls health_page removed_pages visitor_port has_proxy_protocol "
+        "replicas test_session_ids answer_seconds opens_ipv6_socket folders packages ports "
+        "another_environment_file another_site_link readiness actuator url_address "
+        "sessions_metric desired_release java_package java_command hidden_folders "
+        "session_namespace plain_external_redis lb_files own_includes certificate "
+        "certificate_key shown_at shown_name virtual_ip keepalived_files firewall "
+        "private_targets old_ports"
+    ),
+)
 
 
 def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> HostFacts:
@@ -57,7 +70,7 @@ def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> 
     host = hosts.host(member)
     if ADVICE in host.connector_data:
         raise UnreachableError(host.connector_data[ADVICE])
-    result = hosts.ask(member, "facts", variables, FACTS_TIMEOUT)
+    result = hosts.ask(member, FACTS_SCRIPT, variables, FACTS_TIMEOUT)
     if not result.succeeded:
         advice = "" if is_disconnected(host) else f" {SUDO_ADVICE}"
         raise UnreadableError(f"{host.name} could not be read: {last_messages(result)}.{advice}")

@@ -18,6 +18,7 @@ from roles.agent.queries.read_release import ReleaseContent
 from roles.agent.queries.read_settings import SettingsFiles
 from roles.app import steps as app
 from roles.engine.command import Command
+from roles.engine.declared_script import Script
 from roles.engine.scripts import script_text
 from roles.engine.steps import transfers
 from session_cluster.commands.backups import restoring
@@ -84,17 +85,17 @@ class AnsweringHosts(ScriptedHosts):
         for module in (app, copies, monitoring):
             patch.setattr(module, "script_text", self.script_text)
 
-    def script_text(self, script: str, variables: Mapping[str, str]) -> str:
+    def script_text(self, script: Script, variables: Mapping[str, str]) -> str:
         """Return a script that runs in the background."""
-        self.given[script] = variables
+        self.record(script, variables)
         return script_text(script, variables)
 
     @contextmanager
     def streaming_script(
-        self, host: Host, script: str, variables: Mapping[str, str]
+        self, host: Host, script: Script, variables: Mapping[str, str]
     ) -> Iterator[StreamingChannel]:
-        self.given[script] = variables
-        yield StreamingChannel(self.streamed, int(script in self.failing))
+        self.record(script, variables)
+        yield StreamingChannel(self.streamed, int(script.name in self.failing))
 
     def run(self, work: str = "deploy", **data: object) -> Run:
         """Return a run for the example site."""

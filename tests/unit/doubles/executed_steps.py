@@ -20,4 +20,7 @@ def executed(run, *steps) -> dict[str, dict[str, str]]:
         for step in steps:
             for command in step._inner(run=run, member=member):
                 assert command.execute(host.state, host, {})
-    return {call.args[1]: call.args[2] for call in run_script.call_args_list}
+    given = {call.args[1]: call.args[2] for call in run_script.call_args_list}
+    for script, variables in given.items():
+        script.require_inputs(variables)
+    return {script.name: variables for script, variables in given.items()}

@@ -9,10 +9,11 @@ from pathlib import Path
 
 from roles.agent.slots.reply import SlotReply
 from roles.app.paths import AppPaths
-from roles.engine.scripts import ScriptResult, script_text
+from roles.engine.scripts import ScriptResult
 from tests.unit.doubles.fake_app import READINESS, FakeApp
 from tests.unit.doubles.held_lock import hold_lock
 from tests.unit.doubles.replies import read
+from tests.unit.doubles.shell_scripts import text_of_script
 
 # Root can assign files to any group, other users only to their own.
 GROUP = getgrgid(os.getgid() or 1).gr_name
@@ -155,7 +156,7 @@ class FakeAppServer:
         path = f"{self.folder}/bin:{os.environ['PATH']}"
         ended = subprocess.run(
             ["sh", "-s"],
-            input=script_text(script, variables).replace("/run/systemd/", f"{self.folder}/"),
+            input=text_of_script(script, variables).replace("/run/systemd/", f"{self.folder}/"),
             env=os.environ | {"PATH": path, "PLAY": str(self.folder)},
             capture_output=True,
             text=True,

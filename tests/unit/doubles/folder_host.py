@@ -4,12 +4,12 @@ import os
 import subprocess
 from pathlib import Path
 
-from roles.engine.scripts import script_text
 from roles.lb.site import ERROR_PAGES
 from session_cluster.shared.cluster.facts import HostFacts, parse_facts
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.run.gathering import OPENS_IPV6_SOCKET
 from tests.unit.doubles.fake_app import METRICS, READINESS
+from tests.unit.doubles.shell_scripts import text_of_script
 
 SYSTEMCTL = """#!/bin/sh
 case "$1 $2" in
@@ -160,7 +160,7 @@ class FolderHost:
             "PATH": f"{self.folder}/bin:{os.environ['PATH']}",
             "COUNT": f"{self.folder}/counted",
         }
-        text = script_text("facts", variables)
+        text = text_of_script("facts", variables)
         ended = subprocess.run(
             ["sh", "-s"], input=text, env=environment, capture_output=True, text=True, check=True
         )

@@ -11,10 +11,11 @@ from pathlib import Path
 
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
-from roles.engine.scripts import ScriptResult, script_text
+from roles.engine.scripts import ScriptResult
 from roles.lb.site import ERROR_PAGES
 from tests.unit.doubles.held_lock import hold_lock
 from tests.unit.doubles.playing_nginx import COMMANDS
+from tests.unit.doubles.shell_scripts import text_of_script
 
 # The files that the kit changes on a host; all others in the folder belong to the fake commands.
 CHANGED = (
@@ -128,7 +129,7 @@ class LbHost:
         }
         return subprocess.run(
             ["sh", "-s"],
-            input=script_text("lb", variables | changed),
+            input=text_of_script("lb", variables | changed),
             env=self.environment,
             capture_output=True,
             text=True,

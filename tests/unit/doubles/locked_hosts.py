@@ -10,9 +10,11 @@ import pytest
 from gevent import subprocess
 from pyinfra.api.host import Host
 
+from roles.engine.declared_script import Script
 from roles.engine.scripts import ScriptResult, script_text
 from roles.engine.steps import lock as run_lock
 from roles.engine.steps import waiting
+from roles.engine.steps.held_locks import LOCK_HOLDER_SCRIPT
 from roles.engine.steps.lock import Lock
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.scripted_hosts import ScriptedHosts
@@ -39,19 +41,19 @@ class LockedHosts(ScriptedHosts):
         return made
 
     def run_script(
-        self, host: Host, script: str, variables: Mapping[str, str], timeout: int | None = None
+        self, host: Host, script: Script, variables: Mapping[str, str], timeout: int | None = None
     ) -> ScriptResult:
         """Run lock scripts in the host's folder; the other scripts return fake results."""
-        self.asked[host.name, variables.get("action", script)] += 1
+        self.asked[host.name, variables.get("action", script.name)] += 1
         answer = super().run_script(host, script, variables, timeout)
-        if not answer.succeeded or script not in ("lock", "lock_holder", "facts"):
+        if not answer.succeeded or script.name not in ("lock", "lock_holder", "facts"):
             return answer
-        if script == "facts":
-            held = self._in_folder(host, "lock_holder", {"lock_file": variables["lock_file"]})
+        if script.name == "facts":
+            held = self._in_folder(host, LOCK_HOLDER_SCRIPT, {"lock_file": variables["lock_file"]})
             return ScriptResult(True, [*answer.lines, *held.lines])
         return self._in_folder(host, script, variables)
 
-    def _in_folder(self, host: Host, script: str, variables: Mapping[str, str]) -> ScriptResult:
+    def _in_folder(self, host: Host, script: Script, variables: Mapping[str, str]) -> ScriptResult:
         paths = {
             name: f"{self.folder}/{host.name}{value}"
             for name, value in variables.items()

@@ -12,11 +12,11 @@ from shutil import which
 
 from tenacity import Retrying, retry_if_not_result, stop_after_delay, wait_fixed
 
-from roles.engine.scripts import script_file
+from roles.engine.folders import ROOT
 
 # What lb.sh does before a reload. The file `loaded` is a copy of the previous upstream file.
 REPLACE_ROUTING = f"""
-. "{script_file("lb.sh").parent}/parts/routings.sh"
+. "{ROOT}/roles/lb/scripts/parts/routings.sh"
 keep() {{ :; }}
 outdated_routings=outdated
 replace_routing "$(routing_id loaded)" "$(routing_id upstream.conf)"

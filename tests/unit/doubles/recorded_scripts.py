@@ -15,8 +15,9 @@ def record_scripts(patch: pytest.MonkeyPatch, results: Mapping[str, ScriptResult
     calls: Calls = []
 
     def record(host, script, variables, timeout=None):
-        calls.append((script, host.name, variables))
-        return results.get(script, ScriptResult(True, []))
+        script.require_inputs(variables)
+        calls.append((script.name, host.name, variables))
+        return results.get(script.name, ScriptResult(True, []))
 
     for module in (changes, run):
         patch.setattr(module, "run_script", record)

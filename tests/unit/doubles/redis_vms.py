@@ -18,9 +18,9 @@ from roles.agent.queries import redis_facts
 from roles.agent.queries.check_redis import RedisCheck
 from roles.agent.redis.configuring import SharedSecrets
 from roles.agent.redis.host import LOOPBACK, RedisHost
-from roles.engine.agent import call_of, module_file
+from roles.engine.agent import call_of
 from roles.engine.member import Member
-from roles.engine.scripts import ENTRY_WRAPPERS, ScriptResult
+from roles.engine.scripts import ScriptResult
 from roles.redis.desired import check_call, configure_call
 from roles.redis.facts import RedisFacts
 from roles.redis.group import RedisGroup
@@ -119,11 +119,7 @@ class RedisVm:
 
     def run(self, script, variables):
         """Run an entry point of the agent, with this host's paths."""
-        (entry,) = (
-            entry
-            for entry in (f"{folder}.{script}" for folder in ENTRY_WRAPPERS)
-            if module_file(f"roles.agent.{entry}").exists()
-        )
+        entry = f"{Path(script.path).parent.name}.{script.name}"
         self.said.clear()
         code = call(entry, self.machine, {**variables, **self.paths.variables})
         return ScriptResult(not code, list(self.said))

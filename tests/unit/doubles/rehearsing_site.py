@@ -46,7 +46,7 @@ class RehearsingSite:
         return RedisAccess(group.clients[0], client, f"echo {password}")
 
     def _run_script(self, host, script, variables, timeout=None):
-        if script == "background":
+        if script.name == "background":
             self.later = variables["text"]
             return ScriptResult(True, [])
         return self.shell(script_text(script, {**variables, **hold_lock(self.folder / "state")}))

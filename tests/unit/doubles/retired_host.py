@@ -12,6 +12,7 @@ from pyinfra.api.host import Host
 from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host
 
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.scripts import ScriptResult, script_text
 from roles.engine.steps import held_locks
@@ -50,7 +51,7 @@ class RetiredHost:
             patch.setattr(module, "run_script", self.run_script)
 
     def run_script(
-        self, host: Host, script: str, variables: Mapping[str, str], timeout: int | None = None
+        self, host: Host, script: Script, variables: Mapping[str, str], timeout: int | None = None
     ) -> ScriptResult:
         """Run a script with all its paths in this folder."""
         inside = {

@@ -6,11 +6,13 @@ from types import SimpleNamespace
 import pytest
 from pyinfra.api.host import Host
 
+from roles.engine.declared_script import Script
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps import changes, held_locks
 from roles.engine.steps import run as engine_run
 from roles.engine.steps.deploy_lock import DeployLock
+from roles.engine.steps.held_locks import LOCK_HOLDER_SCRIPT
 from roles.engine.steps.lock import FoundLock, read_holder
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.role import FRESH_HOST, OneRole
@@ -23,7 +25,7 @@ class BareRun(OneRole):
     """A run without a role."""
 
     def found_lock(self, member: Member) -> FoundLock:
-        return read_holder(self.ask(member, "lock_holder").lines)
+        return read_holder(self.ask(member, LOCK_HOLDER_SCRIPT).lines)
 
 
 class ScriptedHosts:
@@ -34,21 +36,28 @@ class ScriptedHosts:
 
     def __init__(self, patch: pytest.MonkeyPatch) -> None:
         self.given: dict[str, Mapping[str, str]] = {}
+        self.scripts: dict[str, Script] = {}
         self.all_facts: dict[str, list[str]] = {}
         self.answers = {"redis_password": ["5e55ion"]}
         self.failing: set[str] = set()
         for module in (changes, engine_run, held_locks):
             patch.setattr(module, "run_script", self.run_script)
 
+    def record(self, script: Script, variables: Mapping[str, str]) -> None:
+        script.require_inputs(variables)
+        self.scripts[script.name], self.given[script.name] = script, variables
+
     def run_script(
-        self, host: Host, script: str, variables: Mapping[str, str], timeout: int | None = None
+        self, host: Host, script: Script, variables: Mapping[str, str], timeout: int | None = None
     ) -> ScriptResult:
-        self.given[script] = variables
+        self.record(script, variables)
         reported = self.all_facts.get(host.name, FRESH_HOST.splitlines())
-        lines = with_replies(reported) if script == "facts" else self.answers.get(script, [])
-        if script == "connections" and not lines:
+        lines = (
+            with_replies(reported) if script.name == "facts" else self.answers.get(script.name, [])
+        )
+        if script.name == "connections" and not lines:
             lines = [f"open {each}" for each in variables["endpoints"].split()]
-        return ScriptResult(script not in self.failing, lines)
+        return ScriptResult(script.name not in self.failing, lines)
 
     def run(self, lock_wait: int = 0) -> LockedRun:
         run = BareRun(SimpleNamespace(app_name="site"), {Member(name, ""): None for name in NAMES})

@@ -16,12 +16,14 @@ from roles.engine.errors import RefusedError
 from roles.engine.steps import changes as trial
 from roles.engine.steps import transfers
 from roles.lb import static_files
+from roles.lb.static_files import GIVE_STATIC_SCRIPT
 from roles.profile import Profile
 from roles.system.steps import mark_format
 from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.host_patch import find_updates
 from session_cluster.features.adoption import actions as adoption
+from session_cluster.features.adoption.old_site.survey import SURVEY_SCRIPT
 from session_cluster.features.certificates import steps as certificates
 from session_cluster.features.monitoring import steps as monitoring
 from session_cluster.features.rehearsal import copies
@@ -34,6 +36,7 @@ from session_cluster.rollout import load_balancers
 from session_cluster.rollout.out_of_redis import list_sessions
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.slots import SlotController
+from session_cluster.shared.cluster.connections import CONNECTIONS_SCRIPT
 from session_cluster.shared.comparison.steps import record_site
 from session_cluster.shared.run.revision_files import running_files
 from session_cluster.shared.visits.in_redis import forget
@@ -96,7 +99,7 @@ def start_a_slot(hosts: AnsweringHosts) -> None:
     pyinfra_internals._inventory_files[run.inventory] = INVENTORY
     (record,) = record_site._inner(run, server)
     record.function(run.inventory.state, run.host(server), *record.args)
-    run.ask(server, "connections", {"endpoints": ""})
+    run.ask(server, CONNECTIONS_SCRIPT, {"endpoints": ""})
 
 
 def rehearse(hosts: AnsweringHosts) -> None:
@@ -167,9 +170,9 @@ def move_in(hosts: AnsweringHosts, folder: Path) -> None:
     run = hosts.run(app_jar=folder / "site.jar", adopt_folders={"/srv/uploads": ""}, **own)
     run.inventory.state.current_stage = StateStage.Execute
     lb, server = run.cluster.lb[0], run.cluster.app[0]
-    hosts.script_text("survey", {})
+    hosts.script_text(SURVEY_SCRIPT, {})
     adoption.act(run, "begin", [lb])
-    transfers.download(run, lb, "give_static", {"version": "1"}, folder / "static")
+    transfers.download(run, lb, GIVE_STATIC_SCRIPT, {"version": "1"}, folder / "static")
     *_, install = static_files.install._inner(run, lb, [lb], "1", run.decision.static_folder, ())
     hosts.failing = {"share_folders"}
     for step in (

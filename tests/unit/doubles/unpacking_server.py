@@ -10,8 +10,9 @@ from pathlib import Path
 from roles.app.artifact import JAR
 from roles.app.files import unpacking_sandbox
 from roles.app.paths import AppPaths
-from roles.engine.scripts import ScriptResult, script_text
+from roles.engine.scripts import ScriptResult
 from tests.unit.doubles.held_lock import hold_lock
+from tests.unit.doubles.shell_scripts import text_of_script
 
 # Runs the command without a sandbox: only the tests with lab hosts check the real one.
 SYSTEMD_RUN = """#!/bin/sh
@@ -124,7 +125,7 @@ class UnpackingServer:
     def _run(self, script: str, variables: Mapping[str, str]) -> ScriptResult:
         ended = subprocess.run(
             ["sh", "-s"],
-            input=script_text(script, variables),
+            input=text_of_script(script, variables),
             env=os.environ | {"PATH": f"{self.folder}/bin:{os.environ['PATH']}"},
             capture_output=True,
             text=True,

@@ -7,7 +7,7 @@ from dataclasses import replace
 from roles.engine.member import InventoryHost
 from session_cluster.shared.cluster.cluster import build_cluster
 from session_cluster.shared.cluster.facts import parse_facts
-from session_cluster.shared.run.gathering import fact_variables
+from session_cluster.shared.run.gathering import FACTS_SCRIPT, fact_variables
 from tests.samples.sites import APP, SESSION_SUMS
 from tests.unit.doubles.examples import defaults
 from tests.unit.doubles.held_lock import HELD
@@ -62,7 +62,9 @@ class StoredSite:
         return host.run(script, {**self.paths.variables, **dict(variables), **locked})
 
     def facts(self, name):
-        result = self.run(name, "facts", fact_variables(self.cluster, self.cluster.member(name)))
+        result = self.run(
+            name, FACTS_SCRIPT, fact_variables(self.cluster, self.cluster.member(name))
+        )
         assert result.succeeded, result.lines
         return parse_facts(result.lines)
 

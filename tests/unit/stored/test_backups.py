@@ -7,6 +7,10 @@ import pytest
 
 from roles.x509.certificate import leaf
 from session_cluster.commands.backups.archive import give_sessions, read_archive
+from session_cluster.commands.backups.restoring import (
+    RESTORE_CERTIFICATES_SCRIPT,
+    RESTORE_SESSIONS_SCRIPT,
+)
 from session_cluster.commands.backups.stored import (
     certificate_paths,
     moving_sessions,
@@ -37,7 +41,7 @@ def test_sessions_are_restored(site):
     assert site.sessions() == []
 
     taken = str(int(manifest.sessions.taken.timestamp()))
-    result = site.run("redis1", "restore_sessions", variables | {"taken": taken})
+    result = site.run("redis1", RESTORE_SESSIONS_SCRIPT, variables | {"taken": taken})
     assert result.succeeded, result.lines
     assert site.sessions() == site.observed["sessions"]
 
@@ -51,6 +55,6 @@ def test_certificates_are_restored(site):
     shutil.rmtree(lb.path(site.paths.letsencrypt), ignore_errors=True)
 
     variables = {"paths": " ".join(paths), "copy": b64encode(certificates["lb1"]).decode()}
-    assert site.run("lb1", "restore_certificates", variables).succeeded
+    assert site.run("lb1", RESTORE_CERTIFICATES_SCRIPT, variables).succeeded
     assert before and lb.shell(listing).lines == before
     assert leaf(site.facts("lb1").certificate) == leaf(site.observed["certificate"].encode())

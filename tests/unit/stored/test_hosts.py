@@ -17,6 +17,7 @@ from roles.x509.certificate import leaf
 from session_cluster.features.certificates.plan import needs_acme_certificate, needs_self_signed
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.shared.history.entries import parse_entries
+from session_cluster.shared.history.reading import PAST_RUNS_SCRIPT
 from tests.unit.doubles.app_machine import AppMachine, SteppingClock
 from tests.unit.doubles.redis_group import redis_run
 from tests.unit.doubles.replies import read
@@ -67,7 +68,7 @@ def test_rollback_starts_the_earlier_release_with_its_settings(site):
 
 
 def test_audit_log_lists_both_deploys(site):
-    lines = site.run("app1", "past_runs", {"latest_rollouts": ""}).lines
+    lines = site.run("app1", PAST_RUNS_SCRIPT, {"latest_rollouts": ""}).lines
     entries, skipped = parse_entries(lines_after("run ", lines))
     deploys = [each for each in reversed(entries) if each.what == "deploy"]
     assert [each.after.release for each in deploys] == site.observed["releases"]

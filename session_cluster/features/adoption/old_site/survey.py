@@ -10,6 +10,7 @@ from typing import Any
 from roles.agent.facts import Found, facts_in
 from roles.app.limits import CONFIGURATION_SIZE
 from roles.app.passwords import secrets_in_text
+from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.facts import all_of, fact, facts, flag, read_facts, text
 from roles.engine.known_secrets import remember
@@ -18,6 +19,7 @@ from session_cluster.features.adoption.old_site.java_command import JavaCommand,
 from session_cluster.verify.target import Target
 
 SUDO_PASSWORD = "SUDO_PASSWORD"
+SURVEY_SCRIPT = Script("session_cluster/features/adoption/old_site/scripts/survey.sh")
 
 
 def _decoded(values: Sequence[str]) -> str:
@@ -114,7 +116,7 @@ class OldHost:
 
     def __init__(self, target: Target, member: Member) -> None:
         self.name, self._shell = member.name, target.host(member)
-        self.survey = read_facts(Survey, facts_in(target.ask(member, "survey", {})))
+        self.survey = read_facts(Survey, facts_in(target.ask(member, SURVEY_SCRIPT, {})))
         if self.survey.user != "root":
             raise RefusedError(
                 f"{self.name}: the SSH user can't run commands as root. If sudo asks for a "

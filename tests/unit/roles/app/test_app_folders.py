@@ -7,9 +7,9 @@ import pytest
 from pydantic import ValidationError
 
 from roles.app.files import render_unit
-from roles.engine.scripts import script_text
 from tests.unit.doubles.environments import app_settings
 from tests.unit.doubles.held_lock import hold_lock
+from tests.unit.doubles.shell_scripts import text_of_script
 
 REFUSED = {
     "belongs to the system": "/ /etc /etc/ /usr/local/x /var /var/lib /var/lib/dpkg/x /run/x "
@@ -65,7 +65,7 @@ def script(tmp_path):
             "creates": creates,
             "shares": creates,
         }
-        text = script_text(name, variables | hold_lock(tmp_path / "state"))
+        text = text_of_script(name, variables | hold_lock(tmp_path / "state"))
         environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
         return subprocess.run(["sh", "-c", text], env=environment, capture_output=True, text=True)
 

@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from roles.engine.scripts import ScriptResult, script_text
+from roles.engine.scripts import ScriptResult
 from tests.unit.doubles.fake_app import READINESS
 from tests.unit.doubles.fake_app_server import FakeAppServer, everywhere
+from tests.unit.doubles.shell_scripts import text_of_script
 
 
 @pytest.fixture
@@ -40,7 +41,7 @@ def run_on(server: FakeAppServer, script: str, **variables: str) -> ScriptResult
     }
     result = subprocess.run(
         ["sh", "-s"],
-        input=script_text(script, all_variables).encode(),
+        input=text_of_script(script, all_variables).encode(),
         env=os.environ,
         capture_output=True,
         timeout=30,

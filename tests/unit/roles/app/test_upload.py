@@ -21,7 +21,7 @@ def test_upload_uses_private_folder_next_to_releases(
     run, sent = OneRole(app_settings(), {APP1: None}), {}
 
     def run_script(host, script, variables, timeout=None) -> ScriptResult:
-        sent[script] = variables
+        sent[script.name] = variables
         return ScriptResult(True, [])
 
     monkeypatch.setattr(changes, "run_script", run_script)

@@ -5,6 +5,7 @@ import logging
 import pytest
 from pyinfra.api.command import FileUploadCommand, FunctionCommand, StringCommand
 
+from roles.engine.declared_script import Script
 from roles.engine.steps.changes import change, run_step, steps
 from roles.engine.steps.lock import LOST, Lease
 from roles.engine.steps.run import Failure, LockedRun
@@ -21,7 +22,7 @@ def test_change_passes_the_id_of_the_lock_to_the_script(
     hosts: ScriptedHosts, run: LockedRun
 ) -> None:
     host = run.host(run.members[1])
-    assert change(run, host, "slot", {"state": "elsewhere"}).succeeded
+    assert change(run, host, Script("slot.sh"), {"state": "elsewhere"}).succeeded
     assert hosts.given["slot"] == {
         **run.paths.variables,
         "state": "elsewhere",
@@ -36,10 +37,10 @@ def test_run_changes_no_other_host_after_it_has_lost_a_lock(
 ) -> None:
     hosts.answers["release"], hosts.failing = [LOST], {"release"}
     server, redis_host = run.members[1], run.members[3]
-    refused = change(run, run.host(server), "release", {})
+    refused = change(run, run.host(server), Script("release.sh"), {})
     assert (refused.succeeded, refused.refused, refused.lines) == (False, True, [LOST_LOCK])
     hosts.given.clear()
-    assert change(run, run.host(redis_host), "redis", {}) == refused
+    assert change(run, run.host(redis_host), Script("redis.sh"), {}) == refused
     assert hosts.given == {}
 
 
@@ -50,7 +51,7 @@ def test_lost_lock_message_includes_the_failure_before_it(
     run.lease.lose("app1")
     host = run.host(run.members[0])
     with caplog.at_level(logging.ERROR, logger="pyinfra"):
-        assert not run_step(host.state, host, run, "lb", {})
+        assert not run_step(host.state, host, run, Script("lb.sh"), {})
     assert LOST_LOCK in caplog.text
     assert "Before that: The release failed on app2. smoke: 500" in caplog.text
 

@@ -10,6 +10,7 @@ from gevent.event import Event
 from pyinfra.api.host import Host
 
 from roles.agent.limits import LEASE_SECONDS
+from roles.engine.declared_script import Script
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps import held_locks, lock
 from roles.engine.steps.held_locks import HeldLocks
@@ -34,7 +35,7 @@ class Holder:
             self.held.take(member, abandoned="")
 
     def _run_script(
-        self, host: Host, script: str, variables: Mapping[str, str], timeout: int
+        self, host: Host, script: Script, variables: Mapping[str, str], timeout: int
     ) -> ScriptResult:
         action = variables["action"]
         self.requests[host.name, action] += 1

@@ -9,8 +9,8 @@ from subprocess import PIPE, Popen
 
 import pytest
 
-from roles.engine.scripts import script_text
 from roles.engine.steps.lock import LOST, Lock, new_lock
+from tests.unit.doubles.shell_scripts import text_of_script
 
 LEASE_SECONDS = 90
 REFUSED = 3
@@ -44,7 +44,7 @@ class LockedHost:
             "rotation": "# rotates it\n",
         }
         path = {"PATH": f"{self.folder}:{os.environ['PATH']}"}
-        command = ["sh", "-c", script_text("lock", variables)]
+        command = ["sh", "-c", text_of_script("lock", variables)]
         return Popen(command, env=path, stdout=PIPE, stderr=PIPE, text=True)
 
     def run(self, action: str, lock: Lock, **given: str) -> tuple[int, list[str]]:

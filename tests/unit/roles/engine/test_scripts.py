@@ -13,11 +13,13 @@ from paramiko import ECDSAKey
 from pyinfra.api.host import Host
 
 from roles.engine import scripts as remote
+from roles.engine.declared_script import Script
 from roles.engine.ssh.session_limit import respect_session_limit
 from tests.unit.doubles.role import PROJECT
 from tests.unit.doubles.ssh_server import LIMIT, LOOPBACK, Frozen, ssh_server
 
 KEY = ECDSAKey.generate()
+ANY_SCRIPT = Script("roles/system/scripts/addresses.sh")
 # Runs in its own process, because pyinfra's command line replaces threads with gevent.
 RUN_SCRIPT = """
 import json, sys
@@ -26,12 +28,13 @@ from pyinfra.api.config import Config
 from pyinfra.api.inventory import Inventory
 from pyinfra.api.state import State
 from roles.engine.scripts import run_script
+from roles.engine.steps.held_locks import LOCK_HOLDER_SCRIPT
 
 site = Inventory((["app1"], json.loads(sys.argv[1])))
 State(site, Config())
 host = site.get_host("app1")
 host.connect(raise_exceptions=True)
-print(run_script(host, "facts", {}, timeout=1).lines)
+print(run_script(host, LOCK_HOLDER_SCRIPT, {}, timeout=1).lines)
 """
 
 
@@ -83,7 +86,7 @@ def test_host_never_gets_more_sessions_than_sshd_allows(monkeypatch, max_session
     monkeypatch.setattr(remote, "_connector_arguments", lambda host: {})
     host = CountingHost()
     respect_session_limit(host, max_sessions)
-    jobs = [gevent.spawn(remote.run_script, cast(Host, host), "facts", {}) for _ in range(45)]
+    jobs = [gevent.spawn(remote.run_script, cast(Host, host), ANY_SCRIPT, {}) for _ in range(45)]
     assert all(job.get(timeout=LIMIT).succeeded for job in jobs)
     assert host.most == scripts
 
@@ -109,7 +112,7 @@ class LocalHost:
 def test_failed_script_names_a_full_disk(monkeypatch, script, free_kb, is_named):
     monkeypatch.setattr(remote, "_connector_arguments", lambda host: {})
     monkeypatch.setattr(remote, "_body", lambda name: script)
-    result = remote.run_script(LocalHost(free_kb), "any", {})
+    result = remote.run_script(LocalHost(free_kb), ANY_SCRIPT, {})
     assert result.succeeded == (script == "true")
     assert result.lines == [remote.full_disk_message("app1", "/var")] * is_named
 
@@ -118,4 +121,4 @@ def test_script_that_ends_with_its_connection_says_so(monkeypatch):
     monkeypatch.setattr(remote, "_connector_arguments", lambda host: {})
     host = Mock(connector_data={}, **{"run_shell_command.return_value": (False, [])})
     host.name, host.connector.client.get_transport().is_active = "app1", lambda: False
-    assert remote.run_script(host, "facts", {}).lines == ["the connection to app1 was lost"]
+    assert remote.run_script(host, ANY_SCRIPT, {}).lines == ["the connection to app1 was lost"]

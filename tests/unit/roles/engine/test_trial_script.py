@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
-from roles.engine.scripts import script_text
 from tests.unit.doubles.held_lock import hold_lock
 from tests.unit.doubles.role import PROJECT
+from tests.unit.doubles.shell_scripts import text_of_script
 
 # The timer is a background process, which `systemctl stop` kills.
 SYSTEMD_RUN = """#!/bin/sh
@@ -62,7 +62,7 @@ class TrialHost:
 
     def confirm(self) -> subprocess.CompletedProcess[str]:
         variables = {"trial": str(self.trial), **hold_lock(self.folder / "state")}
-        return self.run(script_text("confirm", variables))
+        return self.run(text_of_script("confirm", variables))
 
     def stop_timer(self) -> None:
         self.run("systemctl stop session-cluster-trial-rules.timer")

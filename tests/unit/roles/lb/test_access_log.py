@@ -11,16 +11,17 @@ from roles.agent.health.symptoms import Symptoms
 from roles.agent.machine.files import Files
 from roles.agent.queries.read_log import FULL_DISK_BYTES, LogPart, Part, main
 from roles.engine.member import Member
-from roles.engine.scripts import ScriptResult, script_text
+from roles.engine.scripts import ScriptResult
 from roles.lb.access_log import AccessLog, requests_in
 from tests.unit.doubles import replies
 from tests.unit.doubles.access_logs import line
+from tests.unit.doubles.shell_scripts import text_of_script
 
 
 def read(log, position="0 0", back=0, now=None, since=0, until=0):
     variables = {"access_log": str(log), "position": position, "back": str(back)}
     variables |= {"since": str(since), "until": str(until)}
-    output = subprocess.check_output(["sh"], input=script_text("read_log", variables), text=True)
+    output = subprocess.check_output(["sh"], input=text_of_script("read_log", variables), text=True)
     part = replies.read(LogPart, output.splitlines())
     return requests_in(part, now or time()), part.position
 
@@ -149,7 +150,7 @@ def test_recent_errors_are_a_symptom(tmp_path, parts, symptoms):
     (tmp_path / "site").touch()
     places = {"access_log": tmp_path / "log", "state": tmp_path, "site_file": tmp_path / "site"}
     places["removed_pages"] = "/old/*"
-    script = script_text("recent_errors", {name: str(path) for name, path in places.items()})
+    script = text_of_script("recent_errors", {name: str(path) for name, path in places.items()})
 
     def found():
         output = subprocess.check_output(["sh"], input=script, text=True)

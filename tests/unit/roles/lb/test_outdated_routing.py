@@ -8,7 +8,6 @@ from http.client import HTTPConnection
 
 import pytest
 
-from roles.engine.scripts import script_text
 from roles.lb.backends import Backend
 from roles.lb.cookies import CookieNames
 from roles.lb.upstream import ProxiedApp, render_upstream
@@ -16,6 +15,7 @@ from tests.unit.doubles.held_lock import hold_lock
 from tests.unit.doubles.hold_service import hold_service
 from tests.unit.doubles.loopback_nginx import reload_nginx
 from tests.unit.doubles.loopback_site import edge, visitor
+from tests.unit.doubles.shell_scripts import text_of_script
 from tests.unit.roles.lb.test_behind_own_site import PLAIN
 from tests.unit.roles.lb.test_session_cookies import (
     CLUSTERED,
@@ -77,7 +77,9 @@ def announce(site, *backends):
         "outdated_routings": f"{site.folder}/outdated",
         **hold_lock(site.folder / "state"),
     }
-    subprocess.run(["sh"], input=script_text("announce_routing", variables), text=True, check=True)
+    subprocess.run(
+        ["sh"], input=text_of_script("announce_routing", variables), text=True, check=True
+    )
 
 
 @pytest.mark.parametrize("cutover", CUTOVERS)

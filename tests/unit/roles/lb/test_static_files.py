@@ -5,10 +5,10 @@ import subprocess
 import pytest
 
 from roles.engine.errors import RefusedError
-from roles.engine.scripts import script_text
 from roles.engine.steps.transfers import file_sum
 from roles.lb.static_files import bridge_between, pack, read_static_folder
 from tests.unit.doubles.held_lock import hold_lock
+from tests.unit.doubles.shell_scripts import text_of_script
 
 # From builds with Vite, webpack, esbuild and Rollup.
 BUNDLED = {
@@ -50,7 +50,9 @@ class LoadBalancer:
             "bridge": bridge_between(self.served, version) if has_peers else "",
             "kept": " ".join(each.name for each in self.root.glob("*") if keeps),
         }
-        subprocess.run(["sh", "-s"], input=script_text("static", variables), text=True, check=True)
+        subprocess.run(
+            ["sh", "-s"], input=text_of_script("static", variables), text=True, check=True
+        )
         assert self.files(self.served) == before
 
     def files(self, version):

@@ -11,8 +11,8 @@ from subprocess import PIPE, Popen
 import pytest
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
-from roles.engine.scripts import script_text
 from tests.unit.doubles.held_lock import hold_lock
+from tests.unit.doubles.shell_scripts import text_of_script
 
 LISTS = "/var/lib/apt/lists/lock"
 LOCKS = (
@@ -50,7 +50,7 @@ class BusyHost:
 
     def start(self, lock_timeout: int) -> Popen[str]:
         variables = {"lock_timeout": str(lock_timeout), **hold_lock(self.folder / "state")}
-        text = script_text("package_lists", variables)
+        text = text_of_script("package_lists", variables)
         # Use the locks in this folder instead of the machine's.
         text = text.replace("/var/", f"{self.folder}/var/")
         path = f"{self.folder}/bin:{os.environ['PATH']}"

@@ -4,7 +4,7 @@ import os
 import subprocess
 from hashlib import sha256
 
-from roles.engine.scripts import script_text
+from tests.unit.doubles.shell_scripts import text_of_script
 
 SNAPSHOT = b"REDIS0009 and the sessions"
 
@@ -25,7 +25,7 @@ def test_folder_stays_closed_to_redis_while_the_snapshot_arrives(tmp_path):
         "sha256": sha256(SNAPSHOT).hexdigest(),
         "memory": "1",
     }
-    command = ["sh", "-c", f"exec 3<&0\n{script_text('receive_sessions', variables)}"]
+    command = ["sh", "-c", f"exec 3<&0\n{text_of_script('receive_sessions', variables)}"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as script:
         assert script.stdout.readline() == b"ready\n"
         assert owner_and_mode(folder) == (os.geteuid(), 0o700)

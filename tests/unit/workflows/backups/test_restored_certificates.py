@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from roles.engine.scripts import script_text
 from roles.engine.steps.lock import new_lock
+from tests.unit.doubles.shell_scripts import text_of_script
 
 LOCK = new_lock("restore")
 
@@ -32,7 +32,7 @@ class LoadBalancer:
         paths = " ".join(map(str, (self.kit_key, self.live, self.archive, self.renewal)))
         return subprocess.run(
             ["sh", "-s"],
-            input=script_text(script, {"paths": paths, **variables}),
+            input=text_of_script(script, {"paths": paths, **variables}),
             capture_output=True,
             text=True,
             env=os.environ,

@@ -11,12 +11,13 @@ from time import time
 
 import pytest
 
-from roles.engine.scripts import script_file, script_text
 from session_cluster.commands.backups.stored import moving_sessions, second_redis
 from session_cluster.commands.check.redis import local_redis
+from session_cluster.features.rehearsal import copies
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.held_lock import hold_lock
 from tests.unit.doubles.locking_runs import wait_until
+from tests.unit.doubles.shell_scripts import text_of_script
 
 SETTINGS = cluster().settings
 SESSIONS = "spring:session:sessions"
@@ -105,7 +106,7 @@ class RedisHost:
         }
         ended = subprocess.run(
             ["sh"],
-            input=script_text(script, variables),
+            input=text_of_script(script, variables),
             env={"PATH": f"{self.folder}:{os.environ['PATH']}"},
             capture_output=True,
             errors="replace",
@@ -179,7 +180,7 @@ def test_logout_that_redis_still_knows_stays(host):
 def test_other_data_and_copies_of_a_rehearsal_are_not_restored(host):
     host.add("live", is_indexed=True)
     host.ask("set", "prices::1", "9")
-    script = script_file("copies.lua").read_text()
+    script = (copies.SCRIPTS / "copies.lua").read_text()
     host.ask("eval", script, "0", SETTINGS.session_namespace, "copy", "60", "live", "copy", "b")
     assert "copy" in host.stored()
     host.back_up()

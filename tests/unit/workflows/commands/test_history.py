@@ -7,10 +7,11 @@ from functools import partial
 
 import pytest
 
-from roles.engine.scripts import script_text
 from session_cluster.shared.history.entries import installing_run, parse_entries
 from session_cluster.shared.history.wording import entry_lines
 from tests.unit.doubles.role import FRESH_HOST
+from tests.unit.doubles.shell_scripts import text_of_script
+from tests.unit.doubles.short_facts import with_replies
 from tests.unit.doubles.ssh_server import Shell
 from tests.unit.doubles.ssh_site import Site
 
@@ -115,7 +116,7 @@ def test_running_release_is_credited_to_the_run_that_installed_it(later, day):
 
 def printed_by_host(folder, latest_rollouts=""):
     paths = {"audit_log": str(folder / "shop.log"), "effects_file": str(folder / "effects")}
-    script = script_text("past_runs", {**paths, "latest_rollouts": latest_rollouts})
+    script = text_of_script("past_runs", {**paths, "latest_rollouts": latest_rollouts})
     return subprocess.check_output(["sh", "-c", script], text=True).splitlines()
 
 
@@ -149,7 +150,7 @@ STORED = [
     f"run {line(3, 'b', 'b', revision='b.2')}",
     f"run {line(4, 'b', 'b', revision='b.2')}",
 ]
-SERVER = partial(Shell, "\n".join([FRESH_HOST, *STORED, ""]))
+SERVER = partial(Shell, "\n".join([FRESH_HOST, *with_replies(STORED), ""]))
 REVISIONS_OF_B = """\
   b.2  version 1.10, clustered, running
     first deployed 2026-03-03 10:00:00 UTC by ann@laptop

@@ -21,7 +21,8 @@ def practise(hosts, tmp_path, monkeypatch):
     manifest = Manifest(app_name="shop", sessions=snapshot, certificates={})
     backup = Backup(tmp_path / LAST, None, manifest, {})
     monkeypatch.setattr(restoring, "read_backup", lambda settings: backup)
-    monkeypatch.setattr(restoring, "upload_sessions", lambda *_: {})
+    uploaded = dict.fromkeys(restoring.COUNT_SAVED_SESSIONS_SCRIPT.inputs.split(), "")
+    monkeypatch.setattr(restoring, "upload_sessions", lambda *_: uploaded)
     (tmp_path / LAST).touch()
 
     def run(moved="1 1", saved="9 0", record=(), is_accepted=True, **data):

@@ -6,8 +6,8 @@ from hashlib import sha256
 
 import pytest
 
-from roles.engine.scripts import script_text
 from session_cluster.commands.patch.facts import read_updates
+from tests.unit.doubles.shell_scripts import text_of_script
 
 pytestmark = pytest.mark.thorough
 
@@ -68,7 +68,7 @@ class Apt:
             "LANG": "C.UTF-8",
             "LANGUAGE": "de",
         }
-        script = ["sh", "-c", script_text("find_updates", variables)]
+        script = ["sh", "-c", text_of_script("find_updates", variables)]
         ended = subprocess.run(script, env=environment, capture_output=True, check=True)
         return read_updates(ended.stdout.decode().splitlines())
 

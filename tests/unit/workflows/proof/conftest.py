@@ -28,7 +28,7 @@ def here(hosts, agent, monkeypatch):
     """Return the example site's hosts, whose requests to the site go to this machine."""
 
     def run_script(host, script, variables, timeout=None):
-        if script == "ask_site":
+        if script.name == "ask_site":
             return agent("queries.ask_site", variables)
         return hosts.run_script(host, script, variables, timeout)
 

@@ -8,11 +8,11 @@ import pytest
 from roles.app.facts import AppFacts
 from roles.app.files import SANDBOX, render_unit
 from roles.engine.errors import RefusedError
-from roles.engine.scripts import script_text
 from session_cluster.commands.deploy.app_user import announced_app_user, app_user_error
 from session_cluster.shared.cluster.validation import build_settings
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import defaults
+from tests.unit.doubles.shell_scripts import text_of_script
 
 UBUNTU = {"app_name": "shop", "app_user": "ubuntu", "app_working_directory": "/home/ubuntu"}
 
@@ -66,7 +66,7 @@ def test_unsuitable_settings_are_refused(data, error):
 )
 def test_script_looks_with_the_users_permissions(given, lacks):
     variables = {"user": "nobody", "group": "", "directory": "/", "java_command": "", **given}
-    text = script_text("app_user", variables)
+    text = text_of_script("app_user", variables)
     assert subprocess.check_output(["sh", "-c", text], text=True) == lacks
 
 

@@ -16,6 +16,7 @@ from roles.system.facts import Listener
 from session_cluster.commands.deploy import hosts as checks
 from session_cluster.commands.deploy.preflight import ownership_errors, preflight_errors
 from session_cluster.commands.deploy.warnings import announced_app_warnings
+from session_cluster.commands.retire.steps import ENTRIES_SCRIPT
 from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.examples import KEPT_REVISIONS, cluster, facts
 from tests.unit.doubles.retired_host import MARK, SITE, RetiredHost
@@ -40,7 +41,7 @@ def facts_of(host, owners=None, **more):
     """Read the host's files with the real script. They belong to root, except for `owners`."""
     entries = {}
     for path, entry in read_entries(
-        facts_in(host.run_script(host.host, "entries", SITE.variables).lines)
+        facts_in(host.run_script(host.host, ENTRIES_SCRIPT, SITE.variables).lines)
     ).items():
         owner, mode = (owners or {}).get(path, "root 755").split()
         entries[path] = replace(entry, owner=owner, mode=mode)

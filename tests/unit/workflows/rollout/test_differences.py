@@ -11,7 +11,6 @@ import pytest
 
 from roles.agent.queries.check_redis import RedisCheck
 from roles.app import steps as app
-from roles.engine.scripts import script_text
 from roles.engine.steps.held_locks import render_audit_logrotate
 from roles.lb import steps as lb
 from roles.lb.upstream import ProxiedApp
@@ -21,6 +20,7 @@ from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.lb import backends
 from tests.unit.doubles.replies import printed
+from tests.unit.doubles.shell_scripts import text_of_script
 
 SECRET = "5ecret-of-somebody"
 PASSWORD = "5e55ion"
@@ -135,7 +135,7 @@ def test_files_script_returns_exact_files_and_a_tuned_nginx_conf(
     }
     result = subprocess.run(
         ["sh", "-s"],
-        input=script_text("files", variables),
+        input=text_of_script("files", variables),
         capture_output=True,
         text=True,
         check=True,

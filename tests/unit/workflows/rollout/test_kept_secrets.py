@@ -188,12 +188,12 @@ def rollback(monkeypatch):
 
     def plan(running, *more_facts, in_slot="leaked"):
         def run_script(host, script, variables, timeout=None):
-            if script == "read_settings":
+            if script.name == "read_settings":
                 secret = "leaked" if variables["revision"] else "today"
                 secret = in_slot if variables["slot"] else secret
                 text = environment_text(revision({"JWT_SECRET": secret}).files.environment)
                 lines = file_lines({"environment": text.encode()})
-                hosts.answers[script] = printed(SettingsFiles(lines))
+                hosts.answers[script.name] = printed(SettingsFiles(lines))
             return hosts.run_script(host, script, variables, timeout)
 
         monkeypatch.setattr(engine_run, "run_script", run_script)

@@ -14,6 +14,7 @@ from pyinfra.api.host import Host
 from lab.commands import BIN
 from lab.topology import PROJECT
 from roles.engine import pyinfra_internals
+from roles.engine.declared_script import Script
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps import run as engine_run
 from session_cluster.commands.deploy.rollout import shared_rollout_of
@@ -64,7 +65,7 @@ def test_run_keeps_its_bytecode_for_the_next_run(tmp_path: Path) -> None:
 def test_plan_is_made_once_if_all_hosts_request_it_at_once(
     hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    def answer_later(host: Host, script: str, *arguments: Any, **limits: Any) -> ScriptResult:
+    def answer_later(host: Host, script: Script, *arguments: Any, **limits: Any) -> ScriptResult:
         gevent.sleep(0)
         return hosts.run_script(host, script, *arguments, **limits)
 

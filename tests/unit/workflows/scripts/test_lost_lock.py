@@ -9,10 +9,10 @@ from uuid import uuid4
 
 import pytest
 
-from roles.engine.scripts import script_text
 from roles.engine.steps.lock import LOST, new_lock
 from tests.unit.doubles.held_lock import HELD, hold_lock
 from tests.unit.doubles.role import PROJECT
+from tests.unit.doubles.shell_scripts import text_of_script
 from tests.unit.roles.system.test_package_lists_script import wait_until_exists
 from tests.unit.workflows.scripts.test_script_variables import NAMES, used
 
@@ -74,7 +74,7 @@ class Sandbox:
     def start(self, script: str, **given: str) -> Popen[str]:
         """Start a script that finds all its paths in this folder."""
         paths = {name: str(self.folder / name) for name in used(script)}
-        text = script_text(script, {**paths, **self.step, "action": "apply", **given})
+        text = text_of_script(script, {**paths, **self.step, "action": "apply", **given})
         environment = {"PATH": str(self.folder / "bin"), "TMPDIR": str(self.folder)}
         # With the agent's program, a script can be too long for an argument.
         file = self.folder / "bin" / f"{uuid4()}.sh"
@@ -104,7 +104,7 @@ def sandbox(tmp_path: Path) -> Sandbox:
 def test_script_changes_nothing_if_the_lock_is_lost(
     sandbox: Sandbox, script: str, lost: str
 ) -> None:
-    assert "\nwait_for_other_runs" in script_text(script, {}), "it would change this machine"
+    assert "\nwait_for_other_runs" in text_of_script(script, {}), "it would change this machine"
     other = new_lock(HELD.what).id
     if lost == "to another run":
         refused = sandbox.run(script, lock_id=other)

@@ -15,7 +15,7 @@ from roles.agent.entry import filled, inputs_of
 from roles.agent.queries.search_log import Log, Search
 from roles.app import steps as app
 from roles.engine.folders import PACKAGES
-from roles.engine.scripts import AGENT_CALL, ENTRY_WRAPPERS, FULL_DISK_CHECK, PART, script_text
+from roles.engine.scripts import AGENT_CALL, ENTRY_WRAPPERS, FULL_DISK_CHECK, PART
 from roles.engine.ssh import streaming
 from roles.engine.steps import changes, held_locks, waiting
 from roles.engine.steps.lock import LockAction, new_lock
@@ -28,6 +28,7 @@ from roles.system import steps as package_lists
 from session_cluster.commands.deploy import differences
 from session_cluster.commands.deploy.app_user import app_user_error
 from session_cluster.commands.deploy.separate_folders import separate_folder_harms
+from session_cluster.commands.init.checking import ADDRESSES_SCRIPT
 from session_cluster.commands.logs.streams import Stream
 from session_cluster.commands.retire import steps as retiring
 from session_cluster.commands.retire.settings import RetireSettings
@@ -43,6 +44,7 @@ from session_cluster.shared.visits import in_redis
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.lb import backends
+from tests.unit.doubles.shell_scripts import text_of_script
 from tests.unit.doubles.steps_of_redis import back_up_and_restore, fail_over, keep_on_several, renew
 from tests.unit.doubles.steps_of_servers import (
     bring,
@@ -81,7 +83,7 @@ def without_unused_functions(text: str) -> str:
 
 def shell_of(script: str) -> str:
     """Return a script without the agent's program."""
-    return script_text(script, {}).rpartition("\nmain() {\n")[2]
+    return text_of_script(script, {}).rpartition("\nmain() {\n")[2]
 
 
 @cache
@@ -91,8 +93,8 @@ def used(script: str) -> set[str]:
 
 
 @pytest.fixture
-def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping[str, str]]:
-    """Return the variables that the kit passes to each script, by the script's name."""
+def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AnsweringHosts:
+    """Return hosts that have recorded each script, and the variables that the kit passes to it."""
     hosts = AnsweringHosts(monkeypatch)
     monkeypatch.setattr(changes, "reconnect", lambda host: None)
     hosts.answers["retire"] = ["user root", "knows"]
@@ -115,7 +117,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     create.function(host.state, host, *create.args)
     app_user_error((hosts.run(app_user="ubuntu"), server))
     package_lists.refresh(host.state, host, run)
-    changes.run_step(host.state, host, run, "command", {"command": "true"})
+    changes.run_step(host.state, host, run, changes.COMMAND_SCRIPT, {"command": "true"})
     monkeypatch.setattr(changes, "reconnect", lambda host: None)
     with ctx_host.use(host):
         (apply_rules,) = firewall.install_final_rules(run, server)
@@ -128,7 +130,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         unpack.execute(host.state, host, {})
         (archive,) = app.archive_classes._inner(run, server, artifact)
         archive.execute(host.state, host, {})
-    hosts.script_text("addresses", {})
+    hosts.script_text(ADDRESSES_SCRIPT, {})
     look_at(run, Watched(server, "blue", 8080))
     run.journeys.read(server, "0ld.1")
     AccessLog(run, lb1, "0 0").read()
@@ -164,13 +166,13 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         list(redis.configure._inner(run.redis, redis_host, position=0))
         (set_protocols,) = redis_tls.set_protocols._inner(encrypted.redis, redis_host, is_last=True)
         set_protocols.execute(host.state, host, {})
-    return hosts.given
+    return hosts
 
 
 def assert_every_script_gets_its_variables(passed: dict[str, Mapping[str, str]]) -> None:
     assert set(NAMES) <= set(passed), "the fixture `passed` must run every script"
     for script, variables in passed.items():
-        for entry in AGENT_CALL.findall(script_text(script, {})):
+        for entry in AGENT_CALL.findall(text_of_script(script, {})):
             for kind in inputs_of(import_module(f"roles.agent.{entry}").main):
                 filled(kind, variables)
     for script in NAMES:
@@ -179,19 +181,18 @@ def assert_every_script_gets_its_variables(passed: dict[str, Mapping[str, str]])
         assert used(script) <= {*passed[script], *own, "agent_program", "agent_python"}, script
 
 
-def assert_no_script_gets_unused_variables(passed: dict[str, Mapping[str, str]]) -> None:
-    # Every script that changes a host gets these.
-    common = {*Paths("site").variables, "lock_id", "busy_timeout"}
-    for script in NAMES:
-        words = re.findall(r"\w+", script_text(script, {}))
-        assert set(passed[script]) - common <= set(words), script
+def assert_scripts_declare_what_they_get_and_use(passed: AnsweringHosts) -> None:
+    # The engine adds these.
+    common = {*Paths("site").variables, "lock_id", "busy_timeout", "trial_seconds"}
+    for name in NAMES:
+        declared = set(passed.scripts[name].inputs.split())
+        assert declared == set(passed.given[name]) - common, name
+        assert declared <= set(re.findall(r"\w+", text_of_script(name, {}))), name
 
 
-def test_scripts_get_exactly_the_variables_that_they_use(
-    passed: dict[str, Mapping[str, str]],
-) -> None:
-    assert_every_script_gets_its_variables(passed)
-    assert_no_script_gets_unused_variables(passed)
+def test_scripts_get_exactly_the_variables_that_they_use(passed: AnsweringHosts) -> None:
+    assert_every_script_gets_its_variables(passed.given)
+    assert_scripts_declare_what_they_get_and_use(passed)
 
 
 def test_scripts_include_the_functions_that_they_call():

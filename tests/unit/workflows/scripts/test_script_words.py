@@ -7,7 +7,7 @@ from collections import Counter
 import pytest
 
 from roles.engine.folders import PACKAGES
-from roles.engine.scripts import PART, script_file, script_part
+from roles.engine.scripts import PART, script_part
 from roles.engine.steps.lock import ABANDONED, FREED, HELD, LOST, LockAction
 from roles.system import steps as package_lists
 from session_cluster.commands.backups.restoring import READY, WHOLE
@@ -22,10 +22,11 @@ from session_cluster.commands.retire.steps import (
 )
 from session_cluster.features.firewall.files import ENABLED_BY_MARKER
 from session_cluster.features.firewall.rules import FirewallAction
+from tests.unit.doubles.shell_scripts import SHELL_FILES
 
 
 def text_of(script: str) -> str:
-    return script_file(script).read_text(encoding="utf-8")
+    return SHELL_FILES[script.removesuffix(".sh")].read_text(encoding="utf-8")
 
 
 LOCK = text_of("lock.sh")

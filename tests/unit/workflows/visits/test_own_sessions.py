@@ -82,7 +82,10 @@ def test_session_of_a_draining_slot_is_deleted_where_that_slot_keeps_it(
     forget(run, ["other:sessions:test"])
     given = hosts.given["forget_sessions"]
     assert (given["address"] == "") == is_own
-    vm.run("forget_sessions", with_login_file(given, tmp_path / "env", "site", redis.password))
+    vm.run(
+        hosts.scripts["forget_sessions"],
+        with_login_file(given, tmp_path / "env", "site", redis.password),
+    )
     assert redis.ask("keys", "*") == f"{SESSIONS}real"
 
 
@@ -97,7 +100,7 @@ def test_external_redis_lists_its_sessions_or_the_listing_fails(
     redis.ask("mset", f"{SESSIONS}real", "", f"{SESSIONS}expires:real", "", "cache:1", "")
     list_sessions(run)
     given = with_login_file(hosts.given["list_sessions"], tmp_path / "env", "lister", "secret")
-    hosts.answers["list_sessions"] = vm.run("list_sessions", given).lines
+    hosts.answers["list_sessions"] = vm.run(hosts.scripts["list_sessions"], given).lines
     listed = list_sessions(run)
     assert (listed.ids, bool(listed.failure)) == (({"real"}, False) if may_scan else (set(), True))
 
@@ -107,7 +110,8 @@ def test_indexed_session_stays_until_app_can_update_its_index(hosts, redis, vm):
     redis.ask("mset", plain, "", indexed, "", f"{SESSIONS}expires:1", "")
     forget(hosts.run(), [plain, indexed, gone])
     result = vm.run(
-        "forget_sessions", {**hosts.given["forget_sessions"], "address": "", "port": "0"}
+        hosts.scripts["forget_sessions"],
+        {**hosts.given["forget_sessions"], "address": "", "port": "0"},
     )
     assert read(Forgotten, result.lines).keys == (plain, indexed)
     assert redis.ask("keys", "*") == indexed and int(redis.ask("ttl", indexed)) > 0

@@ -9,6 +9,7 @@ from typing import IO, Any, Self
 import pytest
 from pyinfra.api import Config, Inventory, State
 
+from roles.engine.declared_script import Script
 from roles.engine.ssh import streaming
 from tests.unit.doubles.asking_sudo import place_sudo
 
@@ -68,7 +69,7 @@ def test_stream_arrives_unchanged(
     monkeypatch.setattr(streaming, "transport_of", lambda host: transport)
     received = tmp_path / "arrived"
     monkeypatch.setattr(streaming, "script_text", lambda *_: SCRIPT.format(received))
-    with streaming.streaming_script(host, "receive_sessions", {}) as channel:
+    with streaming.streaming_script(host, Script("receive.sh"), {}) as channel:
         channel.sendall(DATA)
         channel.shutdown_write()
         assert channel.makefile("rb").read() == b"the end\n"

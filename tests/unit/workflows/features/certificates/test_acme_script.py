@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from roles.engine.scripts import script_text
 from roles.engine.templates import render
 from tests.unit.doubles.held_lock import hold_lock
+from tests.unit.doubles.shell_scripts import text_of_script
 
 pytestmark = pytest.mark.thorough
 
@@ -81,7 +81,7 @@ class CertbotHost:
             "leads_here": b64encode(leads_here.encode()).decode(),
             **hold_lock(folder / "state"),
         }
-        text = script_text("acme", variables | changes).replace("interval=1", "interval=0.1")
+        text = text_of_script("acme", variables | changes).replace("interval=1", "interval=0.1")
         path = f"{folder}/bin:{os.environ['PATH']}"
         result = subprocess.run(
             ["sh", "-s"],

@@ -7,7 +7,6 @@ from zipfile import ZipFile
 import pytest
 
 from roles.engine.errors import RefusedError
-from roles.engine.scripts import script_text
 from roles.lb.steps import installed_files
 from session_cluster.commands.deploy.rollout import new_rollout
 from session_cluster.features.migrations.comparison import changes_of
@@ -16,6 +15,7 @@ from session_cluster.features.migrations.wording import planned, unplanned_warni
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
+from tests.unit.doubles.shell_scripts import text_of_script
 
 CREATE = {"V1__create.sql": "create table loan (title text);"}
 ADD = {"V2__add.sql": "alter table loan add note text;"}
@@ -116,7 +116,7 @@ def test_release_of_an_earlier_kit_is_searched_for_the_files(tmp_path):
     write_app(tmp_path / "0ld-v1.2/app.jar", **{"db/V1__create.sql": ""})
     variables = dict.fromkeys(("state", "releases"), str(tmp_path))
     variables |= {"revision": "0ld-v1.2.abc", "files": "db/V1__create.sql\ndb/V2__add.sql"}
-    text = script_text("list_migrations", variables)
+    text = text_of_script("list_migrations", variables)
     printed = subprocess.run(["sh"], input=text, capture_output=True, text=True, check=True)
     assert printed.stdout == "contains db/V1__create.sql\n"
 
@@ -138,7 +138,7 @@ def test_release_with_a_list_is_searched_for_callbacks(tmp_path):
     write_app(tmp_path / "0ld/app.jar", **{"db/afterMigrate.sql": ""})
     variables = dict.fromkeys(("state", "releases"), str(tmp_path))
     variables |= {"revision": "0ld.abc", "files": "db/afterMigrate.sql"}
-    text = script_text("list_migrations", variables)
+    text = text_of_script("list_migrations", variables)
     printed = subprocess.run(["sh"], input=text, capture_output=True, text=True, check=True)
     assert printed.stdout == "listed []\ncontains db/afterMigrate.sql\n"
 

@@ -76,7 +76,7 @@ def test_only_the_host_that_makes_the_copies_must_succeed(site, monkeypatch):
     def reject_except_on_primary(run, access, script, variables):
         if access.member == primary:
             return run_script(run, access, script, variables)
-        return ScriptResult(script == "background", ["live 2", "Redis answered: NOREPLICAS"])
+        return ScriptResult(script.name == "background", ["live 2", "Redis answered: NOREPLICAS"])
 
     monkeypatch.setattr(copies, "_change", reject_except_on_primary)
     run.cluster = replace(run.cluster, every_redis=(*others, primary))

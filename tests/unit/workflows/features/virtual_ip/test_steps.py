@@ -67,7 +67,7 @@ def test_address_is_confirmed_only_if_the_site_answers_there(error, scripts, mon
     run, called = run_with(ADDRESS), []
 
     def change(run, host, script, *arguments):
-        called.append(script)
+        called.append(script.name)
         return ScriptResult(True, [])
 
     monkeypatch.setattr(changes, "change", change)
