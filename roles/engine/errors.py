@@ -21,6 +21,14 @@ class RefusedError(PyinfraError):
         pass
 
 
+class HostError(RefusedError):
+    """Something has failed on one host."""
+
+    def __init__(self, host: str, reason: str) -> None:
+        super().__init__(f"{host}: {reason}")
+        self.host, self.reason = host, reason
+
+
 class UnreadableError(RefusedError):
     """The kit could not read a host's facts. Where a run goes on, this error stands for them."""
 

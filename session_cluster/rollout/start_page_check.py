@@ -12,7 +12,7 @@ from time import monotonic
 from gevent import sleep
 from gevent.pool import Group
 
-from roles.engine.errors import RefusedError
+from roles.engine.errors import HostError, RefusedError
 from roles.engine.member import Member
 from roles.lb.previous_site import previous_site
 from roles.lb.steps import Routing
@@ -71,7 +71,7 @@ def _on_each(
         try:
             work(site)
         except RefusedError as error:
-            reason = str(error).removeprefix(f"{site.lb.name}: ")
+            reason = error.reason if isinstance(error, HostError) else str(error)
             progress.warn(site.lb.name, [f"the start page is not checked: {reason}"])
             progress.record.note_skipped_check(site.lb.name, "start page", reason)
 

@@ -15,7 +15,7 @@ from pyinfra.api.command import FunctionCommand, PyinfraCommand, StringCommand
 
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.declared_script import Script
-from roles.engine.errors import RefusedError
+from roles.engine.errors import HostError
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import commands_of
 from roles.engine.scripts import ScriptResult, run_script
@@ -87,15 +87,15 @@ def required(
     variables: Mapping[str, str],
     seconds: int = 3600,
 ) -> list[str]:
-    """Run a script that changes a host, and return its output; raises RefusedError if it fails."""
+    """Run a script that changes a host, and return its output; raises HostError if it fails."""
     result = change(run, run.host(member), script, variables, BUSY_TIMEOUT + seconds)
     if not result.succeeded:
-        raise RefusedError(f"{member.name}: {' / '.join(result.lines).rstrip('.')}.")
+        raise HostError(member.name, f"{' / '.join(result.lines).rstrip('.')}.")
     return result.lines
 
 
 def command(run: LockedRun, member: Member, text: str) -> None:
-    """Run a short shell command that changes a host; raises RefusedError if it fails."""
+    """Run a short shell command that changes a host; raises HostError if it fails."""
     required(run, member, COMMAND_SCRIPT, {"command": text}, seconds=120)
 
 

@@ -14,7 +14,7 @@ from roles.agent.limits import BUSY_TIMEOUT, OLD_STOP_SECONDS
 from roles.agent.queries import old_files
 from roles.agent.steps import adoption
 from roles.engine.agent import PYTHON, AgentCall, call_of, program
-from roles.engine.errors import RefusedError
+from roles.engine.errors import HostError, RefusedError
 from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
 from roles.engine.steps.changes import change
@@ -71,15 +71,16 @@ def call_for(run: Run, member: Member, action: str) -> AgentCall:
 
 
 def act(run: Run, action: str, members: Iterable[Member]) -> None:
-    """Run an action on several hosts at once; raises RefusedError if it fails on one."""
+    """Run an action on several hosts at once; raises HostError if it fails on one."""
     settings = run.settings
     timeout = (
         2 * (BUSY_TIMEOUT + OLD_STOP_SECONDS + settings.drain_timeout) + settings.readiness_timeout
     )
 
-    def on(member: Member) -> str | None:
+    def on(member: Member) -> HostError | None:
         result = change(run, run.host(member), *call_for(run, member, action), timeout)
-        return None if result.succeeded else f"{member.name}: {' / '.join(result.lines[-3:])}"
+        return None if result.succeeded else HostError(member.name, " / ".join(result.lines[-3:]))
 
     if errors := list(filter(None, Group().map(on, dict.fromkeys(members)))):
-        raise RefusedError("\n".join(errors))
+        first, *others = errors
+        raise HostError(first.host, "\n".join([first.reason, *map(str, others)]))

@@ -15,7 +15,7 @@ from gevent.pool import Group
 from pyinfra import logger
 
 from roles.app.revisions import ORIGINAL
-from roles.engine.errors import RefusedError
+from roles.engine.errors import HostError, RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.run import PHASE
 from roles.lb.backends import ADOPTED, Backend
@@ -152,8 +152,13 @@ class AdoptingRollout(Rollout):
             act(self.run, "confirm", [each for each in self._hosts if each not in self._cluster.lb])
             act(self.run, "confirm", self._cluster.lb)
         except RefusedError as error:
-            host, _, reason = str(error).partition(": ")
-            raise StepError(replace(last, action=Action.ACCEPT), [Problem(host, reason)]) from None
+            on_host = (
+                error
+                if isinstance(error, HostError)
+                else HostError(self._hosts[0].name, str(error))
+            )
+            problem = Problem(on_host.host, on_host.reason)
+            raise StepError(replace(last, action=Action.ACCEPT), [problem]) from None
         if Place(Where.UNLISTED_APP) in self.plan.losses:
             self.progress.record.note_uncounted_loss(OLD_APP_UNCOUNTED)
         Group().map(self.run.refresh, self._hosts)

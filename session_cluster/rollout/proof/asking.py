@@ -7,7 +7,7 @@ from roles.agent.entrance.requests import ProbeRequest, ProbeTimeouts
 from roles.agent.machine.network import ProbeResponse
 from roles.agent.queries import ask_site as query
 from roles.engine.agent import call_of
-from roles.engine.errors import RefusedError
+from roles.engine.errors import HostError
 from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
 from session_cluster.shared.run.run import Run
@@ -26,14 +26,14 @@ def ask_site(
     """Make `lb` send the requests to its nginx, and return the responses by request.
 
     A request that wasn't sent is missing from the result. Any sessions that the requests have
-    created in Redis are deleted. Raises RefusedError if the program that sends the requests fails.
+    created in Redis are deleted. Raises HostError if the program that sends the requests fails.
     """
     if not requests:
         return {}
     call = call_of(query.main, query.Round(json.dumps(requests)), patience)
     reply = reply_in(query.Responses, run.ask(lb, *call, sum(patience) + MARGIN_SECONDS))
     if isinstance(reply, NoReply):
-        raise RefusedError(f"{lb.name}: it could not request the site ({reply.reason})")
+        raise HostError(lb.name, f"it could not request the site ({reply.reason})")
     found = {requests[number]: response for number, response in reply.numbered}
     forget(run, _keys_in_redis(run, found.values()))
     return found

@@ -19,7 +19,7 @@ from roles.agent.machine.network import NO_RESPONSE, ProbeResponse
 from roles.agent.machine.systemd import Systemd
 from roles.agent.queries.lb_health import HealthPage
 from roles.engine.agent import variables_of
-from roles.engine.errors import RefusedError
+from roles.engine.errors import HostError
 from roles.engine.installed_files import checksum
 from roles.lb.previous_site import previous_site
 from roles.lb.steps import Routing
@@ -111,7 +111,7 @@ class Site:
 
     def ask(self, lb, requests, patience):
         if requests and self.statuses[0] is None:
-            raise RefusedError(f"{lb.name}: no connection")
+            raise HostError("lb1", "no connection")
         self.asked += requests
         return {each: ProbeResponse(self.statuses.pop(0)) for each in requests}
 
