@@ -114,5 +114,5 @@ lists_all_sockets=
 print_sockets "$lists_all_sockets"
 # Run the health checks of each role in `health_of`. The checks send requests to the host's services.
 # roles/agent/health/judging.py computes the host's health from the checks' output and from the facts above.
-for role in $health_of; do "print_${role}_health"; done
-true
+for role in $health_of; do "print_${role}_health" & done
+wait
