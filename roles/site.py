@@ -75,5 +75,7 @@ class SitePaths(EnginePaths):
     environment_file = AppPath("/etc/{app}/{app}.env")
     # The program that closes the app's connections to the former Redis primary after a failover.
     follower_program = AppPath("/etc/{app}/follow-redis.py")
+    # Previous kit versions installed this in its place. It runs until a deploy replaces the unit.
+    earlier_follower_script = AppPath("/etc/{app}/follow-redis.sh")
     follower_unit = AppPath("session-cluster-{app}-redis.service")
     follower_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-redis.service")

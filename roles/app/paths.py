@@ -52,7 +52,7 @@ class AppPaths(SitePaths):
     sum_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-sum@.service")
     # Files that only previous kit versions installed. Both slots shared these files.
     earlier_shared_paths = AppPath(
-        "/etc/{app}/slot.xml /etc/{app}/slot.properties /etc/{app}/follow-redis.sh "
+        "/etc/{app}/slot.xml /etc/{app}/slot.properties "
         "/var/lib/session-cluster/{app}/supervisor.sh"
     )
     # The revision (a release plus its settings) that last passed every health check.

@@ -6,7 +6,7 @@
 wait_for_other_runs "$state" "$busy_timeout"
 if [ -z "$follower_unit_text" ]; then
     systemctl disable --quiet --now "$follower_unit"
-    rm -f "$follower_unit_file" "$follower_program"
+    rm -f "$follower_unit_file" "$follower_program" "$earlier_follower_script"
     systemctl daemon-reload
     exit 0
 fi
@@ -14,6 +14,7 @@ place "$follower_program" 0644 "$follower_program_text"
 chmod 0755 "$(dirname "$follower_program")"
 place "$follower_unit_file" 0644 "$follower_unit_text"
 systemctl daemon-reload
+rm -f "$earlier_follower_script"
 systemctl enable --quiet "$follower_unit"
 # If the app isn't running yet, systemd starts the service later, together with the app.
 ! systemctl is-active --quiet "$unit" || systemctl restart "$follower_unit"

@@ -42,7 +42,7 @@ remove_app() {
         "$configuration/instance.env" "$configuration/only-server" "/run/$archive_unit.sh" \
         "${unit_file%.service}@.service.d"
     # shellcheck disable=SC2086
-    rm -f $shared_paths $earlier_shared_paths
+    rm -f $shared_paths $earlier_shared_paths "$earlier_follower_script"
     rm -rf "$slots" "${slot_options%/*}" "${unit_options%/*}" "$saved_sessions@both" "$slot_runtime@both"
     for slot in blue green; do
         rm -rf "${unit_file%.service}@$slot.service" "${unit_file%.service}@$slot.service.d" \
