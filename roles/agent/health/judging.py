@@ -11,6 +11,7 @@ from itertools import permutations
 from typing import NamedTuple
 
 from roles.agent.facts import ReportedFacts
+from roles.agent.health.of_redis import RedisHealth
 from roles.agent.health.symptoms import (
     NO_ANSWER,
     NOT_READY,
@@ -21,7 +22,6 @@ from roles.agent.health.symptoms import (
 )
 from roles.agent.hold.backends import UpstreamEntry, backends_in
 from roles.agent.redis.facts import FoundReplication, InstalledRedis
-from roles.agent.redis.health import RedisHealth
 from roles.agent.slots.facts import DeployedApp
 
 REDIS_ROOM_UNIT = "session-cluster-redis-room.service"

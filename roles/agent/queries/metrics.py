@@ -5,9 +5,9 @@ from typing import NamedTuple
 
 from roles.agent.facts import ReportedFacts, facts_in
 from roles.agent.health.judging import Expected, health_of, warnings_in
+from roles.agent.health.of_redis import RedisHealth
 from roles.agent.machine.machine import Machine
 from roles.agent.redis.facts import InstalledRedis
-from roles.agent.redis.health import RedisHealth
 from roles.agent.slots.facts import DeployedApp
 
 # write_metrics.sh passes the facts on this file descriptor.

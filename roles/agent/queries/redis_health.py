@@ -4,11 +4,11 @@ import re
 from contextlib import suppress
 from typing import NamedTuple
 
+from roles.agent.health.of_redis import RedisHealth
 from roles.agent.health.symptoms import NO_ANSWER, Symptom
 from roles.agent.machine.machine import Machine
 from roles.agent.redis.client import RejectedError, UnreachableError
 from roles.agent.redis.evictions import next_record, parse_record, total_evictions
-from roles.agent.redis.health import RedisHealth
 from roles.agent.redis.host import RedisHost
 from roles.agent.redis.layout import RedisApp, RedisLayout
 from roles.agent.redis.sessions import SESSIONS

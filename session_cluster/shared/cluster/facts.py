@@ -7,7 +7,7 @@ from urllib.parse import unquote
 
 from roles.agent.facts import ReportedFacts, facts_in
 from roles.agent.health.judging import Expected, Health, health_of, warnings_in
-from roles.agent.redis.health import RedisHealth
+from roles.agent.health.of_redis import RedisHealth
 from roles.app.facts import AppFacts
 from roles.engine.errors import RefusedError
 from roles.engine.facts import all_of, fact, facts, flag, number, read_facts, text

@@ -10,9 +10,9 @@ from typing import get_args, get_origin, get_type_hints
 
 from roles.agent.decoding import decoded
 from roles.agent.facts import facts_in
+from roles.agent.health.of_redis import RedisHealth
 from roles.agent.queries.redis_facts import replication_in
 from roles.agent.redis.facts import FoundReplication, InstalledRedis, RedisUser
-from roles.agent.redis.health import RedisHealth
 from roles.agent.replies import reply_line
 from roles.agent.slots.accounts import Account
 from roles.agent.slots.facts import DeployedApp, SlotFacts

@@ -4,9 +4,9 @@ from functools import partial
 
 import pytest
 
+from roles.agent.health.of_redis import RedisHealth
 from roles.agent.queries import redis_health
 from roles.agent.redis.evictions import next_record
-from roles.agent.redis.health import RedisHealth
 from roles.engine.agent import call_of
 from roles.redis.files import service_files
 from session_cluster.commands.check.redis import local_redis
