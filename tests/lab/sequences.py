@@ -62,4 +62,4 @@ def assert_slots_match(rig, model):
         for state, slot in rig.slots(name).items()
     }
     in_model = {(s.server, s.state, s.revision, s.profile) for s in model.slots() if s.revision}
-    assert in_lab == in_model
+    assert in_lab == in_model, f"lab: {sorted(in_lab)}, model: {sorted(in_model)}"
