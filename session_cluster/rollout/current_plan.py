@@ -112,8 +112,9 @@ class CurrentPlan:
         self.lbs.read()
         plan = plan_rollout(self.site, self.goal)
         # Inspecting sessions runs the app's code, so inspect only the servers that will change.
-        if plan.changed_servers:
-            self.observer.inspect(plan.changed_servers)
+        # A slot may stay unmoved only because nothing is known about its sessions yet.
+        if servers := plan.changed_servers | {slot.server for slot in plan.unmoved}:
+            self.observer.inspect(servers)
             self.site = self.observer.site()
             plan = plan_rollout(self.site, self.goal)
         if plan.swapping and not self.is_recovery:

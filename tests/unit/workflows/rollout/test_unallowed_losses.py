@@ -334,3 +334,16 @@ def test_test_session_in_a_store_outside_the_jvm_must_survive_a_restart(is_outsi
         server.slots[0], found, planned, planned.steps, is_carried=False, may_end=False
     )
     assert bool(excuse) != is_outside
+
+
+@pytest.mark.parametrize(("unsaveable", "restarts"), [(0, True), (2, False)])
+def test_drain_inspects_a_draining_slot_before_it_decides_on_a_restart(hosts, unsaveable, restarts):
+    draining = ["state draining", "id 9876543210", "port 18080", "revision 0lder.1", "process 8"]
+    draining += ["profile sticky", "listens yes", "answers yes", "until 9999999999"]
+    draining += ["sessions 3", "needs_inspection yes"]
+    green = [f"green_{line}" for line in draining]
+    for server in ("app1", "app2"):
+        hosts.all_facts[server] = [*RUNNING, *green, *KEPT, *FRESH_HOST.splitlines()]
+    hosts.answers["inspect_slots"] = printed(Inspections(green=SlotInspection(unsaveable)))
+    plan = new_rollout(hosts.run("drain", session_profile="sticky")).plan
+    assert (bool(plan.changed_servers), bool(plan.unmoved)) == (restarts, not restarts)
