@@ -9,7 +9,7 @@ import pytest
 
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.errors import FailedError
-from roles.agent.redis.client import RedisError, UnreachableError
+from roles.agent.redis.client import RedisError, SilentError, UnreachableError
 from roles.agent.redis.failover import admit_apps_unless_isolated, demote, is_isolated
 from roles.agent.redis.hand_over import can_promote, hand_over
 from roles.agent.redis.host import Peers
@@ -73,6 +73,21 @@ def test_planned_failover_loses_and_rejects_no_write(three, has_own_sentinel):
     assert new is not old and int(new.ask("GET", "writes")) == writing.result()
     assert {vm.host.sentinel().primary_of(GROUP) for vm in three.all[1:]} == {new.member.address}
     assert old.ask("CONFIG", "GET", "min-replicas-to-write")[1] == "1"
+
+
+@pytest.mark.thorough
+def test_write_waits_while_a_planned_failover_leaves_the_old_primary_without_replicas(
+    three, monkeypatch
+):
+    old = three.all[0]
+
+    def write_without_replicas(*_):
+        old.ask("CLIENT", "KILL", "TYPE", "replica")
+        old.host.redis(seconds=1).ask("INCR", "writes")
+
+    monkeypatch.setattr("roles.agent.redis.hand_over._HandOver._fail_over", write_without_replicas)
+    with pytest.raises(SilentError):
+        hand_over(old.host)
 
 
 @pytest.mark.thorough
