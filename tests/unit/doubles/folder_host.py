@@ -117,8 +117,13 @@ class FolderHost:
         pages = [f"errors/{status}.html" for status in ERROR_PAGES]
         default_sites = ["nginx/default-80.conf", "nginx/default-443.conf"]
         lb_files = ["nginx/upstream.conf", "nginx/site", *pages, *default_sites]
+        # Only root may look into this machine's own /etc/redis.
+        usual_paths = {
+            name: value.replace("/etc/redis/", f"{self.folder}/etc/")
+            for name, value in Paths("site").variables.items()
+        }
         variables = {
-            **Paths("site").variables,
+            **usual_paths,
             **self.paths,
             "lb_files": " ".join(f"{self.folder}/{file}" for file in lb_files),
             "own_includes": "",
