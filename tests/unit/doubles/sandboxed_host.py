@@ -4,6 +4,7 @@ The sandbox has this machine's programs, and a network of its own. Its only user
 """
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -12,6 +13,8 @@ import pytest
 from roles.engine.scripts import ScriptResult, script_text
 from tests.unit.doubles.own_network import FORBIDDEN
 
+# bubblewrap has its own words for the kernel's refusal of a namespace.
+NO_SANDBOX = re.compile(f"bwrap: .*(new namespace|{FORBIDDEN.pattern})")
 FROM_THIS_MACHINE = (
     *("/bin", "/sbin", "/lib", "/lib64", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64"),
     *("/etc/alternatives", "/etc/os-release", "/usr/share/zoneinfo"),
@@ -69,7 +72,7 @@ class SandboxedHost:
             text=True,
             timeout=60,
         )
-        if ended.stderr.startswith("bwrap: ") and FORBIDDEN.search(ended.stderr):
+        if NO_SANDBOX.match(ended.stderr):
             pytest.skip(f"this user may not have a sandbox: {ended.stderr.strip()}")
         print(ended.stderr)
         return ScriptResult(ended.returncode == 0, ended.stdout.splitlines())
