@@ -174,7 +174,10 @@ def _redis_drift(redis: InstalledRedis) -> Iterator[str]:
     if redis.redis not in (None, redis.redis_files):
         yield "Redis' files are not what the last deploy loaded"
     if redis.redis_service == "stopped":
-        yield f"{REDIS_ROOM_UNIT} does not run: caches may take the sessions' memory"
+        yield (
+            f"{REDIS_ROOM_UNIT} does not run: caches may take the sessions' memory, "
+            "and a failover may lose writes"
+        )
     if redis.rotates_passwords:
         yield (
             "a rotation of the Redis passwords is unfinished, so the old passwords are still valid"
