@@ -162,6 +162,9 @@ def _slot(machine: Machine, slot: HostSlot, asked: AppFactsQuery) -> FoundSlot:
         found = _running(machine, slot, asked, process, _is_fresh(files, slot))
         found = found._replace(warnings=tuple(_warnings(machine, slot, process)))
     facts = replace(found.facts, is_suspended=suspended, candidate=candidate, lost=lost)
+    if suspended and facts.jvm:
+        # The supervisor may have finished the restart since, and `process` would be the candidate.
+        facts = replace(facts, jvm=remembered_jvm(files, slot))
     return found._replace(facts=facts)
 
 

@@ -35,7 +35,9 @@ class Jvm:
 
 def _new_accounts(before: AppFacts, after: AppFacts) -> list[Account]:
     last = max((each.number for each in before.accounts), default=0)
-    return [each for each in after.accounts if each.number > last]
+    # The host may have ended a JVM between the first readings of its slot and of the accounts.
+    seen = {slot.jvm for slot in before.slots if not slot.jvm.endswith(DOWN)}
+    return [each for each in after.accounts if each.number > last or seen.intersection(each.ended)]
 
 
 def crashed_jvms(before: AppFacts, after: AppFacts) -> list[Jvm]:

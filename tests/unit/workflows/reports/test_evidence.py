@@ -4,6 +4,9 @@ from dataclasses import replace
 
 import pytest
 
+from roles.agent.queries import app_facts
+from roles.agent.slots.changes import revert
+from roles.agent.slots.slot import read_slot
 from roles.engine.errors import UnreadableError
 from roles.engine.member import Member
 from roles.lb.backends import Backend
@@ -11,6 +14,7 @@ from roles.profile import Profile
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.evidence import losses_on_hosts
 from session_cluster.shared.run.record import Unknown
+from tests.unit.doubles.app_machine import CHECKS
 from tests.unit.doubles.lone_server import LINGER, LoneServer
 from tests.unit.doubles.tomcat import App
 
@@ -77,6 +81,25 @@ def test_sessions_that_a_candidate_lacks_end_only_if_it_is_accepted(server, end,
     assert server.start("blue", "new", app=App(loads_sessions=False))
     assert server.ended() == ["app1 (blue) has not finished its restart"]
     assert server.do(end, "blue") and server.ended() == ended
+
+
+@pytest.mark.parametrize("reader", ["count_sessions", "account_lines"])
+def test_revert_while_the_first_facts_are_read_is_no_crash(server, monkeypatch, reader):
+    """The supervisor reverts a killed run's candidate as soon as the next run has the lock."""
+    assert server.start("blue", "new")
+    read = getattr(app_facts, reader)
+
+    def revert_and_read(*arguments):
+        monkeypatch.undo()
+        slot = read_slot(server.files, server.layout, "blue")
+        assert revert(server.machine, slot, CHECKS) == ""
+        return read(*arguments)
+
+    monkeypatch.setattr(app_facts, reader, revert_and_read)
+    server.begin_run()
+    assert server.ended() == 0
+    server.crash("blue")
+    assert server.ended() == [CRASHED]
 
 
 @pytest.mark.parametrize("then", ["nothing", "restart", "stop"])
