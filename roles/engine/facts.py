@@ -10,16 +10,13 @@ The dataclass may also inherit from the type of a query's reply, which then fill
 from base64 import b64decode
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import field, fields
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, TypeVar
 
 from roles.agent.decoding import decoded
 from roles.agent.facts import Found
 from roles.agent.replies import reply_name
 
-if TYPE_CHECKING:
-    from _typeshed import DataclassInstance
-
-Facts = TypeVar("Facts", bound="DataclassInstance")
+Facts = TypeVar("Facts")
 
 
 def lines_after(word: str, lines: Iterable[str]) -> list[str]:
@@ -28,7 +25,7 @@ def lines_after(word: str, lines: Iterable[str]) -> list[str]:
 
 
 def read_facts(kind: type[Facts], found: Found) -> Facts:
-    declared = [each for each in fields(kind) if each.metadata]
+    declared = [each for each in fields(kind) if each.metadata]  # type: ignore[arg-type]
     values = {each.name: each.metadata["read"](each.name, found) for each in declared}
     for base in kind.__mro__:
         for text in found.get(reply_name(base), ()):
