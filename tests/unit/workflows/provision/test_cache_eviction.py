@@ -75,8 +75,10 @@ def test_full_redis_gives_up_caches_then_sessions_and_nothing_else(prefixes, own
 
     def left_under(limit):
         redis.ask("config", "set", "maxmemory", limit, "maxmemory-policy", "noeviction")
+        # The script's random sample can miss a key, which the service's next call then finds.
+        answers = [redis.ask("eval", KEEP_ROOM, "0", *words) for _ in range(5)]
         # An answer would be a policy with which Redis evicts the locks.
-        assert not redis.ask("eval", KEEP_ROOM, "0", *words)
+        assert not any(answers)
         kinds = "products::[0-9]", sessions, "locks:", "orders::7:", "products::lock"
         return [len(redis.ask("keys", f"{each}*").split()) for each in kinds]
 
