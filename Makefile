@@ -80,7 +80,7 @@ lint: set-up ## Check style, types, shell scripts and licences
 	@shellcheck -a -x -e SC2154 -P roles:session_cluster $$(find roles session_cluster -name '*.sh' ! -path '*/parts/*') \
 	    session_cluster/features/*/scripts/parts/facts.sh session_cluster/features/*/scripts/parts/retire.sh
 
-settings-table: set-up ## Write the references in docs/settings.md and docs/commands.md
+settings-table: set-up ## Write the reference in docs/settings.md
 	@$(PYTHON) -m setup.settings_table
 
 sbom: set-up supply-chain-tools ## List the Python packages with their licences, and write sbom.json

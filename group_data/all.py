@@ -93,7 +93,7 @@ adopt_nginx: list[str] = []
 # owner, and get an ACL for the app's user. For example, {"/home/ubuntu/shop/uploads": "uploads"}
 # also creates the symlink "uploads" in the app's working directory. With the value "", no symlink
 # is created. With ".", the folder becomes the working directory. Prefer setting app_user to the
-# old app's user; see docs/upgrading.md.
+# old app's user; CHANGELOG.md has the steps.
 adopt_folders: dict[str, str] = {}
 
 # A disposable database that the app uses during `session-cluster check`, and may migrate and fill:
@@ -138,12 +138,12 @@ after_deploy = ""
 hook_timeout = 600
 
 # Whether to harden sshd and the kernel of every host, based on the DevSec hardening baselines. This
-# disables password logins, agent forwarding and X11 forwarding; docs/firewall.md has the list. A
-# host reverts the change by itself if the kit can't open a new SSH connection afterwards.
+# disables password logins, agent forwarding and X11 forwarding; see docs/hosts.md. A host reverts
+# the change by itself if the kit can't open a new SSH connection afterwards.
 baseline = False
 
 # The folder on this machine for backups, and a public key file (SSH or age) to encrypt them with;
-# "" leaves them unencrypted. See docs/backups.md.
+# "" leaves them unencrypted. See docs/operating.md.
 backup_folder = "backups"
 backup_public_key = ""
 
@@ -161,16 +161,16 @@ backup_private_key = ""
 
 # For `session-cluster patch`: which updates to install, "all" or "security"; the UTC time window in
 # which patching a host may begin, such as "22:00-04:30" ("" is any time); and the timeout for a
-# reboot, in seconds. See docs/patching.md.
+# reboot, in seconds. See docs/hosts.md.
 patch_updates = "all"
 patch_window = ""
 reboot_timeout = 600
 
 # The folder of node_exporter's textfile collector, to which each host then writes metrics every
-# minute: "/var/lib/prometheus/node-exporter" on Debian; "" writes none. See docs/monitoring.md.
+# minute: "/var/lib/prometheus/node-exporter" on Debian; "" writes none. See docs/operating.md.
 metrics_folder = ""
 
-# The folder on this machine for HTML and JSON reports of runs (docs/monitoring.md); "" writes none.
+# The folder on this machine for HTML and JSON reports of runs (docs/operating.md); "" writes none.
 report_folder = "reports"
 
 # `session-cluster drill` causes failures on purpose, so it is meant for test sites. A test site has
@@ -179,7 +179,7 @@ report_folder = "reports"
 staging = False
 drill_confirm = ""
 
-# Whether each host gets a firewall that allows only what the cluster needs (docs/firewall.md). "on"
+# Whether each host gets a firewall that allows only what the cluster needs (docs/hosts.md). "on"
 # adds it to every host, "off" to none. On a host with a conflict, such as another firewall or an
 # unknown network service, "auto" filters only the ports of the app and of Redis. The deploy's plan
 # lists those hosts and the reasons.

@@ -91,8 +91,8 @@ allow_downtime = False
 # (blue-green), all servers start a second JVM at the same time. The second JVM gets the new
 # visitors after passing all health checks. Each server needs memory for two JVMs and a second port
 # (app_port + 10000, or app_port - 10000 if app_port is above 22767). With "in_place", the servers
-# restart one after the other and keep their sessions. "auto" uses blue-green where possible. If a
-# server has to restart in place, the deploy prints the reason.
+# restart one after the other, and the deploy is refused if their sessions can't be saved. "auto"
+# uses blue-green where possible. If a server has to restart in place, the deploy prints the reason.
 restarts = "auto"
 
 # How a release with new database migrations is deployed. With "compatible", the old release keeps
@@ -114,7 +114,7 @@ linger: str | None = None
 handover = True
 
 # Whether an app server restarts a JVM that hangs. With False, the JVM is neither examined nor sent
-# any signal, and `status` only shows that the app doesn't respond. See docs/troubleshooting.md.
+# any signal, and `status` only shows that the app doesn't respond. See docs/operating.md.
 restart_hung_jvm = True
 
 # With session_profile "clustered", a release is tested on copies of live sessions before it gets

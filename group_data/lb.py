@@ -2,7 +2,7 @@
 
 # A file on this machine with your own nginx server blocks, such as "nginx/shop.conf". The site's
 # ports, name and certificate are taken from this file. Locations reach the app with `proxy_pass
-# http://<app_name>;`. With "", the kit generates the server blocks. See docs/own-nginx.md.
+# http://<app_name>;`. With "", the kit generates the server blocks. See docs/nginx.md.
 nginx_site = ""
 
 # A folder on this machine with static files for nginx to serve, such as "frontend/dist". Each
@@ -30,7 +30,7 @@ https_port = 443
 # How the load balancers get their HTTPS certificate. "off" disables HTTPS. "self_signed" generates
 # a certificate that browsers warn about. "files" uses your own certificate and key. "acme" gets a
 # certificate from a CA such as Let's Encrypt. Every value except "off" needs server_names.
-# docs/https.md explains renewal.
+# docs/growing.md explains renewal.
 tls = "off"
 
 # For tls = "files": the certificate with its chain, and the key, as PEM files on this machine. For

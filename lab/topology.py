@@ -97,7 +97,7 @@ class Topology:
 
 
 def read_topology(environment: Mapping[str, str] = os.environ) -> Topology:
-    """Read the variables that docs/lab.md lists.
+    """Read the variables that .github/lab.md lists.
 
     Raises LabError, with the accepted values, if one is invalid.
     """

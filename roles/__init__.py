@@ -11,7 +11,7 @@ engine                  scripts, steps, the deploy lock and SSH, independent of 
 The roles use the same module names: `settings`, `facts` (what hosts report), `paths`, `plan`
 (decisions), `files` (rendered files) and `steps` (the role's packages, and what changes a host).
 A role's folder scripts/ contains the scripts that run on the hosts. No role imports the workflows
-in session_cluster/; see docs/architecture.md.
+in session_cluster/; see .github/architecture.md.
 """
 
 import sys

@@ -1,7 +1,7 @@
 """The `session-cluster` command, and its workflows such as deploy and rollback.
 
 A workflow coordinates several roles (load balancer, app server, Redis), whose code is in roles/.
-See docs/architecture.md.
+See .github/architecture.md.
 """
 
 

@@ -1,23 +1,20 @@
-"""Generates the references in docs/settings.md and docs/commands.md.
+"""Generates the reference in docs/settings.md.
 
-python -m setup.settings_table            writes them
-python -m setup.settings_table --check    fails if one is out of date
+python -m setup.settings_table            writes it
+python -m setup.settings_table --check    fails if it is out of date
 """
 
 import ast
-import io
 import json
 import re
 import sys
-import tokenize
 from collections.abc import Iterator
 from pathlib import Path
 
-from setup.command_reference import command_tables
 from setup.setting_values import example_of, values_of
 
 PROJECT = Path(__file__).parent.parent
-DOCS = PROJECT / "docs"
+PAGE = PROJECT / "docs/settings.md"
 # group_data/lab.py is left out: it contains no defaults.
 GROUPS = {
     "all": "The whole site",
@@ -30,77 +27,43 @@ TABLE = re.compile(
 )
 
 
-def settings(source: str) -> Iterator[tuple[dict[str, str], str]]:
-    """Yield the defaults below each comment, as they are written, together with the comment."""
-    comments = {
-        token.start[0]: token.string.removeprefix("#").strip()
-        for token in tokenize.generate_tokens(io.StringIO(source).readline)
-        if token.type == tokenize.COMMENT
-    }
-    defaults, explanation = dict[str, str](), ""
+def defaults(source: str) -> Iterator[tuple[str, str]]:
+    """Yield the name of each setting, and its default as it is written."""
     for statement in ast.parse(source).body:
-        if not isinstance(statement, ast.Assign | ast.AnnAssign) or statement.value is None:
-            continue
-        target = statement.target if isinstance(statement, ast.AnnAssign) else statement.targets[0]
-        assert isinstance(target, ast.Name)
-        above = list[str]()
-        line = statement.lineno - 1
-        while line in comments:
-            above.insert(0, comments[line])
-            line -= 1
-        if above:
-            if defaults:
-                yield defaults, explanation
-            defaults, explanation = {}, " ".join(above)
-        defaults[target.id] = ast.get_source_segment(source, statement.value) or ""
-    yield defaults, explanation
+        match statement:
+            case (
+                ast.Assign(targets=[ast.Name(name)], value=ast.expr() as value)
+                | ast.AnnAssign(target=ast.Name(name), value=ast.expr() as value)
+            ):
+                yield name, ast.get_source_segment(source, value) or ""
 
 
-def _as_python(value: object) -> str:
-    return repr(value) if value is True else json.dumps(value)
+def _row(name: str, default: str) -> str:
+    example = example_of(name)
+    as_python = repr(example) if example is True else json.dumps(example)
+    # Markdown would take a * for emphasis.
+    values = values_of(name).replace("*", r"\*")
+    return f"| `{name} = {default}` | {values} | `{as_python}` |\n"
 
 
-def _entry(defaults: dict[str, str], explanation: str) -> Iterator[str]:
-    yield f"### {', '.join(defaults)}\n"
-    # Markdown would hide <app_name>, and take a * for emphasis.
-    text = re.sub(r"[<*]", r"\\\g<0>", explanation)
-    yield re.sub(r"docs/([a-z-]+\.md)", r"[\1](\1)", text) + "\n"
-    yield "| default | values | example |\n| --- | --- | --- |"
-    for name, default in defaults.items():
-        values, example = values_of(name).replace("*", r"\*"), _as_python(example_of(name))
-        yield f"| `{name} = {default}` | {values} | `{example}` |"
-    yield ""
-
-
-def setting_entries() -> str:
-    """Return each setting with its explanation, default, values and an example."""
-    lines = []
-    for group, title in GROUPS.items():
-        lines.append(f"## {title}\n")
-        source = (PROJECT / "group_data" / f"{group}.py").read_text(encoding="utf-8")
-        for defaults, explanation in settings(source):
-            # The kit's own transport for paramiko is nothing to change.
-            if "ssh_paramiko_connect_kwargs" not in defaults:
-                lines += _entry(defaults, explanation)
-    return "".join(f"{line}\n" for line in lines)
-
-
-def _is_current(page: Path, generated: str, writes: bool) -> bool:
-    text = page.read_text(encoding="utf-8")
-    wanted = TABLE.sub(lambda found: generated, text)
-    if writes:
-        page.write_text(wanted, encoding="utf-8")
-    elif wanted != text:
-        print(f"docs/{page.name} is out of date: run `make settings-table`.")
-    return writes or wanted == text
+def _table(group: str) -> str:
+    source = (PROJECT / "group_data" / f"{group}.py").read_text(encoding="utf-8")
+    # The kit's own transport for paramiko is nothing to change.
+    rows = (_row(*each) for each in defaults(source) if each[0] != "ssh_paramiko_connect_kwargs")
+    head = f"## {GROUPS[group]}\n\n| default | values | example |\n| --- | --- | --- |\n"
+    return f"{head}{''.join(rows)}\n"
 
 
 def main() -> int:
-    """Write or check the references, and return the exit code."""
-    pages = {"settings.md": setting_entries(), "commands.md": command_tables()}
-    writes = "--check" not in sys.argv
-    current = [_is_current(DOCS / name, text, writes) for name, text in pages.items()]
-    return int(not all(current))
+    """Write or check the reference, and return the exit code."""
+    text = PAGE.read_text(encoding="utf-8")
+    wanted = TABLE.sub(lambda found: "".join(map(_table, GROUPS)), text)
+    if "--check" not in sys.argv:
+        PAGE.write_text(wanted, encoding="utf-8")
+    elif wanted != text:
+        print("docs/settings.md is out of date: run `make settings-table`.")
+        return 1
+    return 0
 
 
 if __name__ == "__main__":

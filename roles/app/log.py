@@ -182,7 +182,7 @@ def _redis_advice(cause: str, log: str) -> str:
         return (
             "only clustered has a session repository, and an indexed one only with "
             "repository-type=indexed: inject it as an ObjectProvider, and handle its absence: "
-            "docs/apps.md"
+            "docs/sessions.md"
         )
     if NO_REDIS_ADDRESS.search(cause):
         return (
@@ -194,7 +194,7 @@ def _redis_advice(cause: str, log: str) -> str:
     if SESSION_CONFIGURATION.search(log):
         return (
             "an annotation such as @EnableRedisHttpSession needs Redis in every profile: delete "
-            "it, because Spring Boot sets Spring Session up in clustered: docs/apps.md"
+            "it, because Spring Boot sets Spring Session up in clustered: docs/sessions.md"
         )
     return f"without clustered, the app gets no Redis: if it has its own data there, {KEEP_REDIS}"
 

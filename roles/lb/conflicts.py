@@ -66,7 +66,7 @@ def added_tls_error(settings: LbSettings, facts: LbFacts) -> str | None:
         )
     return (
         f"HTTPS at port {ports[0]} was added to {settings.paths.site_file} by hand, and the kit "
-        'would switch it off: set tls = "files" with the certificate on the host (docs/https.md).'
+        'would switch it off: set tls = "files" with the certificate on the host (docs/growing.md).'
     )
 
 

@@ -74,7 +74,7 @@ def _static_folder_errors(settings: LbSettings) -> Iterator[str]:
     if settings.static_folder and not is_served:
         yield (
             f"static_folder is set, but nothing serves it: add `root ${name};` to a location in "
-            "nginx_site (docs/own-nginx.md)."
+            "nginx_site (docs/nginx.md)."
         )
     if is_served and not settings.static_folder:
         yield f"{settings.nginx_site} serves ${name}, but static_folder is not set: set it."

@@ -1,7 +1,7 @@
 """Decides which headers the app gets from a location of the operator's file (nginx_site).
 
-The app trusts the forwarded headers, so a visitor must not be able to set them. docs/own-nginx.md
-has the rules.
+The app trusts the forwarded headers, so a visitor must not be able to set them.
+.github/details/nginx.md has the rules.
 """
 
 import re

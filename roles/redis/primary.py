@@ -68,7 +68,7 @@ def departed_primary(all_facts: Collection[RedisFacts], addresses: Collection[st
         f"the Redis primary {min(gone)} is no longer in the inventory, so new hosts can't follow "
         "it. Replace the replicas first. For the primary, run `systemctl disable --now "
         f"{RedisPaths.redis_server}` there, which makes another host the primary, and then deploy: "
-        "docs/patching.md."
+        "docs/hosts.md."
     )
 
 

@@ -6,9 +6,6 @@ import click
 
 from roles.engine.folders import KIT
 
-# `docs` doesn't list these pages, because they are about developing the kit.
-CONTRIBUTOR_PAGES = ("architecture", "lab")
-
 
 @click.command()
 def settings() -> None:
@@ -24,7 +21,7 @@ def docs(page: str | None, section: str | None) -> None:
     """Show a page of the manual or one of its sections, or list the pages."""
     pages = {file.stem: file for file in sorted((KIT / "docs").glob("*.md"))}
     if page is None:
-        click.echo("\n".join(name for name in pages if name not in CONTRIBUTOR_PAGES))
+        click.echo("\n".join(pages))
         return
     name = page.removeprefix("docs/").removesuffix(".md")
     if name not in pages:

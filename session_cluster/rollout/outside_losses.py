@@ -17,7 +17,7 @@ REDIS_STARTS_EMPTY = (
 )
 ALL_HOSTS_ARE_NEW = (
     "All app servers and Redis hosts are new, so the sessions on the old ones are lost. To keep "
-    "them, replace the hosts role by role: docs/patching.md."
+    "them, replace the hosts role by role: docs/hosts.md."
 )
 NAMESPACE_HAS_CHANGED = (
     "All app servers are new and session_namespace has changed, so the sessions in Redis are lost. "

@@ -1,6 +1,6 @@
 """The commands that run a pyinfra script, in the order of `session-cluster --help`.
 
-The command line, the validation of pyinfra's options and docs/commands.md derive from this list.
+The command line and the validation of pyinfra's options derive from this list.
 """
 
 from os.path import isfile, samefile

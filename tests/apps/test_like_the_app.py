@@ -1,6 +1,6 @@
 """An HTTP client gets through nginx what it gets from the app.
 
-The only differences allowed are those that docs/apps.md lists.
+The only differences allowed are those that .github/details/apps.md lists.
 """
 
 from itertools import product

@@ -1,6 +1,6 @@
 """The same overlapping requests leave the same session with the library as without it.
 
-The only differences allowed are the improvements that docs/sessions.md names.
+The only differences allowed are the improvements that .github/details/sessions.md names.
 """
 
 import os

@@ -34,11 +34,14 @@ ANSWERS = {
 
 
 def blocks(place):
-    """Return the language and text of the code blocks in `page`, `page#` or `page#Heading`."""
+    """Return the language and text of the code blocks in `page`, `page#` or `page#Heading`.
+
+    A section ends at the next heading of any level.
+    """
     page, is_part, heading = place.partition("#")
     text = (PROJECT / f"docs/{page}.md").read_text(encoding="utf-8")
     if is_part:
-        introduction, *sections = text.split("\n## ")
+        introduction, *sections = re.split(r"\n##+ ", text)
         titled = {section.partition("\n")[0]: section for section in sections}
         text = titled[heading] if heading else introduction
     return re.findall(r"(?ms)^```(\w*)\n(.+?)^```", text)

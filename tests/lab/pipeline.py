@@ -1,4 +1,4 @@
-"""Run the GitHub job of docs/pipelines.md, in a container without HOME, SSH agent or terminal."""
+"""Run the GitHub job of docs/growing.md, in a container without HOME, SSH agent or terminal."""
 
 import subprocess
 
@@ -17,7 +17,7 @@ MVNW = "#!/bin/sh\ntest -d target\n"
 
 def run_github_job(rig, checkout):
     """Run the job's commands in a checkout of the user's project, and return their output."""
-    workflow = yaml.safe_load(dict(blocks("pipelines#GitHub Actions"))["yaml"])
+    workflow = yaml.safe_load(dict(blocks("growing#GitHub Actions"))["yaml"])
     script = "\n".join(step["run"] for step in workflow["jobs"]["deploy"]["steps"] if "run" in step)
     (checkout / "mvnw").write_text(MVNW)
     (checkout / "mvnw").chmod(0o755)

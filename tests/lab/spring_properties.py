@@ -1,4 +1,4 @@
-"""Ask a Spring app on app1 for its properties, and read which of them docs/apps.md explains."""
+"""Ask a Spring app on app1 for its properties, and read which of them are documented."""
 
 import json
 import re
@@ -17,8 +17,8 @@ OF_ONE_START = (
 
 
 def documented_differences():
-    page = (PROJECT / "docs/apps.md").read_text(encoding="utf-8")
-    section = page.partition("### What differs from `java -jar`")[2].partition("\n#")[0]
+    page = (PROJECT / ".github/details/apps.md").read_text(encoding="utf-8")
+    section = page.partition("# What differs from `java -jar`")[2].partition("\n#")[0]
     first_cells = " ".join(re.findall(r"(?m)^\|(.*?)\|", section))
     return [canonical(name) for name in (*re.findall("`(.*?)`", first_cells), *OF_ONE_START)]
 

@@ -1,7 +1,6 @@
 """A reader follows the README: `make demo` on bare hosts, then its daily routine.
 
-Afterwards the site has visitors, a release doesn't start, and a JVM is killed. test_guides.py
-deploys the README's complete example.
+Afterwards the site has visitors, a release doesn't start, and a JVM is killed.
 """
 
 import re
@@ -23,7 +22,7 @@ from tests.lab.totals import assert_nothing_lost
 
 pytestmark = pytest.mark.thorough
 
-ROUTINE = blocks("../README#Deploy, switch and verify")
+ROUTINE = blocks("../README#Deploy, swap and verify")
 
 
 @pytest.fixture(scope="module")
@@ -90,9 +89,9 @@ def test_daily_routine_prints_what_the_readme_shows(rig):
     wrong, profiles = [], []
     for command, shown in steps:
         wrong += missing_lines(shown, output_of(rig, command))
-        if switch := re.search(r"session_profile=(\w+)", command):
-            profiles.append(switch[1])
-            wrong += wrong_lines_of_diffs(rig, switch[1])
+        if swap := re.search(r"session_profile=(\w+)", command):
+            profiles.append(swap[1])
+            wrong += wrong_lines_of_diffs(rig, swap[1])
     assert wrong == [] and profiles == ["sticky", "clustered"]
 
 

@@ -91,7 +91,7 @@ class TestFirstSite:
         rig.run("app1", "java /tmp/Draw.java && rm /tmp/Draw.java")
 
     def test_owners_own_checks_pass_and_fail(self, reader):
-        assert "2 passed" in reader.follow("verification#Your own checks")
+        assert "2 passed" in reader.follow("journey#Your own checks")
         check = "def test_motd(host):\n    assert host.file('/etc/motd').contains('shop')"
         reader.add("checks/test_my_site.py", check)
         (failed,) = failed_checks(reader, "checks", "-k", "my_site")
@@ -127,33 +127,33 @@ class TestFirstSite:
     def test_outage_is_found_and_the_sessions_are_restored(self, rig, reader):
         with rig.client() as visitor:
             visitor.post(rig.page, files={"image": ("picture.png", new_picture(1000))})
-            reader.follow("backups#")
+            reader.follow("operating#Backups")
 
             rig.run("app1", "systemctl stop redis-server && rm -r /var/lib/redis/*")
-            reader.follow("monitoring#", exit_codes={"status": 2})
-            reader.follow("troubleshooting#")
+            reader.follow("operating#Monitoring", exit_codes={"status": 2})
+            reader.follow("operating#")
 
             rig.run("app1", "systemctl start redis-server")
             (backup,) = reader.kit.folder.glob("backups/*.tar")
             reader.names["shop-20261217T020000Z.tar"] = backup.name
-            reader.follow("backups#Restore")
+            reader.follow("operating#Restore")
             wait_until(lambda: len(visitor.get("/image/raw").content) == 1000)
 
     def test_failures_are_practised(self, reader):
         for folder in (reader.kit.folder, reader.kit.folder / "group_data"):
             shutil.copy(folder / SITE, folder / "staging.py")
-        reader.follow("troubleshooting#Practising failures")
+        reader.follow("operating#Practising failures")
 
     def test_security_update_is_installed(self, rig, reader):
         with without_debians_updates(rig):
             fix = "build lab-a 1; dpkg -i lab-a_1.deb; build lab-a 2"
             rig.run("app1", f"{TOOLS}{fix}; offer fixes Debian-Security lab-a_2.deb")
-            reader.follow("patching#")
+            reader.follow("hosts#Patching")
         assert rig.run("app1", "dpkg-query -W lab-a") == "lab-a\t2\n"
 
     def test_site_gets_a_certificate_that_can_be_renewed(self, rig, reader):
         replace_lets_encrypt(rig, reader)
-        reader.follow("https#")
+        reader.follow("growing#HTTPS")
         assert "issuer: CN=Pebble" in visit(rig, "/", "-v")
         rig.run("app1", f"certbot renew --dry-run --server {DIRECTORY} --no-random-sleep-on-renew")
 
@@ -162,7 +162,7 @@ class TestFirstSite:
         private.mkdir(exist_ok=True)
         shutil.copy(issued.certificate, private / "fullchain.pem")
         shutil.copy(issued.key, private / "privkey.pem")
-        reader.follow("https#Your own certificate")
+        reader.follow("growing#Your own certificate")
         assert "issuer: O=trustme" in visit(rig, "/", "-v")
 
     def test_needrestart_replaces_only_nginx_after_an_update_of_a_library(self, rig):
@@ -200,15 +200,14 @@ class TestCompleteExample:
         reader.add(SETTINGS, f'ssh_key = "{rig.topology.state}/id_ed25519"')
         add_lab_settings(reader.kit, 'firewall = "auto"')
         reader.follow("getting-started#4. Add a journey")
-        reader.follow("sessions#")
 
     def test_visitors_keep_their_pictures_through_both_swaps_and_a_release(self, rig, reader):
         with visitors_of(rig, reader):
-            reader.follow("swap#")
+            reader.follow("sessions#Swap to `sticky`")
             with ZipFile(reader.kit.folder / "target/guestbook.jar", "a") as jar:
                 jar.writestr("BOOT-INF/classes/release.txt", "next")
-            reader.follow("handover#")
-            reader.follow("swap#The other direction")
+            reader.follow("sessions#Sessions in memory")
+            reader.follow("sessions#Swap to `clustered`")
 
 
 class TestSiteWithPostgresql:
@@ -236,7 +235,7 @@ class TestSiteWithPostgresql:
     def test_database_and_site_are_deployed_in_one_run(self, rig, reader):
         give_cloud_listeners(rig, "app1")
         build(reader, "1.0", library)
-        reader.follow("postgresql#")
+        reader.follow("growing#PostgreSQL on the same VM")
         assert "CREATE TABLE public.loan" in self.schema(rig)
 
     def test_firewall_lets_the_cloud_images_network_services_work(self, rig):
@@ -254,7 +253,7 @@ class TestSiteWithPostgresql:
         reader.add(SETTINGS, f"journey = {JOURNEY}\nwatch_seconds = 0")
         build(reader, "1.1", lambda jar: library(jar, "add"))
         with visitors_of(rig, reader):
-            reader.follow("postgresql#Dump it before each release")
+            reader.follow("growing#Dump it before each release")
         dumped = rig.run("app1", "pg_restore -f - /var/lib/postgresql/shop-*.dump")
         assert "CREATE TABLE public.loan" in dumped
         assert "note character" not in dumped and "note character" in self.schema(rig)

@@ -1,7 +1,7 @@
 """Test that what the documentation mentions exists: settings, make targets, links and files."""
 
 import re
-from pathlib import Path
+import subprocess
 
 import pytest
 import yaml
@@ -9,13 +9,17 @@ from click.testing import CliRunner
 
 from lab.topology import PROJECT
 from session_cluster.command import cli
-from session_cluster.commands.manual import CONTRIBUTOR_PAGES, sections
+from session_cluster.commands.manual import sections
 from session_cluster.rollout.plan.limits import Limit
 from session_cluster.shared.cluster.settings import Settings
 
 SETTINGS = (PROJECT / "docs/settings.md").read_text(encoding="utf-8")
 PAGES = sorted(f"docs/{page.name}" for page in PROJECT.glob("docs/*.md"))
-DOCUMENTS = ["README.md", ".github/CONTRIBUTING.md", ".github/SECURITY.md", *PAGES]
+MANUAL = ["README.md", ".github/SECURITY.md", *PAGES]
+FOR_CONTRIBUTORS = sorted(
+    {str(page.relative_to(PROJECT)) for page in PROJECT.glob(".github/**/*.md")} - {*MANUAL}
+)
+DOCUMENTS = [*MANUAL, *FOR_CONTRIBUTORS, "library/README.md"]
 DEFAULTS = "\n".join(file.read_text("utf-8") for file in (PROJECT / "group_data").glob("*.py"))
 
 
@@ -25,7 +29,7 @@ def test_setting_is_documented_and_has_default(setting: str) -> None:
     assert re.search(rf"^{setting}\b.* = ", DEFAULTS, re.MULTILINE)
 
 
-@pytest.mark.parametrize("document", DOCUMENTS)
+@pytest.mark.parametrize("document", [*DOCUMENTS, "CHANGELOG.md"])
 def test_make_targets_and_linked_headings_exist(document: str) -> None:
     text = (PROJECT / document).read_text(encoding="utf-8")
     makefile = (PROJECT / "Makefile").read_text(encoding="utf-8")
@@ -44,20 +48,38 @@ def test_mentioned_tests_and_modules_exist(document: str) -> None:
         assert (PROJECT / path).exists(), path
 
 
-@pytest.mark.parametrize("page", PAGES)
-def test_page_is_in_the_index_for_its_readers(page: str) -> None:
-    index = ".github/CONTRIBUTING.md" if Path(page).stem in CONTRIBUTOR_PAGES else "README.md"
-    assert f"{page})" in (PROJECT / index).read_text(encoding="utf-8")
+def text_of(*documents):
+    return "\n".join((PROJECT / each).read_text(encoding="utf-8") for each in documents)
 
 
-def test_one_page_lists_every_command() -> None:
-    page = (PROJECT / "docs/commands.md").read_text(encoding="utf-8")
-    table = page.partition("\n## ")[0]
-    assert [name for name in cli.commands if not re.search(f"`{name}[ `]", table)] == []
+def test_each_page_is_in_the_index_for_its_readers():
+    assert [page for page in PAGES if f"{page})" not in text_of("README.md")] == []
+    names = {page.removeprefix(".github/") for page in FOR_CONTRIBUTORS} - {"CONTRIBUTING.md"}
+    assert [name for name in names if f"({name}" not in text_of(".github/CONTRIBUTING.md")] == []
+
+
+def test_manual_is_short_and_names_no_version_of_the_kit():
+    manual = text_of(*MANUAL)
+    assert len(manual.split()) <= 27_000
+    assert re.findall(r"(?<![\d.])0\.\d+\.\d+\b", manual) == []
+
+
+def test_manual_mentions_every_command():
+    manual = text_of(*MANUAL)
+    assert [name for name in cli.commands if not re.search(rf"(`|cluster ){name}\b", manual)] == []
+
+
+def test_pages_and_sections_that_the_code_names_exist():
+    pattern = r"(docs|\.github)/[a-z/-]+\.md|session-cluster docs [a-z-]+( [a-z-]+)?"
+    search = ["git", "grep", "-hoE", pattern, "--", ":!*.md", ":!tests"]
+    named = set(subprocess.check_output(search, cwd=PROJECT, text=True).splitlines())
+    commands = {each for each in named if each.startswith("session-cluster ")}
+    assert [each for each in named - commands if not (PROJECT / each).exists()] == []
+    assert [each for each in commands if CliRunner().invoke(cli, each.split()[1:]).exit_code] == []
 
 
 def test_pipelines_deploy_only_the_main_branch() -> None:
-    page = (PROJECT / "docs/pipelines.md").read_text(encoding="utf-8")
+    page = (PROJECT / "docs/growing.md").read_text(encoding="utf-8")
     recipes = re.findall(r"```yaml\n(.+?)```", page, re.DOTALL)
     github, gitlab = (yaml.load(recipe, yaml.BaseLoader) for recipe in recipes)
     assert github["on"] == {"push": {"branches": ["main"]}}

@@ -47,14 +47,6 @@ def test_settings_are_valid(block):
             adapter_of(target.id).validate_python(ast.literal_eval(statement.value))
 
 
-def test_readme_shows_the_files_of_the_first_guide():
-    in_readme, in_guide = (
-        [text for language, text in blocks(place) if language == "python"]
-        for place in ("../README#Your own app", "getting-started#4. Add a journey")
-    )
-    assert in_readme == in_guide != []
-
-
 def test_every_guides_command_is_followed_by_a_test():
     tests = "".join(file.read_text("utf-8") for file in PROJECT.glob("tests/**/test_*.py"))
     places = re.findall(r'\.follow\("(.+?)"', tests)

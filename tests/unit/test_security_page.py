@@ -1,4 +1,4 @@
-"""Test that every test that SECURITY.md cites exists."""
+"""Test that every test that guarantees.md cites exists."""
 
 import re
 
@@ -6,7 +6,7 @@ import pytest
 
 from lab.topology import PROJECT
 
-PAGE = (PROJECT / ".github/SECURITY.md").read_text(encoding="utf-8")
+PAGE = (PROJECT / ".github/guarantees.md").read_text(encoding="utf-8")
 
 
 @pytest.mark.parametrize("cited", sorted(set(re.findall(r"`(tests/[^`]+)`", PAGE))))

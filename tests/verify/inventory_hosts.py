@@ -1,6 +1,6 @@
 """A pytest plugin that connects testinfra's `host` fixture to the hosts of the inventory.
 
-Unlike a conftest.py, a plugin also reaches users' checks in other folders (docs/verification.md).
+Unlike a conftest.py, a plugin also reaches users' checks in other folders (docs/journey.md).
 """
 
 import pytest

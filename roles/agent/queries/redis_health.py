@@ -56,7 +56,7 @@ def _no_answer(host: RedisHost) -> Symptom:
     log, sentence = host.layout.redis_log, NO_ANSWER
     if re.search(DAMAGED, "\n".join(host.log_end(log, 20))):
         sentence += (
-            f", because its data is damaged: read {log}, and `session-cluster docs troubleshooting`"
+            f", because its data is damaged: read {log}, and `session-cluster docs operating`"
         )
     return Symptom("redis", is_down=True, sentence=sentence)
 

@@ -1,7 +1,8 @@
 """Decides whether a host's SSH key is trusted, as OpenSSH's client does.
 
 The files are parsed here, because a deploy also works on a machine without OpenSSH, and pyinfra's
-parser stops at the first line that it can't read. docs/hosts.md lists what differs from ssh.
+parser stops at the first line that it can't read. .github/details/hosts.md lists what differs from
+ssh.
 """
 
 import re

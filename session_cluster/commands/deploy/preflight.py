@@ -199,8 +199,8 @@ def _port_in_use(listener: Listener, setting: str, advice: str) -> str:
     if setting in SHARED_PORTS and listener.is_container:
         return (
             f"{problem}. If that container serves this site, deploy on another port first, and "
-            "switch to this port afterwards: `session-cluster docs containers`. Otherwise "
-            f"{advice}."
+            "switch to this port afterwards: "
+            f"`session-cluster docs moving-in from-docker-compose`. Otherwise {advice}."
         )
     return f"{problem}: {advice}."
 

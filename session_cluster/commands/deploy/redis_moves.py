@@ -20,7 +20,7 @@ from session_cluster.shared.cluster.redis_sessions import (
 
 KEEP_BY_REPLICATION = (
     "To keep the sessions, first add the new Redis hosts as replicas of the old primary, and "
-    "remove the old primary last: docs/patching.md."
+    "remove the old primary last: docs/hosts.md."
 )
 
 

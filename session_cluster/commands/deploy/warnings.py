@@ -117,7 +117,7 @@ def announced_edits(run: Run) -> list[str]:
         ToDo(
             f"On {lb.name}, {path} was edited by hand. The run replaces it, and keeps a copy in "
             f"{run.paths.edited_files}. Put your own directives into nginx_site: "
-            "docs/own-nginx.md."
+            "docs/nginx.md."
         )
         for lb in run.cluster.lb
         if run.facts(lb).lb_installed != run.facts(lb).lb_loaded

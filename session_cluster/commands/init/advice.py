@@ -72,7 +72,7 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     """Yield warnings about the site and the app that don't prevent a deploy."""
     settings = cluster.settings
     if settings.server_names and not settings.uses_tls and not settings.nginx_site:
-        yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": docs/https.md.'
+        yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": docs/growing.md.'
     yield from forced_redis_sessions(artifact, settings)
     yield from data_without_redis(artifact, settings)
     yield from missing_database(artifact, settings)

@@ -30,7 +30,7 @@ MISSPELT = {
     "maria": "mariadb",
     "mssql": "sqlserver",
 }
-LOCK_ADVICE = "To run a job only once, lock it with ShedLock's @SchedulerLock: docs/database.md."
+LOCK_ADVICE = "To run a job only once, lock it with ShedLock's @SchedulerLock: docs/releases.md."
 
 
 @dataclass(frozen=True)

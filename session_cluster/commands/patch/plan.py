@@ -76,7 +76,7 @@ def restart_error(
     if is_primary(current) and min(others) > (redis_version(updated) or ()):
         return (
             f"{member.name} has an older Redis than all others, and could not follow them after a "
-            "restart: replace it instead (docs/patching.md)."
+            "restart: replace it instead (docs/hosts.md)."
         )
     return None
 

@@ -142,7 +142,7 @@ def _page(
         for remedy in dict.fromkeys(row.remedy for row in rows if row.remedy):
             console.print(f"What to do: {remedy}", markup=False, soft_wrap=True)
         if any(row.state == "critical" for row in rows):
-            console.print("More help: session-cluster docs troubleshooting")
+            console.print("More help: session-cluster docs operating")
         console.print(_versions(rows))
         for text in sorted(locks):
             if lock := read_lock(text):

@@ -37,5 +37,5 @@ def replaced_directives(own: OwnSite) -> Iterator[str]:
     if used := [name for name in REPLACED if any(e.location.inherited(name) for e in own.passes)]:
         yield (
             f"The kit's retries and time limits replace {', '.join(used)}, except for a longer "
-            "read timeout: docs/own-nginx.md."
+            "read timeout: docs/nginx.md."
         )

@@ -1,7 +1,7 @@
 """Estimates what a move of sessions needs on a host, and finds what the host lacks.
 
 A swap may fail and roll back, so its estimates are those of the more demanding direction.
-docs/swap.md has the measurements behind the constants.
+.github/details/sessions.md has the measurements behind the constants.
 """
 
 from collections.abc import Iterator, Sequence

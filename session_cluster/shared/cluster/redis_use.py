@@ -174,7 +174,7 @@ def forced_redis_sessions(artifact: Artifact, settings: Settings) -> list[str]:
         f"{shortened(need.class_name)} in app_jar has @{need.session_annotation}, which keeps the "
         f"sessions in Redis although session_profile is {settings.session_profile}. Delete the "
         f"annotation{indexed if 'Indexed' in need.session_annotation else ''}: in clustered, "
-        "Spring Boot sets Spring Session up without it (docs/apps.md)."
+        "Spring Boot sets Spring Session up without it (docs/sessions.md)."
         for need in _active_needs(artifact, settings)
         if need.session_annotation and need.is_certain
     ]
@@ -208,5 +208,5 @@ def _unknown_cache_warnings(artifact: Artifact, settings: Settings) -> Iterator[
         yield (
             "The kit can't tell which of the app's keys in Redis are caches, so neither a rollback "
             "nor a full Redis empties them. To change that, list the prefixes of all the app's "
-            "keys in redis_key_prefixes: docs/sessions.md."
+            "keys in redis_key_prefixes: docs/redis.md."
         )

@@ -1,7 +1,7 @@
 """Decides whether a deployed site belongs to a different inventory.
 
-An inventory that was only edited, renamed or cloned still owns its site. docs/hosts.md has the
-rules.
+An inventory that was only edited, renamed or cloned still owns its site.
+.github/details/hosts.md has the rules.
 """
 
 from contextlib import suppress

@@ -252,7 +252,7 @@ server {{
 
 
 class TestSiteInContainers:
-    """As in docs/containers.md, nginx, two Spring apps and Redis leave containers, and return.
+    """As in docs/moving-in.md, nginx, two Spring apps and Redis leave containers, and return.
 
     The containers are real, but Docker Compose is a stand-in: compose.py says what it can't show.
     The same guests stay logged in through all steps, so this story can't be resumed.
@@ -274,7 +274,7 @@ class TestSiteInContainers:
         (folder / "app.env").write_text(f"{secret}SPRING_DATA_REDIS_HOST=redis\n")
         plain.add("private/app.env", secret)
         plain.add("nginx.conf", NGINX_IN_CONTAINER)
-        plain.add("compose.yaml", blocks("containers#")[0][1])
+        plain.add("compose.yaml", blocks("moving-in#From Docker Compose")[0][1])
         names = {
             **plain.names,
             "--ssh-user ubuntu": f"--ssh-user admin {plain.init_options[0]}",
@@ -297,12 +297,12 @@ class TestSiteInContainers:
 
     def test_kits_site_starts_next_to_the_containers(self, shop, reader, guests):
         with served(guests, "container"):
-            reader.follow("containers#Give Redis a port")
-            reader.follow("containers#Write the settings", exit_codes={"init": 1})
+            reader.follow("moving-in#Give Redis a port")
+            reader.follow("moving-in#Write the settings", exit_codes={"init": 1})
             shop.add_settings('firewall = "auto"', *PATIENT)
-            reader.follow("containers#Deploy next to the containers")
+            reader.follow("moving-in#Deploy next to the containers")
             reader.names["VALUE"] = guests[0].client.cookies["SESSION"]
-            reader.follow("containers#Check a session")
+            reader.follow("moving-in#Check a session")
 
     def test_ports_of_the_containers_are_refused_while_these_run(self, reader, guests):
         kit, site = reader.kit, reader.kit.folder / "nginx/shop.conf"
@@ -314,16 +314,16 @@ class TestSiteInContainers:
     def test_guests_move_to_the_kit_without_a_start_of_the_app(self, rig, reader, guests):
         process = rig.slots(HOST, "shop")["active"]["process"]
         with served(guests, "container", "nobody", "kit"):
-            reader.follow("containers#Hand the ports over")
+            reader.follow("moving-in#Hand the ports over")
         assert rig.slots(HOST, "shop")["active"]["process"] == process
 
         with served(guests, "kit"):
-            reader.follow("containers#Remove the old apps")
+            reader.follow("moving-in#Remove the old apps")
 
     def test_old_and_new_guests_stay_logged_in_on_the_way_back(self, rig, reader, guests):
         with (
             staying(Guest(rig.address(HOST), "a later entry")) as later,
             served((*guests, *later), "kit", "nobody", "container"),
         ):
-            reader.follow("containers#The way back")
+            reader.follow("moving-in#Return to the containers")
         assert not rig.run(HOST, "pgrep -l 'java|nginx' || true")

@@ -139,16 +139,16 @@ class TestGrowingSite:
     def test_guide_adds_a_second_server_and_swaps_to_redis(self, rig, kit):
         reader = Reader.on(rig, kit)
         with regulars(rig, inventory=kit.folder / SITE):
-            reader.follow("second-server#")
+            reader.follow("growing#A second server")
             # With 1 GB, a few MB decide whether `auto` would leave a slot draining.
             run(kit, "deploy -y", "release_label=lingering", "linger=1h", "restarts=side_by_side")
             reader.follow("releases#End the draining")
-            reader.follow("second-server#Swap the session profile")
+            reader.follow("sessions#Swap to `clustered`")
         assert [list(rig.slots(name)) for name in ("app1", "app2")] == [["active"], ["active"]]
 
     def test_verification_shows_one_session_on_both_servers(self, rig, kit):
         names = ("lb1", "app1", "app2", "redis1")
-        output = Reader.on(rig, kit).follow("verification#", unnamed_hosts=names)
+        output = Reader.on(rig, kit).follow("journey#Verify a site", unnamed_hosts=names)
         assert f"{rig.visible_address('app1')} and {rig.visible_address('app2')}" in output
         assert 'failures="0"' in (kit.folder / "report.xml").read_text()
 
@@ -156,10 +156,10 @@ class TestGrowingSite:
         grown = Rig(replace(rig.topology, counts={"app": 3}))
         bring_up(grown.topology)
         reader = Reader.on(grown, kit)
-        reader.follow("second-server#Survive the loss of a VM")
+        reader.follow("growing#Survive the loss of a VM")
         run(kit, "verify -k redis_hosts")
         grown.container("app3").kill()
-        reader.follow("troubleshooting#A host is down")
+        reader.follow("operating#A host is down")
         grown.serves()
 
 
@@ -200,7 +200,8 @@ class TestSiteWithPipelineAndRecipes:
     def test_pipeline_deploys_and_reports(self, rig, owner, tmp_path):
         checkout = shutil.copytree(owner.kit.folder, tmp_path / "checkout")
         output = run_github_job(rig, checkout)
-        assert missing_lines(dict(blocks("pipelines#"))["text"].splitlines(), output) == []
+        shown = dict(blocks("growing#Deploy from a pipeline"))["text"]
+        assert missing_lines(shown.splitlines(), output) == []
         assert 'failures="0"' in (checkout / "verification.xml").read_text()
 
     def test_vm_trusts_the_labs_certificate_authority(self, rig, owner):
@@ -209,14 +210,14 @@ class TestSiteWithPipelineAndRecipes:
 
     def test_front_end_is_served_next_to_the_api(self, rig, reader):
         reader.add("frontend/dist/index.html", "the front end")
-        reader.follow("recipes#A front end with an API")
+        reader.follow("nginx#A front end with an API")
         assert "the front end" in visit(rig, "/cart/7")
         assert "<form" in visit(rig, "/api/image")
         assert "<form" in visit(rig, "/api/", "--location")
         assert "403 Forbidden" in visit(rig, "/api/admin/")
 
     def test_www_is_redirected_to_one_name(self, rig, reader):
-        reader.follow("recipes#Redirect `www` to one name")
+        reader.follow("nginx#Redirect `www` to one name")
         for scheme in ("http", "https"):
             answer = rig.run("app1", f"curl -skv {scheme}://www.{DOMAIN}/image?a=1 2>&1").lower()
             assert f"location: https://{DOMAIN}/image?a=1" in answer
@@ -228,7 +229,7 @@ class TestSiteWithPipelineAndRecipes:
         shutil.copy(issued.certificate, private / "origin.pem")
         shutil.copy(issued.key, private / "origin.key")
         reader.names["198.51.100.0/24"] = "127.0.0.2/32"
-        reader.follow("recipes#A CDN in front")
+        reader.follow("growing#A CDN in front")
         assert (
             self.address_in_log(rig, "127.0.0.2", forwarded="192.0.2.9, 192.0.2.7") == "192.0.2.7"
         )

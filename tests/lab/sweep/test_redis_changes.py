@@ -194,7 +194,7 @@ class TestExternalRedis:
 
 
 class TestMoveToNewerDebian:
-    """A site replaces its hosts of Debian 12 by hosts of Debian 13, as docs/patching.md says.
+    """A site replaces its hosts of Debian 12 by hosts of Debian 13, as docs/hosts.md says.
 
     Its Redis and Sentinel use other ports than usual.
     """
@@ -232,7 +232,7 @@ class TestMoveToNewerDebian:
     def test_deploy_refuses_to_replace_the_primary_first(self, rig, tmp_path):
         inventory = with_hosts(tmp_path, "lb1", "app1", "redis2", "redis3", "redis4")
         refused = rig.deploy(*self.PORTS, inventory=inventory)
-        assert refused.exit_code == 1 and "docs/patching.md" in refused.output, refused.output
+        assert refused.exit_code == 1 and "docs/hosts.md" in refused.output, refused.output
 
     def test_new_hosts_join_and_the_old_app_server_leaves_unnoticed(self, site, deploy_to):
         with site.unnoticed("new hosts join"):

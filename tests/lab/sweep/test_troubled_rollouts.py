@@ -258,7 +258,7 @@ class TestSecondInventory:
     def test_recipe_puts_staging_beside_production(self, rig, kit):
         reader = Reader.on(rig, kit)
         reader.names["staging.shop.example --tls acme"] = "staging.localhost --tls off"
-        reader.follow("recipes#Staging beside production")
+        reader.follow("growing#Staging beside production")
         assert answers_for(rig, "production.localhost") and answers_for(rig, "staging.localhost")
 
     def test_init_keeps_further_sites_apart(self, rig, kit):

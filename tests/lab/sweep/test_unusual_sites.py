@@ -196,7 +196,7 @@ OWN_PROPERTIES = {
 
 
 class TestAppWithItsOwnConfiguration:
-    """An app keeps the properties that it has with `java -jar`, except as docs/apps.md says."""
+    """An app keeps the properties that it has with `java -jar`, except for the documented ones."""
 
     @pytest.fixture(scope="class")
     @classmethod

@@ -27,7 +27,9 @@ ACTUATOR = re.compile(r"actuator|manage|metrics|health|prometheus")
 # Matches an nginx command whose binary isn't /usr/sbin/nginx, or that uses files outside
 # /etc/nginx.
 OTHER_NGINX = re.compile(r"^(?!/usr/sbin/nginx\b)|\s-[cp]\s*(?!\s|/etc/nginx\b)")
-IN_CONTAINERS = "The guide for such sites has the steps: session-cluster docs containers"
+IN_CONTAINERS = (
+    "The guide for such sites has the steps: session-cluster docs moving-in from-docker-compose"
+)
 BY_HAND = (
     "Run `init` without --adopt for the same JAR, with another name and app_port. Copy your nginx "
     "file to nginx_site, with `proxy_pass http://<app_name>;`, and the variables to app_env_file. "
@@ -87,8 +89,8 @@ class OldSite:
             yield (
                 f"{route} leads to another port of the old app, and will fail once that has "
                 "stopped. If it is Actuator's, remove the location from nginx_site, and let the "
-                "monitoring ask the new app (session-cluster docs monitoring). If it is the "
-                f"site's, run this again with --old-app {route.instances[0].port}."
+                "monitoring ask the new app (session-cluster docs operating monitoring). If it is "
+                f"the site's, run this again with --old-app {route.instances[0].port}."
             )
 
 

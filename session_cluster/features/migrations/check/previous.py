@@ -177,11 +177,11 @@ def _failure_finding(jar: str, failure: str, changes: Changes) -> Finding:
     if changes.method == "breaking":
         fix = (
             "A deploy stops it in time, but no rollback to it is possible. To avoid that and the "
-            "wait, migrate in two steps: docs/database.md."
+            "wait, migrate in two steps: docs/releases.md."
         )
         return Finding("migration", problem, fix, severity="warning")
     fix = (
         "A deploy would let it serve visitors meanwhile. Deploy with --data migrations=breaking, "
-        "or migrate in two steps: docs/database.md."
+        "or migrate in two steps: docs/releases.md."
     )
     return Finding("migration", problem, fix)

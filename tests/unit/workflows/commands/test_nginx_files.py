@@ -17,7 +17,7 @@ def run_nginx_test(folder: Path, upstream: str, site: str) -> subprocess.Complet
 
 
 def has_warning(result):
-    """Ignore the one that docs/nginx.md calls harmless. It depends on the app's name."""
+    """Ignore the one that .github/details/nginx.md calls harmless. It depends on the app's name."""
     return any("[warn]" in e and "variables_hash" not in e for e in result.stderr.splitlines())
 
 

@@ -144,7 +144,11 @@ def test_redis_port_may_be_in_use_if_redis_is_not_deployed() -> None:
 @pytest.mark.parametrize(
     ("host", "port", "advice"),
     [
-        (LB, 80, "switch to this port afterwards: `session-cluster docs containers`"),
+        (
+            LB,
+            80,
+            "switch to this port afterwards: `session-cluster docs moving-in from-docker-compose`",
+        ),
         (SERVER, 8080, ": choose another app_port."),
         (REDIS, 6379, "leave the group redis empty, and set redis_address"),
     ],

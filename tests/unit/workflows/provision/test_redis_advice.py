@@ -366,7 +366,7 @@ def test_patch_works_once_the_oldest_redis_is_replaced(site):
         return "".join(filter(None, errors))
 
     before = hosts_with(REDIS, SEVERAL)
-    assert "replace it instead (docs/patching.md)" in patch_errors(before)
+    assert "replace it instead (docs/hosts.md)" in patch_errors(before)
     # The guide's steps: add the new host and deploy; stop the old one, remove it and deploy.
     joined = before | {OTHER: facts(system_version="13")}
     after = hosts_with(SEVERAL[1], [*SEVERAL[1:], OTHER])

@@ -1,6 +1,6 @@
 """A deploy is refused if its move of sessions, or the move back, can't fit.
 
-The figures are those of the sample app on a host of 1 GB, as measured for docs/swap.md.
+The figures are those of the sample app on a host of 1 GB (.github/details/sessions.md).
 """
 
 import re

@@ -102,7 +102,7 @@ def test_status_prints_advice_for_unreachable_host_below_table(site: Site) -> No
     ]
     assert result.stdout.splitlines()[-1].startswith(f"app2 {site.advice}")
     # No app server runs.
-    assert "More help: session-cluster docs troubleshooting" in result.stdout
+    assert "More help: session-cluster docs operating" in result.stdout
 
 
 def test_status_lists_all_hosts_if_none_is_reachable(site: Site) -> None:

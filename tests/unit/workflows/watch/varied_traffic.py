@@ -1,6 +1,6 @@
 """Random sites with 1 to 1,000 requests a second, whose logs the real comparison reads.
 
-The tests take a sample. For the figures of docs/benchmarks.md, run
+The tests take a sample. For the figures of .github/details/benchmarks.md, run
 `python -m tests.unit.workflows.watch.varied_traffic`.
 """
 

@@ -120,7 +120,7 @@ def test_variable_for_another_backend_stays_and_that_of_the_app_is_named():
         (Host(java(port=9000)), "no nginx on vm has a proxy_pass to it"),
         (
             Host(java(port=0, is_in_container=True)),
-            "runs in a container.*docs containers",
+            "runs in a container.*docs moving-in from-docker-compose",
         ),
         (Host(java("-cp . Main")), "was not started with `java -jar`"),
         (Host(java(parent="supervisord")), "kept running by supervisord"),

@@ -1,6 +1,6 @@
 """The same requests go through an nginx configuration before and after its adoption.
 
-The visitor and the app must receive the same, except for what docs/own-nginx.md lists. The
+The visitor and the app must receive the same, except for what .github/details/nginx.md lists. The
 variable NGINX_COMMANDS may name further versions of nginx, separated by spaces.
 """
 

@@ -17,7 +17,7 @@ from tests.unit.doubles.executed_steps import executed
 from tests.unit.doubles.own_network import run_in_own_network
 from tests.unit.doubles.role import PROJECT, OneRole, role_facts, role_settings
 
-DOCUMENT = (PROJECT / "docs/firewall.md").read_text(encoding="utf-8")
+DOCUMENT = (PROJECT / ".github/details/hosts.md").read_text(encoding="utf-8")
 NAMED_INTERFACE = r"\.(all|default)\."
 
 
