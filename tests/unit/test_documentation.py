@@ -69,9 +69,9 @@ def test_manual_mentions_every_command():
     assert [name for name in cli.commands if not re.search(rf"(`|cluster ){name}\b", manual)] == []
 
 
-def test_pages_and_sections_that_the_code_names_exist():
+def test_pages_and_sections_that_messages_name_exist():
     pattern = r"(docs|\.github)/[a-z/-]+\.md|session-cluster docs [a-z-]+( [a-z-]+)?"
-    search = ["git", "grep", "-hoE", pattern, "--", ":!*.md", ":!tests"]
+    search = ["git", "grep", "-hoE", pattern, "--", ":!CHANGELOG.md", ":!tests"]
     named = set(subprocess.check_output(search, cwd=PROJECT, text=True).splitlines())
     commands = {each for each in named if each.startswith("session-cluster ")}
     assert [each for each in named - commands if not (PROJECT / each).exists()] == []
