@@ -92,6 +92,11 @@ def _read(typed: str) -> Artifact:
     built = _executable_jars(path) if isdir(path) else []
     if built[1:]:
         raise RefusedError(f"{_several_jars_message(built)} Name one.")
+    if isdir(path) and not built:
+        raise RefusedError(
+            f"The project {path} has no executable JAR or WAR. Build one with Spring Boot's Maven "
+            "or Gradle plugin, or name the file."
+        )
     return read_artifact(built[0] if built else path)
 
 

@@ -207,6 +207,7 @@ def test_missing_libraries_are_shown_as_lines_for_the_build(
     ("given", "message"),
     [
         ({"jar": "no.jar"}, "there is no such file"),
+        ({"jar": "."}, "has no executable JAR or WAR"),
         ({"app": ""}, "The group app needs at least one host."),
         ({"app": "nowhere.invalid"}, "nowhere.invalid has no address"),
         ({"app": "a=192.0.2.1"}, "www1 and a have the same address"),
