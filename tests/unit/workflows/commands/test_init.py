@@ -203,11 +203,16 @@ def test_missing_libraries_are_shown_as_lines_for_the_build(
     assert result.output.endswith("Then deploy: session-cluster deploy production.py\n")
 
 
+def test_project_without_an_executable_jar_is_refused(folder: Path) -> None:
+    (folder / "unbuilt").mkdir()
+    result = init({**APP, **HOSTS, "jar": "unbuilt"})
+    assert result.exit_code == 1 and "unbuilt has no executable JAR or WAR" in result.output
+
+
 @pytest.mark.parametrize(
     ("given", "message"),
     [
         ({"jar": "no.jar"}, "there is no such file"),
-        ({"jar": "."}, "has no executable JAR or WAR"),
         ({"app": ""}, "The group app needs at least one host."),
         ({"app": "nowhere.invalid"}, "nowhere.invalid has no address"),
         ({"app": "a=192.0.2.1"}, "www1 and a have the same address"),
