@@ -9,6 +9,7 @@ from hypothesis.internal.conjecture import providers
 from hypothesis.internal.constants_ast import Constants
 
 from roles.engine import inventory_file, known_secrets
+from roles.engine.steps.held_locks import HeldLocks
 from tests.unit.doubles.fake_app_server import FakeAppServer
 from tests.unit.doubles.forked import run_kit
 
@@ -34,6 +35,21 @@ def _no_known_secrets(monkeypatch: pytest.MonkeyPatch) -> None:
     """Keep one test's secrets from being masked in another test's messages."""
     monkeypatch.setattr(known_secrets, "_secrets", set())
     monkeypatch.setattr(known_secrets, "_public", set())
+
+
+@pytest.fixture(autouse=True)
+def _no_lock_outlives_its_test(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """A lock that a test still holds would be renewed on a later test's hosts."""
+    made, initialize = [], HeldLocks.__init__
+
+    def initialize_and_note(locks, *arguments, **named):
+        initialize(locks, *arguments, **named)
+        made.append(locks)
+
+    monkeypatch.setattr(HeldLocks, "__init__", initialize_and_note)
+    yield
+    for locks in made:
+        locks._released = True
 
 
 @pytest.fixture
