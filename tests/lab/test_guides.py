@@ -27,7 +27,7 @@ from tests.apps.library_releases import JOURNEY, library
 from tests.lab import guestbook
 from tests.lab.authority import DIRECTORY
 from tests.lab.cloud_image import assert_cloud_network_works, give_cloud_listeners
-from tests.lab.guides import Reader
+from tests.lab.guides import Reader, missing_lines
 from tests.lab.installed import InstalledKit, add_lab_settings, folder_of_lab, install
 from tests.lab.readers_project import (
     DOMAIN,
@@ -207,7 +207,9 @@ class TestCompleteExample:
             with ZipFile(reader.kit.folder / "target/guestbook.jar", "a") as jar:
                 jar.writestr("BOOT-INF/classes/release.txt", "next")
             reader.follow("sessions#Sessions in memory")
-            reader.follow("sessions#Swap to `clustered`")
+            output = reader.follow("sessions#Swap to `clustered`")
+        shown = "Sessions: 4 in Redis, 4 moved, … 2 returning visitors kept their sessions."
+        assert missing_lines([shown], output) == []
 
 
 class TestSiteWithPostgresql:
