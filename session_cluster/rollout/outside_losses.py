@@ -1,6 +1,6 @@
 """Finds the sessions that a deploy ends by its changes to Redis, outside the rollout's steps."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from math import ceil
 
 from roles.engine.member import Member
@@ -34,16 +34,21 @@ def losses_by_redis_changes(run: Run) -> list[str]:
     # A host of a replicated group gets its data back from the others.
     restarts = () if group.replicates else filter(None, planned_changes(run.redis))
     losses += [REDIS_STARTS_EMPTY for restart in restarts if restart.starts_empty]
-    for member in filter(group.deploys, cluster.redis):
+    return [*losses, *planned_evictions(run)]
+
+
+def planned_evictions(run: Run) -> Iterator[str]:
+    """Yield a sentence for each Redis whose data exceeds the lower limit that it is to get."""
+    group = run.cluster.redis_group
+    for member in filter(group.deploys, run.cluster.redis):
         facts = run.facts(member)
         limit = redis_share_mb(group, member, facts.memory_mb, facts.redis_memory_mb)
         used = ceil((facts.redis_used_bytes or 0) / 2**20)
         if limit < min(used, facts.redis_memory_mb or 0):
-            losses.append(
+            yield (
                 f"Redis on {member.name} uses {used} MB, and would evict sessions to fit into its "
                 f"new limit of {limit} MB. Raise redis_memory_percent."
             )
-    return losses
 
 
 def losses_by_replacement(cluster: Cluster, all_facts: Mapping[Member, HostFacts]) -> list[str]:

@@ -106,7 +106,6 @@ class SharedRollout:
                 rollout.execute()
         except StepError as error:
             raise RefusedError(explain_and_recover(run, rollout, error)) from None
-        run.record.is_loss_planned = run.command.rolls_back and rollout.plan.risks_sessions
         if run.command.installs_jar and losses_by_replacement(run.cluster, run.first_facts):
             run.record.note_uncounted_loss("all app servers are new")
         if not rollout.start_pages:

@@ -25,6 +25,7 @@ from session_cluster.rollout.plan.model import (
     Slot,
     Step,
     StepError,
+    keys_of,
     problems_of,
 )
 from session_cluster.rollout.returning.promises import (
@@ -39,7 +40,9 @@ from session_cluster.rollout.returning.returning_visitor import (
     UncheckableError,
     place_of,
 )
+from session_cluster.rollout.returning.slots_at_risk import slots_at_risk
 from session_cluster.rollout.returning.visitor_routes import Routes
+from session_cluster.shared.run.redis_history import STARTED_EMPTY
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.accepted_loss import is_loss_accepted, way_to_accept_loss
 from session_cluster.shared.visits.followed_session import RETURNING
@@ -130,6 +133,9 @@ class SurvivalCheck:
         if site is not self._site:
             self._routes.read(site)
         self._site, self._plan = site, plan
+        if self._may_end_sessions:
+            self._record.excused_slots |= slots_at_risk(site, plan)
+            self._record.may_leave_redis |= plan.gives_up_redis
         for session in self._sessions:
             # If the new plan drops a slot's sessions, accept the loss of that slot's test session.
             # But the test session must still survive if an earlier step may have moved it.
@@ -142,6 +148,7 @@ class SurvivalCheck:
 
     def tolerate_loss_in_redis(self) -> None:
         """Call this if the run has announced that Redis starts empty."""
+        self._run.redis_history.expect_loss(STARTED_EMPTY)
         if self._may_end_sessions:
             self._excuse_loss_in_redis(ANNOUNCED)
         elif self._site.sessions_in_redis == 0:
@@ -355,6 +362,9 @@ class SurvivalCheck:
         self._end(session)
         if is_loss_accepted(self._run):
             self._results.is_loss_accepted = True
+            # A handover may have taken the session to the server's other slot.
+            slots = (each for each in self._site.slots if each.server == session.slot.server)
+            self._record.excused_slots |= keys_of(slots)
             return None
         reason = f"a test session that had worked {session.place} fails through nginx at {error}"
         return Problem(session.slot.server, reason)

@@ -4,7 +4,7 @@ A number needs evidence from every place that held sessions. Each function yield
 and an `Unknown` wherever the evidence is missing.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from roles.agent.slots.accounts import DOWN, Account
@@ -50,7 +50,11 @@ def crashed_jvms(before: AppFacts, after: AppFacts) -> list[Jvm]:
 
 
 def losses_in_jvms(
-    server: str, before: AppFacts, after: AppFacts, is_swapping: bool
+    server: str,
+    before: AppFacts,
+    after: AppFacts,
+    is_swapping: bool,
+    excused: Collection[str] = (),
 ) -> Iterator[Loss]:
     """`is_swapping` means that both profiles were in use somewhere on the site.
 
@@ -70,8 +74,8 @@ def losses_in_jvms(
         if slot.has_sessions_to_resume and after.slot("active").name != slot.name:
             yield Unknown(f"{server} ({slot.name}) has not loaded its saved sessions")
     for each in _new_accounts(before, after):
-        uncounted = Unknown(f"{server} ({each.slot}) could not count its sessions")
-        yield uncounted if each.lost is None else each.lost
+        if (key := f"{server} ({each.slot})") not in excused:
+            yield Unknown(f"{key} could not count its sessions") if each.lost is None else each.lost
     for slot in after.slots:
         if slot.is_suspended and slot.state != "empty" and _may_have_saved(slot, after):
             # The host itself restarts a draining slot when `linger` ends.
@@ -108,6 +112,7 @@ def losses_in_routes(
     routes: tuple[Iterable[Backend], Iterable[Backend]],
     server: Member,
     facts: tuple[AppFacts, AppFacts],
+    excused: Collection[str],
 ) -> Iterator[Loss]:
     """Check that nginx still reaches a server's in-memory sessions. Pairs are (before, after)."""
     (old_routes, new_routes), (before, after) = routes, facts
@@ -115,8 +120,8 @@ def losses_in_routes(
         has_only_copy = new.profile.saves_sessions and not new.is_shared and new.sessions != 0
         is_cut_off = _is_routed(server, old, old_routes) and not _is_routed(server, new, new_routes)
         if has_only_copy and is_cut_off and not new.is_suspended:
-            reason = f"nginx on {lb} has no route to {server.name} ({new.name})"
-            yield Unknown(reason, is_accident=True)
+            key = f"{server.name} ({new.name})"
+            yield Unknown(f"nginx on {lb} has no route to {key}", is_accident=key not in excused)
 
 
 def losses_in_redis(observed: Iterable[ObservedRedis], after: Iterable[AppFacts]) -> Iterator[Loss]:
@@ -149,14 +154,17 @@ def losses_on_hosts(
     before: Readings,
     after: Readings,
     observed: Iterable[ObservedRedis],
+    excused: Collection[str] = (),
 ) -> Iterator[Loss]:
+    """Leave out what the run itself has done to the slots with the keys in `excused`."""
     of_servers, of_lbs = readable(servers, before, after), readable(lbs, before, after)
     for member in (*servers, *lbs):
         if member not in of_servers | of_lbs:
             yield Unknown(f"{member.name} could not be read", is_accident=True)
     is_swapping = uses_both_profiles(of_servers.values())
     for server, facts in of_servers.items():
-        yield from losses_in_jvms(server.name, *facts, is_swapping)
+        yield from losses_in_jvms(server.name, *facts, is_swapping, excused)
         for lb, (first, last) in of_lbs.items():
-            yield from losses_in_routes(lb.name, (first.backends, last.backends), server, facts)
+            routes = first.backends, last.backends
+            yield from losses_in_routes(lb.name, routes, server, facts, excused)
     yield from losses_in_redis(observed, (last for _, last in of_servers.values()))

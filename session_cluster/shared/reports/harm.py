@@ -10,7 +10,7 @@ from session_cluster.shared.run.redis_history import RESTARTED
 def unplanned_harm(losses: Iterable[Loss], is_loss_expected: bool, has_redis_kept: bool) -> str:
     """Return a sentence about the harm, or "".
 
-    `is_loss_expected` means that a rollback has planned a loss, or the operator has accepted one.
+    `is_loss_expected` means that the plan ends all sessions. It excuses no accident.
     `has_redis_kept` means that a test session in Redis has survived the whole run.
     """
     losses = list(losses)

@@ -4,7 +4,7 @@ At the end of the run, this module reads the access logs. It also counts the ses
 in each slot.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from time import time
 from typing import Any, TypeVar
@@ -111,12 +111,16 @@ def _first_readings(run: Run) -> Readings:
 
 
 def losses_so_far(run: Run) -> list[Loss]:
-    """Read the hosts again, and return the losses since the run began."""
+    """Read the hosts again, and return the losses since the run began that aren't excused."""
     before = _first_readings(run)
     for member in run.members:
         run.forget(member)
     after = {member: run.facts_or_error(member) for member in run.members}
-    return [] if _is_new_site(before) else _losses(run, Measured(before, after, {}))
+    if _is_new_site(before):
+        return []
+    measured, record = Measured(before, after, {}), run.record
+    losses = _losses(run, measured, record.excused_slots)
+    return losses if record.may_leave_redis else losses + _losses_by_leaving_redis(run, measured)
 
 
 def expired_requests(run: Run) -> int:
@@ -246,15 +250,19 @@ def _left_in_redis(run: Run, measured: Measured) -> Loss:
     return Unknown("the kit can't count the sessions left in Redis") if count is None else count
 
 
-def _losses(run: Run, measured: Measured) -> list[Loss]:
-    cluster, record, observed = run.cluster, run.record, run.redis_history.observed
-    on_hosts = losses_on_hosts(cluster.app, cluster.lb, measured.before, measured.after, observed)
-    losses = [*on_hosts, *record.other_losses]
-    if record.has_left_redis:
-        losses.append(_left_in_redis(run, measured))
-    elif record.has_begun_to_leave_redis:
-        losses.append(Unknown("the run had begun to give up the sessions in Redis"))
-    return losses
+def _losses(run: Run, measured: Measured, excused: Collection[str] = ()) -> list[Loss]:
+    cluster, observed = run.cluster, run.redis_history.observed
+    before, after = measured.before, measured.after
+    on_hosts = losses_on_hosts(cluster.app, cluster.lb, before, after, observed, excused)
+    return [*on_hosts, *run.record.other_losses]
+
+
+def _losses_by_leaving_redis(run: Run, measured: Measured) -> list[Loss]:
+    if run.record.has_left_redis:
+        return [_left_in_redis(run, measured)]
+    if run.record.has_begun_to_leave_redis:
+        return [Unknown("the run had begun to give up the sessions in Redis")]
+    return []
 
 
 def _sessions(run: Run, measured: Measured) -> str:
@@ -271,7 +279,7 @@ def _sessions(run: Run, measured: Measured) -> str:
         moved = None if record.has_uncounted_moves else sum(record.moved_sessions.values())
         counts.append(f"{_format_total([moved])} moved")
         counts.append(f"{_format_total(_on_old_release(run, measured))} still on the old release")
-    losses = _losses(run, measured)
+    losses = _losses(run, measured) + _losses_by_leaving_redis(run, measured)
     ended = _format_total([each if isinstance(each, int) else None for each in losses])
     reasons = dict.fromkeys(each.reason for each in losses if isinstance(each, Unknown))
     why = f" The loss is unknown, because {' and '.join(reasons)}." if reasons else ""

@@ -105,7 +105,12 @@ class RunRecord:
     unrouted_givers: dict[tuple[str, str], int] = field(default_factory=dict)
     # Whether a step is known to have ended sessions.
     has_ended_sessions: bool = False
-    # Whether a rollback's plan has said that sessions end, or may end.
+    # The keys of the slots whose sessions may end: a plan has said so and was allowed to, or the
+    # operator has accepted the loss by its ID. That excuses no crash.
+    excused_slots: set[str] = field(default_factory=set)
+    # Whether a plan has given up the sessions in Redis, and was allowed to.
+    may_leave_redis: bool = False
+    # Whether the plan ends the sessions of all slots, as the way back to an adopted site does.
     is_loss_planned: bool = False
     # Whether the cached facts are from after the run's last change.
     has_final_facts: bool = False

@@ -21,6 +21,7 @@ READ_SECONDS = 10
 # Reasons that complete "…, because".
 EVICTED = "Redis has evicted keys"
 EMPTIED = "Redis has lost its data"
+STARTED_EMPTY = "Redis has restarted without its data"
 RESTARTED = "Redis has restarted or failed over"
 NO_STATISTICS = "Redis doesn't report its evictions to this run"
 NOT_ASKED = "the run could not ask Redis"
@@ -40,8 +41,9 @@ def losses_between(
     is_same_process = earlier.run_id == later.run_id
     if not (is_same_process or is_restart_planned):
         yield RESTARTED
-    has_flushed = is_same_process and later.flushes > earlier.flushes
-    if has_flushed or (is_restart_planned and not later.has_marker):
+    if is_restart_planned and earlier.has_marker and not later.has_marker:
+        yield EMPTIED if is_same_process else STARTED_EMPTY
+    elif is_same_process and later.flushes > earlier.flushes:
         yield EMPTIED
 
 
@@ -59,6 +61,8 @@ class ObservedRedis:
     last_answer: RedisReading | None = None
     is_restart_planned: bool = False
     losses: list[str] = field(default_factory=list)
+    # The reasons for losses that the plan has announced.
+    expected: set[str] = field(default_factory=set)
     # Each process's count of evictions from before the run, by its `run_id`.
     old_evictions: dict[str, int] = field(default_factory=dict)
 
@@ -85,8 +89,9 @@ class ObservedRedis:
 
     @property
     def accidents(self) -> list[str]:
-        """The losses that concern sessions. An external Redis may evict only other keys."""
-        return [each for each in self.losses if self.hosts or each != EVICTED]
+        """The unplanned losses of sessions. An external Redis may evict only other keys."""
+        unplanned = (each for each in self.losses if each not in self.expected)
+        return [each for each in unplanned if self.hosts or each != EVICTED]
 
     @property
     def outage(self) -> str:
@@ -141,6 +146,11 @@ class RedisHistory:
         for each in (each for each in self.observed if each.hosts and not each.is_restart_planned):
             self._read(each, "set")
             each.is_restart_planned = each.latest.has_marker
+
+    def expect_loss(self, reason: str) -> None:
+        """Accept one kind of loss in the kit's Redis, because the plan has announced it."""
+        for each in (each for each in self.observed if each.hosts):
+            each.expected.add(reason)
 
     def read_after_restart(self) -> None:
         """Read all states, and accept no further restart."""

@@ -249,12 +249,13 @@ def test_restart_of_redis_is_no_harm_if_the_test_session_has_survived(hosts):
     assert not harm_of(hosts, IN_REDIS, redis=ANOTHER_PROCESS, prepare=survive)
 
 
-def test_plan_of_a_rollback_excuses_its_losses_but_no_crash(hosts):
-    def plan_loss(record):
-        record.is_loss_planned = True
+def test_planned_loss_excuses_neither_a_crash_nor_a_loss_in_another_slot(hosts):
+    def harm(after, planned):
+        return harm_of(hosts, IN_MEMORY, after, prepare=lambda r: r.excused_slots.add(planned))
 
-    assert not harm_of(hosts, IN_MEMORY, account(2), prepare=plan_loss)
-    assert harm_of(hosts, IN_MEMORY, ["blue_jvm 8"], prepare=plan_loss)
+    assert not harm(account(2), "app1 (blue)")
+    assert "has crashed" in harm(["blue_jvm 8"], "app1 (blue)")
+    assert "have ended during the run: 2" in harm(account(2), "app1 (green)")
 
 
 def test_jvm_that_has_crashed_is_not_said_to_drain(caplog):

@@ -385,6 +385,22 @@ def test_site_that_allows_losses_gets_the_verdict_on_sessions_that_the_plan_keep
     assert not rollout.run.record.returning.is_loss_accepted
 
 
+@pytest.mark.parametrize(
+    ("old", "ports", "is_allowed", "excused"),
+    [
+        ("sticky", SIDE_BY_SIDE, True, set()),
+        ("sticky", IN_PLACE, True, {"app1 (blue)"}),
+        ("sticky", IN_PLACE, False, set()),
+        ("local", SIDE_BY_SIDE, True, {"app1 (blue)"}),
+    ],
+)
+def test_allowance_excuses_only_the_slots_that_the_plan_puts_at_risk(
+    rollout, old, ports, is_allowed, excused
+):
+    rollout.plan(old, old, ports, visitors=0, allow_session_loss=is_allowed).go()
+    assert rollout.run.record.excused_slots == excused
+
+
 def test_printed_id_accepts_the_loss_of_this_release_only(rollout, monkeypatch):
     monkeypatch.setattr(Decision, "release", "1.0")
     rollout.events["cutover"] = rollout.app.lose_sessions

@@ -12,6 +12,7 @@ from session_cluster.shared.run.redis_history import (
     EMPTIED,
     EVICTED,
     RESTARTED,
+    STARTED_EMPTY,
     ObservedRedis,
 )
 from tests.unit.doubles.redis_vms import RedisVm
@@ -72,7 +73,7 @@ def test_redis_without_info_answers_but_proves_nothing(site):
 
 @pytest.mark.parametrize(
     ("is_planned", "keeps_data", "doubts"),
-    [(True, True, []), (True, False, [EMPTIED]), (False, True, [RESTARTED])],
+    [(True, True, []), (True, False, [STARTED_EMPTY]), (False, True, [RESTARTED])],
 )
 def test_only_a_planned_restart_that_keeps_the_data_raises_no_doubt(
     site, tmp_path, is_planned, keeps_data, doubts
@@ -85,6 +86,16 @@ def test_only_a_planned_restart_that_keeps_the_data_raises_no_doubt(
         for key in keys if keeps_data else ():
             site.redis.ask("SET", key, "1")
         assert site.doubts() == doubts
+
+
+@pytest.mark.parametrize(("flushes", "accidents"), [(0, []), (1, [EMPTIED])])
+def test_announced_empty_start_excuses_no_flush(flushes, accidents):
+    redis = ObservedRedis(STORE, ["redis1"], is_restart_planned=True, expected={STARTED_EMPTY})
+    restarted = RedisReading(ping="PONG", role="master", run_id="2", evictions=0)
+    redis.note(restarted._replace(run_id="1", has_marker=True))
+    redis.note(restarted)
+    redis.note(restarted._replace(flushes=flushes))
+    assert STARTED_EMPTY in redis.losses and redis.accidents == accidents
 
 
 @pytest.mark.parametrize("hosts_of_kit", [["redis1", "redis2"], []], ids=["own", "external"])
