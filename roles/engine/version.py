@@ -5,7 +5,7 @@ from decimal import Decimal
 
 from roles.engine.errors import RefusedError
 
-VERSION = "0.8.0"
+VERSION = "0.9.0"
 # The version of the format in which the hosts store the kit's state:
 # 1. A folder for each release.
 # 2. Two instances of the app in one systemd unit.

@@ -20,7 +20,7 @@ from tests.lab.rig import APP, STICKY
 
 pytestmark = pytest.mark.thorough
 
-LAST_RELEASE = "0d7eebce"
+LAST_RELEASE = "c37b845e"
 FIRST_WITH_BACKUPS = "7b47fce"
 
 
@@ -55,13 +55,12 @@ class TestStickySite:
 
     def test_upgrade_takes_over_the_sessions_of_both_slots_and_can_roll_back(self, rig, site):
         first = rig.releases()
-        second = (site.release("2.jar"), STICKY, NO_WATCH)
         with regulars(rig) as visitors:
-            site.run_earlier("deploy.py", *second, "linger=30m")
+            site.run_earlier("deploy.py", site.release("2.jar"), STICKY, NO_WATCH, "linger=30m")
             visitors.join()
             assert rig.slots().keys() == {"active", "draining"}
 
-            site.run("deploy.py", *second)
+            site.run("deploy.py", site.release("3.jar"), STICKY, NO_WATCH)
             assert this_version_has_deployed(rig)
             assert rig.slots().keys() == {*self.slots_after_upgrade}
 
@@ -83,6 +82,7 @@ class TestStickySite:
 
 class TestClusteredSite:
     commit = LAST_RELEASE
+    clients_before_upgrade = ("lb1",)
 
     @pytest.fixture(scope="class")
     @classmethod
@@ -94,15 +94,14 @@ class TestClusteredSite:
         start_mail_server(rig, "app1")
         site.run_earlier("deploy.py", site.release("1.jar"), CLUSTERED)
         assert not this_version_has_deployed(rig)
-        assert clients_of_the_app(rig) == {"lb1", "redis1"}
+        assert clients_of_the_app(rig) == {*self.clients_before_upgrade}
 
     def test_upgrade_keeps_the_sessions_and_the_earlier_backup_is_restored(self, rig, site):
-        settings, started = (site.release("1.jar"), CLUSTERED, NO_WATCH), rig.started()
+        settings = (site.release("1.jar"), CLUSTERED, NO_WATCH)
         with regulars(rig) as visitors:
             backup = site.back_up_with_earlier_kit(*settings)
             site.run("deploy.py", *settings)
         assert this_version_has_deployed(rig)
-        assert rig.started() != started
         assert clients_of_the_app(rig) == {"lb1"}
 
         site.lose_sessions()

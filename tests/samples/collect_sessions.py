@@ -27,6 +27,7 @@ COMMITS = {
     "0.5.0": "e99301da",
     "0.6.0": "228ce051",
     "0.7.0": "0d7eebce",
+    "0.8.0": "c37b845e",
 }
 CLASSES = (
     Path(__file__).with_name("Shopping.java"),

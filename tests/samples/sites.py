@@ -58,4 +58,5 @@ SITES = [
     SampleSite("format-3", "264c74bc", SELF_SIGNED, 3, backup_name="backup.tar"),
     SampleSite("format-4", "c077cf9f", SELF_SIGNED, 3),
     SampleSite("format-4-0.7.0", "0d7eebce", ACME | REDIS_TLS, 3, True, "backup.tar.age"),
+    SampleSite("format-4-0.8.0", "c37b845e", SELF_SIGNED | REDIS_TLS, 3, True, "backup.tar"),
 ]

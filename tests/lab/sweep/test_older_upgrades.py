@@ -199,7 +199,10 @@ class TestStickySiteOfVersion050(test_upgrade.TestStickySite):
 
 
 class TestClusteredSiteOfVersion050(test_upgrade.TestClusteredSite):
+    """Its hosts leave the app's port open."""
+
     commit = "e99301da"
+    clients_before_upgrade = ("lb1", "redis1")
 
 
 class TestAdoptedSite:

@@ -22,7 +22,7 @@ class ReleasedSessionsTest {
 
     // Before 0.4.0, a session was saved with copies of the singletons that it refers to.
     @ParameterizedTest
-    @CsvSource({"0.2.0, false", "0.3.0, false", "0.4.0, true", "0.5.0, true", "0.6.0, true", "0.7.0, true"})
+    @CsvSource({"0.2.0, false", "0.3.0, false", "0.4.0, true", "0.5.0, true", "0.6.0, true", "0.7.0, true", "0.8.0, true"})
     void allSessionsAreLoadedWhole(String version, boolean namesSingletons) throws Exception {
         try (InputStream sample = getClass().getResourceAsStream("/saved-sessions/" + version + ".ser")) {
             Files.copy(sample, folder.resolve("SESSIONS.ser"));
