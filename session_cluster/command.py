@@ -131,7 +131,8 @@ def schedule(inventory: str, time: str) -> None:
         from session_cluster.commands.schedule import start_backups, stop_backups
 
         if clock:
-            click.echo("\n".join(start_backups(inventory, int(clock[1]), int(clock[2]))))
+            for line in start_backups(inventory, int(clock[1]), int(clock[2])):
+                click.echo(line)
         else:
             click.echo("\n".join(stop_backups(inventory)))
 

@@ -43,26 +43,24 @@ def start_backups(inventory: str, hour: int, minute: int) -> Iterator[str]:
     if error := backup_error(cluster):
         raise RefusedError(error)
     line = backup_line(hour, minute, os.getcwd(), job_path(inventory), age)
-    before = read_crontab()
-    lines = _replace(before, inventory, [line])
+    lines = _replace(read_crontab(), inventory, [line])
     yield from _other_backups_notice(lines, inventory)
     yield from _warnings(inventory, job_environment(lines))
-    if not lines_of_inventory(before, inventory):
-        yield _first_backup(inventory)
     yield f"Your crontab now has:\n{line}"
+    yield _first_backup(inventory)
 
 
 def _first_backup(inventory: str) -> str:
-    """Make a backup now, and describe the result.
+    """Make a backup now, and describe it; raises RefusedError if it fails.
 
     The hosts expect backups only after the first one. Without it, their metrics would never report
     a job that never runs, for example because this machine is asleep every night.
     """
     ended = run_kit(["backup", job_path(inventory)])
     if ended.returncode:
-        return (
+        raise RefusedError(
             f"The first backup has failed: {last_error(ended)}\n"
-            f"Correct that, and run `session-cluster backup {inventory}`."
+            "The job stays in your crontab. Correct that error, and run this command again."
         )
     return f"Made the first backup: {ended.stdout.strip()}"
 

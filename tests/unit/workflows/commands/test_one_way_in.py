@@ -33,7 +33,7 @@ def reach_the_host(site, inventory="production.py"):
     for command, message in COMMANDS.items():
         code, output = site.run(*command, inventory)
         assert code != 0 and message in output, (command, output)
-    assert site.run("schedule", inventory, "02:17")[0] == 0
+    assert UNREACHED in site.run("schedule", inventory, "02:17")[1]
     assert UNREACHED in site.run_job(site.jobs()[-1])
     assert site.run("schedule", inventory, "off")[0] == 0 and site.jobs() == []
 

@@ -22,7 +22,7 @@ def job_line(site, inventory="production.py"):
 def test_only_its_own_line_changes(site):
     others = b"# caf\xe9 \x85\r\n0 1 * * * other\n" + f"# {job_line(site)}\n".encode()
     site.table.write_bytes(others + f"{job_line(site)}\n".encode())
-    assert site.run("schedule", "~/site/production.py", "3:05")[0] == 0
+    site.run("schedule", "~/site/production.py", "3:05")
     assert site.table.read_bytes().startswith(others + b"5 3 * * * ") and len(site.jobs()) == 4
     (site.path / "production.py").unlink()
     code, output = site.run("schedule", "production.py", "off")
@@ -78,10 +78,11 @@ def test_job_ignores_own_python_files(site):
 
 
 @slow
-def test_only_a_new_job_begins_with_a_backup(site):
-    code, output = site.run("schedule", "production.py", "02:17")
-    assert code == 0 and "The first backup has failed" in output and UNREACHED in output
-    assert "first backup" not in site.run("schedule", "production.py", "03:17")[1]
+def test_failed_first_backup_fails_the_command_and_is_tried_again(site):
+    for _ in range(2):
+        code, output = site.run("schedule", "production.py", "02:17")
+        assert code == 1 and "The first backup has failed" in output and UNREACHED in output
+        assert site.jobs() == [job_line(site)]
 
 
 def test_status_learns_of_this_inventorys_job_only(site, monkeypatch):
