@@ -11,7 +11,7 @@ from roles.agent.slots.session_store import SessionStore
 from roles.engine.member import Member, url_address
 from roles.redis.group import RedisGroup
 
-# The system's CA certificates. Debian's Java trusts the same CAs, so redis-cli and the app accept
+# The system's CA certificates. Debian's Java trusts the same CAs, so the agent and the app accept
 # the same server certificates.
 SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
 
@@ -137,6 +137,7 @@ def slot_target(store: SessionStore, environment_file: str) -> RedisTarget:
 
 
 def _external_target(address: str, port: int, uses_tls: bool) -> RedisTarget:
+    trusted_file = SYSTEM_CAS if uses_tls else ""
     return RedisTarget(
-        address, port, uses_tls=uses_tls, trusted_file=SYSTEM_CAS if uses_tls else ""
+        address, port, uses_tls=uses_tls, trusted_file=trusted_file, checks_name=uses_tls
     )

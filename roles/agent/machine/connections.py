@@ -13,12 +13,16 @@ CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----(.*?)-----END CERTIFICATE--
 
 
 class Endpoint(NamedTuple):
-    """A server. With TLS, `trusted` has the PEM certificates of its CA, or "" to accept any."""
+    """A server. With TLS, `trusted` has the PEM certificates of its CA, or "" to accept any.
+
+    With `checks_name`, the certificate must be trusted, and must also be for `address`.
+    """
 
     address: str
     port: int
     uses_tls: bool = False
     trusted: str = ""
+    checks_name: bool = False
 
 
 class Connection:
@@ -28,7 +32,7 @@ class Connection:
         self._socket = socket.create_connection((endpoint.address, endpoint.port), seconds)
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
         if endpoint.uses_tls:
-            context = _context(endpoint.trusted)
+            context = _context(endpoint.trusted, endpoint.checks_name)
             self._socket = context.wrap_socket(self._socket, server_hostname=endpoint.address)
         self._replies = self._socket.makefile("rb")
 
@@ -43,16 +47,16 @@ class Connection:
 
 
 @cache
-def _context(trusted: str) -> "SSLContext":
+def _context(trusted: str, checks_name: bool) -> "SSLContext":
     # Import late, because OpenSSL costs each service some megabytes.
     import ssl
 
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname = False
+    context.check_hostname = checks_name
     if trusted:
         # OpenSSL can't parse a certificate on one line, as the app's environment has it.
         certificates = b"".join(map(a2b_base64, CERTIFICATE.findall(trusted)))
         context.load_verify_locations(cadata=certificates)
-    else:
+    elif not checks_name:
         context.verify_mode = ssl.CERT_NONE
     return context

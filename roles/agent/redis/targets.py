@@ -20,6 +20,9 @@ class RedisTarget(NamedTuple):
     uses_tls: bool = False
     # The file with the CAs to trust, or "" to accept any certificate.
     trusted_file: str = ""
+    # Whether the certificate must be for `address`. The system's CAs sign for anyone's server,
+    # whereas the CA of the kit's own Redis only has to vouch for the group.
+    checks_name: bool = False
     user: str = ""
     password: str = ""
     # A slot's environment file, from which to take the user and the password instead.
@@ -37,8 +40,8 @@ def redis_of(machine: Machine, layout: RedisLayout, target: RedisTarget, seconds
     trusted = machine.files.text(target.trusted_file) if target.trusted_file else ""
 
     def at(address: str, port: int) -> Redis:
-        login = Login(Endpoint(address, port, target.uses_tls, trusted), user, password)
-        return Redis(machine.network, login, seconds)
+        endpoint = Endpoint(address, port, target.uses_tls, trusted, target.checks_name)
+        return Redis(machine.network, Login(endpoint, user, password), seconds)
 
     if not target.sentinel_port:
         return at(target.address, target.port)

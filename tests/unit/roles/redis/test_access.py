@@ -5,10 +5,18 @@ import subprocess
 from pathlib import Path
 
 import pytest
+import trustme
 
+from roles.agent.machine.clock import Clock
+from roles.agent.machine.commands import Commands
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import machine_of
+from roles.agent.redis.client import UnreachableError
+from roles.agent.redis.targets import redis_of
 from roles.app.files import render_environment
-from roles.redis.access import SYSTEM_CAS, redis_access, redis_listing_access
+from roles.redis.access import SYSTEM_CAS, app_target, redis_access, redis_listing_access
 from roles.redis.paths import RedisPaths
+from tests.unit.doubles.named_server import named_server
 from tests.unit.doubles.redis_group import APP1, HOSTS, REDIS1, app_of, redis_group
 
 PASSWORD = "S/e+c=r&t!'$"
@@ -96,3 +104,29 @@ def test_external_redis_is_queried_with_password_of_app(
     command = redis_access(EXTERNAL).command("PING")
     result = subprocess.run(["sh", "-c", command], env=environment, capture_output=True, text=True)
     assert result.stdout == PASSWORD and PASSWORD not in command
+
+
+@pytest.mark.parametrize(
+    ("name", "has_cas", "error"),
+    [
+        ("localhost", True, "no answer"),
+        ("other.example", True, "not valid for 'localhost'"),
+        ("localhost", False, "certificate verify failed"),
+    ],
+)
+def test_external_redis_gets_the_password_only_with_a_certificate_for_its_name(
+    tmp_path: Path, name: str, has_cas: bool, error: str
+) -> None:
+    ca, cas = trustme.CA(), tmp_path / "cas.pem"
+    if has_cas:
+        ca.cert_pem.write_to_path(cas)
+    machine = machine_of(Clock(), Files(), Commands(), print)
+    with named_server(ca.issue_cert(name)) as server:
+        target = app_target(EXTERNAL, PASSWORD)._replace(
+            address="localhost", port=server.port, trusted_file=str(cas)
+        )
+        # The empty line ends the request for this server, which is no Redis.
+        with pytest.raises(UnreachableError, match=error):
+            redis_of(machine, RedisPaths("shop").redis_layout, target, 10).ask("ECHO", "\r\n")
+    received = b"".join(server.visits[0].head)
+    assert (PASSWORD.encode() in received) == (name == "localhost" and has_cas)
