@@ -29,6 +29,7 @@ def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
         for port, tls in settings.listen_ports.items():
             for site in _other_sites_on_port(settings, facts, port):
                 yield from _clashes_at(settings, site, port, tls)
+    yield from _https_address_clashes(settings, facts)
     own = {*own_files(settings.paths, facts.entries), *removed_files(settings, facts)}
     for upstream in facts.nginx_upstreams:
         if upstream.file not in own and is_upstream(settings.app_name, upstream.name):
@@ -94,6 +95,8 @@ def ports_without_default(settings: LbSettings, facts: LbFacts) -> list[int]:
         for site in _other_sites_on_port(settings, facts, port)
     ]
     taken = {port for site in others for port in site.default_at}
+    if settings.https_address:
+        taken.add(settings.https_port)
     return [port for port in settings.listen_ports if port not in taken]
 
 
@@ -138,6 +141,25 @@ def _operator_block_clashes(settings: LbSettings, facts: LbFacts, ours: NginxSit
                     f"only one of nginx's site {site.file} and {ours.file} uses TLS at port "
                     f"{port}: all sites of a port must agree, so choose another port."
                 )
+
+
+def _https_address_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
+    """Yield an error if the site needs the HTTPS port's default server, but can't have it."""
+    port, address = settings.https_port, settings.https_address
+    others = _other_sites_on_port(settings, facts, port) if address else []
+    if settings.nginx_site and address != settings.site_host:
+        # The operator's blocks may list an address only as an alias, which no visitor uses.
+        return
+    if settings.nginx_site and others:
+        # The kit's default server stays for the other sites, and rejects the handshake.
+        others += [site for site in facts.nginx_sites if site.file == nginx_default_file(port)]
+    for site in others:
+        if port in site.default_at:
+            yield (
+                f"nginx's site {site.file} is the default_server of port {port}, so it would get "
+                f"the TLS handshakes for {address}, because clients send no server name for an IP "
+                "address: give the app a host name instead, or choose another https_port."
+            )
 
 
 def _clashes_at(settings: LbSettings, site: NginxSite, port: int, tls: bool) -> Iterator[str]:

@@ -62,13 +62,17 @@ def listens(
 def render_default(settings: LbSettings, nginx: HostNginx, port: int) -> str:
     """Return the default server block of a port, for requests with unknown host names.
 
-    All apps on the port share this block, so its text must be the same for each app.
+    All apps on the port share this block, so its text must be the same for each app. Only HTTPS
+    for an IP address needs a block with the site's certificate, which is part of the site's file.
     """
     tls = settings.listen_ports[port]
+    certificate, key = settings.certificate_files(settings.paths.certificate_file)
     return render(
         "nginx/conf.d/session-cluster-default.conf.j2",
         port=port,
         tls=tls,
+        certificate=certificate if settings.https_address else "",
+        certificate_key=key,
         listens=listens(settings, nginx, port, is_default=True, tls=tls),
         http2_directive=nginx.has_http2_directive,
         tls_ciphers=TLS_CIPHERS,
@@ -115,7 +119,10 @@ def render_site(
     settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
 ) -> str:
     """Return the nginx site of a load balancer; `peers` are the other load balancers."""
-    return render("nginx/sites-available/site.conf.j2", **_values(settings, peers, nginx, state))
+    site = render("nginx/sites-available/site.conf.j2", **_values(settings, peers, nginx, state))
+    if settings.https_address and not settings.nginx_site:
+        site += f"\n{render_default(settings, nginx, settings.https_port)}"
+    return site
 
 
 def render_own_site(

@@ -1,5 +1,6 @@
 """Settings of the site's names and its certificate."""
 
+from ipaddress import ip_address
 from typing import Annotated, Any, Literal
 
 import idna
@@ -43,6 +44,14 @@ def _idna_encoded(value: Any) -> Any:
         return value
 
 
+def is_address(name: str) -> bool:
+    try:
+        ip_address(name)
+    except ValueError:
+        return False
+    return True
+
+
 def _fits_nginx(path: str) -> str:
     if path.startswith(ON_THE_HOST) and ('"' in path or not is_one_line(path)):
         raise ValueError("a path on the load balancers without double quotes or control characters")
@@ -80,6 +89,15 @@ class TlsSettings(RoleSettings):
     def site_host(self) -> str | None:
         """Return the site's first host name that isn't a wildcard; None if there is none."""
         return next((name for name in self.server_names if not name.startswith("*.")), None)
+
+    @property
+    def https_address(self) -> str | None:
+        """Return an IP address for which the site offers HTTPS; None if it has only host names.
+
+        Clients send no server name (SNI) for an address, so they get the certificate of the port's
+        default server.
+        """
+        return next(filter(is_address, self.server_names), None) if self.uses_tls else None
 
     def certificate_files(self, kit_file: str) -> tuple[str, str]:
         """Return the paths of the certificate and the key on a load balancer.

@@ -117,7 +117,7 @@ def test_browsers_are_told_to_stay_with_https(
 def test_another_name_gets_no_certificate(target: Target, cluster: Cluster, lb: Member) -> None:
     settings = cluster.settings
     if not target.host(lb).file(nginx_default_file(settings.https_port)).exists:
-        pytest.skip("another site on this host responds to other names")
+        pytest.skip("another site, or HTTPS for an IP address, needs the port's default server")
     with httpx.Client(
         transport=SiteTransport(
             load_balancer(settings, target.visible_address(lb)),

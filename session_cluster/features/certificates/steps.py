@@ -11,7 +11,6 @@ balancers.
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
 from hashlib import sha256
-from ipaddress import ip_address
 from pathlib import Path
 
 from roles.agent.health.judging import is_other_certificate
@@ -26,6 +25,7 @@ from roles.lb.old_files import adopted_files
 from roles.lb.settings import LbSettings
 from roles.lb.steps import TlsFiles
 from roles.lb.tls_paths import TlsPaths
+from roles.lb.tls_settings import is_address
 from roles.x509.pem import missing_issuer
 from session_cluster.features.certificates.plan import (
     certificate_on_host_error,
@@ -102,15 +102,7 @@ def lb_error(settings: LbSettings, facts: HostFacts) -> str | None:
 
 def alternatives(names: Iterable[str]) -> str:
     """Return names in OpenSSL's notation for subject alternative names."""
-    return ",".join(f"{'IP' if _is_address(name) else 'DNS'}:{name}" for name in names)
-
-
-def _is_address(name: str) -> bool:
-    try:
-        ip_address(name)
-    except ValueError:
-        return False
-    return True
+    return ",".join(f"{'IP' if is_address(name) else 'DNS'}:{name}" for name in names)
 
 
 @step("Create a self-signed certificate")

@@ -15,6 +15,8 @@ from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
 from roles.engine.member import Member
 from roles.lb.backends import Backend, Balancing
+from roles.lb.conflicts import ports_without_default
+from roles.lb.facts import LbFacts
 from roles.lb.nginx_features import HostNginx
 from roles.lb.settings import LbSettings
 from roles.lb.site import (
@@ -146,7 +148,8 @@ def edge(
             site = site.replace(settings.paths.inner_socket, f"{folder}/inner")
             site = site.replace(settings.paths.static_releases, f"{folder}/static")
         elif settings.server_names:
-            site += "".join(render_default(settings, on, at) for at in settings.listen_ports)
+            ports = ports_without_default(settings, LbFacts())
+            site += "".join(render_default(settings, on, at) for at in ports)
         site = site.replace(settings.paths.acme_challenges, f"{folder}/acme")
         site = site.replace(settings.paths.nginx_secrets, str(folder))
         site = site.replace(settings.paths.hold_socket, f"{folder}/hold")

@@ -127,6 +127,7 @@ def test_files_of_the_kit_are_no_conflict(data: dict[str, Any]) -> None:
 
 NAMED = {"server_names": ["shop.example", "*.shop.example"]}
 SECURE = NAMED | {"tls": "self_signed"}
+BY_ADDRESS = SECURE | {"server_names": ["shop.example", "192.0.2.1"]}
 
 
 @pytest.mark.parametrize(
@@ -146,6 +147,11 @@ SECURE = NAMED | {"tls": "self_signed"}
             SECURE,
             "or choose another https_port.",
         ),
+        (
+            "server { listen 443 ssl default_server; server_name b.org; }",
+            BY_ADDRESS,
+            "TLS handshakes for 192.0.2.1",
+        ),
     ],
 )
 def test_site_with_names_conflicts_by_name_or_protocol(
@@ -162,6 +168,7 @@ def test_site_with_names_conflicts_by_name_or_protocol(
         ("server { listen 80 default_server; }", NAMED),
         ("server { listen 80; server_name b.org; }", NAMED),
         ("server { listen 443 ssl; server_name b.org; }", SECURE),
+        ("server { listen 443 ssl; server_name b.org; }", BY_ADDRESS),
         ("server { listen 443; server_name shop.example; }", NAMED),
     ],
 )
@@ -175,6 +182,7 @@ def test_sites_with_different_names_can_share_a_port(text: str, settings: dict[s
         ("", {}, []),
         ("", NAMED, [80]),
         ("", SECURE, [80, 443]),
+        ("", BY_ADDRESS, [80]),
         ("server { listen 80; server_name b.org; }", NAMED, [80]),
         ("server { listen 80 default_server; server_name b.org; }", NAMED, []),
         ("server { listen 443 ssl default_server; server_name b.org; }", SECURE, [80]),

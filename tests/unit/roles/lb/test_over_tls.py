@@ -3,6 +3,7 @@
 import os
 import socket
 import ssl
+import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -12,11 +13,14 @@ import httpx
 import pytest
 import trustme
 
+from roles.agent.machine.network import CURL
 from roles.lb.paths import LbPaths
+from roles.lb.site import error_page
 from tests.unit.doubles.loopback_nginx import unused_port
 from tests.unit.doubles.loopback_site import Edge, edge, visitor
 
 NAME = "shop.example"
+ADDRESS = "127.0.0.1"
 PROXY = "127.0.0.2"
 TICKET_KEY_BYTES = 80
 # What Mozilla's intermediate configuration offers over TLS 1.2 with an ECDSA certificate.
@@ -59,12 +63,12 @@ class SecureSite:
 
 
 @pytest.fixture
-def secure(tmp_path: Path) -> Iterator[SecureSite]:
-    ca = trustme.CA()
+def secure(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[SecureSite]:
+    ca, name = trustme.CA(), getattr(request, "param", NAME)
     certificate = tmp_path / "certificate.pem"
-    ca.issue_cert(NAME).private_key_and_cert_chain_pem.write_to_path(str(certificate))
+    ca.issue_cert(name).private_key_and_cert_chain_pem.write_to_path(str(certificate))
     (tmp_path / Path(LbPaths.ticket_key).name).write_bytes(os.urandom(TICKET_KEY_BYTES))
-    settings: dict[str, Any] = {"server_names": [NAME], "tls": "files", "https_port": unused_port()}
+    settings: dict[str, Any] = {"server_names": [name], "tls": "files", "https_port": unused_port()}
     settings |= dict.fromkeys(("tls_certificate", "tls_key"), f"host:{certificate}")
     with edge(tmp_path, trusted_proxies=[f"{PROXY}/32"], **settings) as site:
         yield SecureSite(site, ca)
@@ -88,6 +92,21 @@ def test_request_for_another_name_than_in_handshake_is_refused(secure: SecureSit
     assert secure.status(NAME) == 200
     assert secure.status("evil.example") == 421
     assert secure.site.begun("GET /") == 1
+
+
+@pytest.mark.parametrize("secure", [ADDRESS], indirect=True)
+def test_ip_address_gets_the_sites_certificate_and_other_names_are_still_refused(secure):
+    assert secure.status(ADDRESS, handshake=ADDRESS) == 200
+    assert secure.status("evil.example", handshake=ADDRESS) == 421
+
+
+@pytest.mark.parametrize("options", [[], ["--header", "Content-Length:"]], ids=["sized", "unsized"])
+def test_upload_above_the_limit_gets_its_page_over_http2(secure, options):
+    port = secure.site.settings.https_port
+    curl = [*CURL, "--http2", "--resolve", f"{NAME}:{port}:{ADDRESS}", "--data-binary", "@-"]
+    curl += ["--write-out", "%{http_version} %{http_code}", *options, f"https://{NAME}:{port}/"]
+    ended = subprocess.run(curl, input=bytes(15 * 2**20), capture_output=True, check=False)
+    assert ended.stdout.decode() == f"{error_page(413, {})}2 413"
 
 
 def test_event_arrives_before_the_end_of_its_response(secure):
