@@ -36,10 +36,13 @@ def operator() -> str:
 
 @cache
 def project_commit(folder: Path) -> str | None:
-    """Return the pipeline's commit, or else that of the project in `folder`; None if unknown."""
-    for variable in COMMIT_VARIABLES:
-        if COMMIT.fullmatch(commit := os.environ.get(variable, "")):
-            return commit
+    """Return the commit of the project in `folder`, or else the pipeline's; None if unknown."""
+    # A pipeline's variable names the commit of its trigger, and a job may check out another one.
+    of_pipeline = (os.environ.get(variable, "") for variable in COMMIT_VARIABLES)
+    return _checked_out_commit(folder) or next(filter(COMMIT.fullmatch, of_pipeline), None)
+
+
+def _checked_out_commit(folder: Path) -> str | None:
     # A folder without tracked files only happens to be in a repository, such as that of a home.
     if not _git(folder, "ls-files"):
         return None

@@ -48,13 +48,14 @@ def test_lock_names_the_person_of_a_pipeline(monkeypatch, variables, who):
 
 
 @pytest.mark.parametrize("variable", ["GITHUB_SHA", "CI_COMMIT_SHA"])
-def test_commit_of_the_pipeline_comes_first(monkeypatch, project, variable):
+def test_commit_of_the_pipeline_counts_if_git_cannot_tell(monkeypatch, project, variable):
     monkeypatch.setenv(variable, SHA)
+    monkeypatch.setenv("PATH", str(project))
     assert project_commit(project) == SHA
 
 
-def test_commit_is_that_of_the_project(monkeypatch, project):
-    monkeypatch.setenv("GITHUB_SHA", "no commit")
+def test_commit_is_that_of_the_checkout(monkeypatch, project):
+    monkeypatch.setenv("GITHUB_SHA", SHA)
     (project / "report.html").touch()
     assert project_commit(project) == git(project, "rev-parse", "HEAD")
 
@@ -70,5 +71,6 @@ def test_folder_that_the_repository_does_not_track_has_no_commit(project):
 
 
 def test_commit_is_unknown_without_git(monkeypatch, project):
+    monkeypatch.setenv("GITHUB_SHA", "no commit")
     monkeypatch.setenv("PATH", str(project))
     assert project_commit(project) is None
