@@ -20,7 +20,7 @@ from session_cluster.commands.pyinfra_runs import checked_arguments, load_pyinfr
 @click.option(
     "--since",
     metavar="TIME",
-    help="Show the lines logged since this time, such as '10 minutes ago' or 'yesterday 14:00'.",
+    help="Show the lines logged since this time, such as 10m, '2 hours ago' or 'yesterday 14:00'.",
 )
 @click.option("--until", metavar="TIME", help="Show the lines logged up to this time.")
 @click.option(

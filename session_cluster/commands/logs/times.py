@@ -1,20 +1,20 @@
 """Parses the times of --since and --until."""
 
 import re
+from contextlib import suppress
 from datetime import date, datetime, time, timedelta
 from zoneinfo import ZoneInfo
 
 from roles.engine.durations import seconds_of
 
 DAYS = {"yesterday": -1, "today": 0, "tomorrow": 1}
-RELATIVE = re.compile(r"-(.+)|(.+) ago", re.IGNORECASE)
 ABSOLUTE = re.compile(
     rf"(?P<day>{'|'.join(DAYS)}|\d{{4}}-\d\d-\d\d)?[ T]?"
     r"(?P<clock>\d\d?:\d\d(:\d\d([.,]\d+)?)?)? ?"
     r"((?P<offset>Z|[+-]\d\d(:?\d\d)?)|(?P<utc>UTC)|(?P<zone>[a-z]+/[\w/+-]+))?",
     re.IGNORECASE,
 )
-EXAMPLES = "'10 minutes ago', 'yesterday 14:00', '2027-01-31 14:00:30' or '14:00 UTC'"
+EXAMPLES = "'10m', '2 hours ago', 'yesterday 14:00', '2027-01-31 14:00:30' or '14:00 UTC'"
 
 
 def unix_time(typed: str, now: float) -> int:
@@ -37,8 +37,8 @@ def _parsed(text: str, now: float) -> float:
         return now
     if text.startswith("@"):
         return float(text[1:])
-    if relative := RELATIVE.fullmatch(text):
-        return now - float(seconds_of(relative[1] or relative[2]))
+    with suppress(ValueError):
+        return now - float(seconds_of(text.lower().removeprefix("-").removesuffix(" ago")))
     found = ABSOLUTE.fullmatch(text)
     if not found or not (found["day"] or found["clock"]):
         raise ValueError(text)
