@@ -1,8 +1,10 @@
 """A test visitor that sends the journey (scripted requests) and records the responses."""
 
 import ssl
+from http.cookiejar import Cookie, CookieJar, DefaultCookiePolicy
 from statistics import median
 from time import perf_counter
+from urllib.request import Request
 
 import httpx
 
@@ -13,7 +15,7 @@ from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.visits.clients import LoadBalancerBackend, SiteTransport, trusting
 from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.sessions import session_cookies
-from session_cluster.shared.visits.visitor import REQUEST_ID, Visitor, cookie_jar
+from session_cluster.shared.visits.visitor import REQUEST_ID, Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 
 # The header that makes the probe record a request (probe/Watcher.java). The probe is the Java code
@@ -24,6 +26,22 @@ RESPONSE_SECONDS = 30
 # robin sends two of these requests to each instance.
 LAST_STEP_REPEATS = 4
 TIMED_REPEATS = 20
+
+
+class AnyDomainPolicy(DefaultCookiePolicy):
+    """Ignores a cookie's domain, because the check may not use the site's real host name.
+
+    proxy.py reports a wrong domain, which is clearer than a failed journey.
+    """
+
+    def set_ok_domain(self, cookie: Cookie, request: Request) -> bool:
+        return True
+
+    def return_ok_domain(self, cookie: Cookie, request: Request) -> bool:
+        return True
+
+    def domain_return_ok(self, domain: str, request: Request) -> bool:
+        return True
 
 
 class Browser(Visitor):
@@ -38,7 +56,7 @@ class Browser(Visitor):
         client = httpx.Client(
             base_url=url,
             headers={"Origin": url},
-            cookies=cookie_jar(),
+            cookies=CookieJar(AnyDomainPolicy(secure_protocols=("http", "https"))),
             transport=SiteTransport(LoadBalancerBackend(LOOPBACK, port), context),
             timeout=RESPONSE_SECONDS,
         )

@@ -94,7 +94,9 @@ def _findings_before_start(
         yield Finding("redis", problem, "Deploy it in sticky.", severity="warning")
     elif starters := missing_session_starters(artifact):
         problem = "The app has no Spring Session, so it can't run in clustered."
-        yield Finding("redis", problem, f"Add {' and '.join(starters)} to its build.")
+        fix = f"To use clustered, add {' and '.join(starters)} to its build."
+        is_needed = settings.session_profile.in_redis
+        yield Finding("redis", problem, fix, severity="error" if is_needed else "warning")
     if not keeps_own_sessions(artifact):
         # Problems with a Redis connection factory that the app defines are only warnings, because
         # the factory may belong to an inactive Spring profile. If a faulty factory is active, the

@@ -14,6 +14,7 @@ import click
 
 from roles.agent.slots.names import second_port_of
 from roles.app.artifact import Artifact, read_artifact
+from roles.app.dependencies import missing_session_starters
 from roles.app.settings import DEFAULT_PROFILE
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
@@ -66,6 +67,7 @@ def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
     artifact = _artifact(jar or "")
     profiles = own_profiles(artifact)
     host_data = {
+        "session_profile": "sticky" if missing_session_starters(artifact) else "clustered",
         "spring_profiles": profiles if profiles and is_fixed(profiles) else None,
         "spring_properties": fixed_url_properties(artifact, profiles or DEFAULT_PROFILE),
         "tls": "self_signed",

@@ -1,15 +1,20 @@
 """The parts of `session-cluster check` that need no app; tests/apps/test_check.py has the rest."""
 
 import os
+from zipfile import ZipFile
 
 import httpx
 import pytest
 
+from roles.app.artifact import read_artifact
+from session_cluster.commands.check.browser import Browser
+from session_cluster.commands.check.checking import _findings_before_start
 from session_cluster.commands.check.proxy import response_findings
 from session_cluster.commands.check.redis import local_redis
 from session_cluster.commands.check.report import Finding, Report, SessionCost
 from session_cluster.commands.check.size import size_findings
 from session_cluster.shared.cluster.database_urls import EMBEDDED_DATABASE
+from session_cluster.shared.visits.visitor import rebuild_cookie_header
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.forked import run_forked
 from tests.unit.doubles.jars import write_jar
@@ -53,6 +58,24 @@ def test_headers_that_fail_behind_a_proxy_are_found(url, header, value, kind):
 )
 def test_urls_in_pages_that_bypass_the_proxy_are_found(url, html, kind):
     assert kinds(url, html=html) == kind
+
+
+def test_cookie_with_a_domain_does_not_fail_the_journey():
+    client = Browser(cluster().settings, "http://localhost:8080", 1).client
+    cookie = {"Set-Cookie": "id=7; Domain=shop.example"}
+    request = client.build_request("GET", "/")
+    client.cookies.extract_cookies(httpx.Response(200, headers=cookie, request=request))
+    rebuild_cookie_header(client, request)
+    assert request.headers["Cookie"] == "id=7"
+
+
+@pytest.mark.parametrize(("profile", "severity"), [("sticky", "warning"), ("clustered", "error")])
+def test_only_a_clustered_site_needs_spring_session(tmp_path, profile, severity):
+    with ZipFile(write_jar(tmp_path / "a.jar"), "a") as jar:
+        jar.writestr("BOOT-INF/lib/spring-boot-3.5.0.jar", "")
+    settings = cluster(session_profile=profile).settings
+    found = _findings_before_start(read_artifact(tmp_path / "a.jar"), settings, 1)
+    assert [each.severity for each in found if "Spring Session" in each.problem] == [severity]
 
 
 def test_database_servers_are_not_local_state():
