@@ -1,10 +1,13 @@
 """Finds the root cause of a failure in the app's log, and suggests a setting that may fix it."""
 
 import re
-from collections.abc import Iterable
-from itertools import groupby
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from itertools import chain, groupby
 from posixpath import dirname, splitext
+from typing import NamedTuple
 
+from roles.agent.log_search.entries import LEVEL, entries_in, without_colours, written_time
 from roles.app.passwords import without_url_passwords
 from roles.app.redis_needs import KEEP_REDIS
 from roles.engine.known_secrets import without_secrets
@@ -29,12 +32,20 @@ CAUSE = re.compile(
 # never the root cause.
 MISSING_PAGE = "session-cluster-no-such-page"
 ROOT_CAUSE = "root cause"
-# Spring Boot logs why a start has failed under this heading. Later entries are about the shutdown.
-FAILED_START = re.compile(r"(?s)Application run failed\n.*?(?=\n\d{4}-\d\d-\d\d|\Z)")
+# Marks the entry in which Spring Boot or the JVM says why it ends. The others are harmless, or are
+# about the shutdown.
+FATAL = re.compile(
+    r'Application run failed|APPLICATION FAILED TO START|in thread "main"|Terminating due to '
+)
+ERROR_LEVELS = ("ERROR", "SEVERE", "FATAL")
+# The end of a pooled thread's name, such as exec-1 in [nio-8080-exec-1] or in JSON.
+THREAD = re.compile(r'\w+-\d+(?=[]"])')
+# The exceptions that one thread logs within this time belong to one failure.
+FAILURE_SECONDS = 2
 # A native library is missing. The JVM reports that once, and every later use fails with another
 # error.
 MISSING_LIBRARY = re.compile(r"UnsatisfiedLinkError: .*?([\w.+-]+): cannot open shared object")
-# How many exceptions or lines before the end of a log may still explain the failure.
+# How many further exceptions or lines may still explain the failure.
 RELATED = 5
 
 # Matches an error about a path that the app can't write to. A failed File.mkdirs() throws no
@@ -93,12 +104,68 @@ CLIENTS = {
 }
 
 
+class LoggedException(NamedTuple):
+    """An entry of a log with exceptions. `causes` begins with the innermost one."""
+
+    causes: list[str]
+    time: float
+    thread: str
+    is_error: bool
+    is_fatal: bool
+
+
 def _causes(log: str) -> list[str]:
     """Return the exceptions in a log, beginning with the likeliest root cause."""
-    ends = [each.end() for each in FAILED_START.finditer(log)]
-    found = map("".join, reversed(CAUSE.findall(log[: ends[-1]] if ends else log)))
+    entries = map(_logged_exception, entries_in(without_colours(log).split("\n")))
+    logged = [each for each in entries if each.causes]
+    failures = [each for each in _failures(logged) if not _is_about_missing_page(each)]
+    # The first error of a failure has caused the later ones, such as the error page's own. A
+    # warning may precede it: Spring warns of a failed @ExceptionHandler before the server logs.
+    first = [max(failure, key=lambda each: each.is_error) for failure in failures]
+    fatal = [each for each in reversed(logged) if each.is_fatal]
+    ranked = chain(fatal, _by_importance(first), *reversed(failures))
+    found = dict.fromkeys(cause for each in ranked for cause in each.causes)
     causes = [cause for cause in found if MISSING_PAGE not in cause]
     return sorted(causes, key=lambda cause: not MISSING_LIBRARY.search(cause))
+
+
+def _logged_exception(lines: Sequence[str]) -> LoggedException:
+    text, level, thread = "\n".join(lines), LEVEL.search(lines[0]), THREAD.search(lines[0])
+    return LoggedException(
+        causes=["".join(groups) for groups in reversed(CAUSE.findall(text))],
+        time=written_time(lines[0], latest=0) or 0,
+        thread=thread[0] if thread else "",
+        is_error=level is None or level[0] in ERROR_LEVELS,
+        is_fatal=bool(FATAL.search(text)),
+    )
+
+
+def _failures(logged: Iterable[LoggedException]) -> list[list[LoggedException]]:
+    """Group the exceptions that one thread has logged in quick succession."""
+    failures: list[list[LoggedException]] = []
+    in_thread: dict[str, list[LoggedException]] = {}
+    for each in logged:
+        failure = in_thread.get(each.thread)
+        if not failure or abs(each.time - failure[0].time) > FAILURE_SECONDS:
+            failure = in_thread[each.thread] = []
+            failures.append(failure)
+        failure.append(each)
+    return failures
+
+
+def _is_about_missing_page(failure: Sequence[LoggedException]) -> bool:
+    # If the log names no threads, the group may hold other requests too.
+    return any(each.thread and MISSING_PAGE in each.causes[0] for each in failure)
+
+
+def _by_importance(logged: Sequence[LoggedException]) -> list[LoggedException]:
+    """Sort errors before warnings, then frequent classes before rare ones, then new before old."""
+
+    def class_of(each: LoggedException) -> str:
+        return each.causes[0].partition(":")[0]
+
+    counts = Counter(map(class_of, logged))
+    return sorted(logged, key=lambda each: (each.is_error, counts[class_of(each)]))[::-1]
 
 
 def root_cause(log: str) -> str:
@@ -107,10 +174,10 @@ def root_cause(log: str) -> str:
 
 
 def masked(text: str, secrets: Iterable[str]) -> str:
-    """Return log text with its secrets masked and its control characters escaped."""
+    """Remove colours from log text, mask its secrets, and escape its control characters."""
     # Also mask every password in a URL, because `secrets` may be incomplete. For example, a
     # password may come from a file inside the JAR, or from older settings after a rollback.
-    return printable(without_url_passwords(without_secrets(text, secrets)))
+    return printable(without_url_passwords(without_secrets(without_colours(text), secrets)))
 
 
 def printable(text: str) -> str:
@@ -121,7 +188,7 @@ def printable(text: str) -> str:
 def log_summary(
     lines: Iterable[str], secrets: Iterable[str], may_be_slow: bool = False
 ) -> list[str]:
-    """Return the end of a log, and the cause of its last error.
+    """Return the end of a log, and the root cause of its errors.
 
     `may_be_slow` means that the app was still starting, so an exception needn't be the cause.
     """
@@ -129,7 +196,7 @@ def log_summary(
     if not log.strip():
         return ["no lines were found in its log"]
     causes, last_lines = _causes(log), _without_repeats(log)[-LOG_LINES:]
-    label = "its last exception, which may be harmless" if may_be_slow else ROOT_CAUSE
+    label = "an exception in its log, which may be harmless" if may_be_slow else ROOT_CAUSE
     cause = f"{label}: {causes[0][:CAUSE_LENGTH]}" if causes else "its log has no exception"
     # An app may wrap the exception in one that says more, or only log a message and exit.
     related = causes[:RELATED] or last_lines[::-1]

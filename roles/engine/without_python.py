@@ -122,8 +122,8 @@ class _Files(Files):
         ended = self._commands.run("dd", f"if={path}", *options)
         return None if ended.code else ended.output
 
-    def read_untrusted(self, path: str, limit: int) -> bytes:
-        options = (f"bs={limit}", "count=1", "iflag=nofollow,nonblock")
+    def read_untrusted(self, path: str, limit: int, start: int = 0) -> bytes:
+        options = (f"bs={limit}", "count=1", f"skip={start}", "iflag=nofollow,nonblock,skip_bytes")
         return self._commands.run("dd", f"if={path}", *options).output
 
     def status(self, path: str, follow_link: bool = True) -> Status | None:

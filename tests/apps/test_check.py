@@ -103,7 +103,7 @@ def test_app_without_spring_session_learns_what_would_break(tmp_path):
             if "spring-session" not in item.filename:
                 new.writestr(item, old.read(item))
     report = check(tmp_path / "plain.jar", NOTES, "spring_profiles=unserializable")
-    assert report["stages"]["clustered"] == "not run"
+    assert report["passed"] and report["stages"]["clustered"] == "not run"
     missing, unserializable = report["lines"]
     assert "no Spring Session" in missing and "$Note.author" in unserializable
 

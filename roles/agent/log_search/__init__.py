@@ -1,1 +1,1 @@
-"""Searches the app's journal and nginx's access log on a host, for `session-cluster logs`."""
+"""Searches the app's logs and nginx's access log on a host."""

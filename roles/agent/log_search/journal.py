@@ -1,10 +1,11 @@
-"""Searches the app's journal. A stack trace counts as part of the line that precedes it."""
+"""Searches the app's journal. Each line of an entry is a message of its own there."""
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import chain, islice
+from itertools import chain, islice, pairwise
 from typing import NamedTuple
 
+from roles.agent.log_search.entries import HEADING, LONGEST_ENTRY, without_colours
 from roles.agent.log_search.search import Criteria, Entry
 from roles.agent.machine.files import as_text
 from roles.agent.machine.machine import Machine
@@ -13,10 +14,9 @@ from roles.agent.slots.names import SLOTS
 # With --all, journalctl also prints messages that aren't valid UTF-8.
 JOURNALCTL = ("journalctl", "--quiet", "--all", "--no-hostname", "--output=short-unix")
 FIRST_LINE = re.compile(r"(\d+\.\d{6}) (.*?): ?")
-# Java prints each line of a stack trace as a message of its own.
 TRACE_LINE = re.compile(r"\s|Caused by: |([\w$]+\.)+[\w$]*(Exception|Error|Throwable)[\w$]*(:|$)")
-# Bounds the memory for an app that indents all its lines. The JVM prints up to 1,024 frames.
-LONGEST_TRACE = 2000
+# A logger writes a whole entry at once, so its lines arrive within this time of each other.
+TOGETHER_SECONDS = 0.25
 MICROSECOND = 1e-6
 # How long journald may take to write a message that has arrived.
 WRITING_SECONDS = 0.2
@@ -91,7 +91,7 @@ def _matches(app_name: str) -> list[str]:
 def _parsed(output: Iterable[bytes]) -> Iterator[Message]:
     message, indentation = None, ""
     for printed in output:
-        line = as_text(printed).removesuffix("\n")
+        line = without_colours(as_text(printed)).removesuffix("\n")
         if first := FIRST_LINE.match(line):
             if message:
                 yield message
@@ -107,15 +107,31 @@ def _parsed(output: Iterable[bytes]) -> Iterator[Message]:
 def _with_traces(
     messages: Iterable[Message], newest_first: bool = False
 ) -> Iterator[list[Message]]:
-    """Group each message with its stack trace. Within a group, the oldest message comes first."""
+    """Group the messages of each entry. Within a group, the oldest message comes first."""
+    for burst in _bursts(messages, newest_first):
+        if HEADING.match(burst[0].lines[0]):
+            yield burst
+            continue
+        # Lines that no logger has printed are separate entries, unless they are a stack trace.
+        cuts = [n for n, each in enumerate(burst) if not (n and TRACE_LINE.match(each.lines[0]))]
+        groups = [burst[start:end] for start, end in pairwise([*cuts, len(burst)])]
+        yield from reversed(groups) if newest_first else groups
+
+
+def _bursts(messages: Iterable[Message], newest_first: bool) -> Iterator[list[Message]]:
     group: list[Message] = []
     for message in messages:
         if group:
             earlier, later = (message, group[0]) if newest_first else (group[-1], message)
-            continues = earlier.process == later.process and TRACE_LINE.match(later.lines[0])
-            if not continues or len(group) == LONGEST_TRACE:
+            if not _may_continue(earlier, later) or len(group) == LONGEST_ENTRY:
                 yield group
                 group = []
         group.insert(0 if newest_first else len(group), message)
     if group:
         yield group
+
+
+def _may_continue(earlier: Message, later: Message) -> bool:
+    if earlier.process != later.process or HEADING.match(later.lines[0]):
+        return False
+    return later.time - earlier.time < TOGETHER_SECONDS or bool(TRACE_LINE.match(later.lines[0]))

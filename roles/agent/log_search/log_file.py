@@ -1,10 +1,9 @@
 """Reads the access log's files, rotated or not, and skips what lies outside a period."""
 
-import re
 import zlib
 from collections.abc import Iterable, Iterator
 from itertools import chain, pairwise
-from posixpath import split
+from posixpath import split, splitext
 
 from roles.agent.access_log.reading import (
     CHUNK,
@@ -18,8 +17,7 @@ from roles.agent.access_log.reading import (
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files, Status
 
-# What logrotate appends to a name: a number, or with its option `dateext`, a date.
-ROTATION_SUFFIX = r"([.-][\d-]+(\.gz)?)?"
+COMPRESSED = (".gz", ".xz", ".bz2", ".zst", ".lz4", ".zip")
 GZIP_FORMAT = 16 + zlib.MAX_WBITS
 # A search for the last lines goes backwards through a file in sections of this size.
 SECTION_BYTES = 4 * CHUNK
@@ -36,14 +34,14 @@ class LogFile:
         """Return the time of the first line; None if the file's start is damaged."""
         start = chunks_between(self._files, self.path, 0, LOOKAHEAD_BYTES)
         try:
-            chunks = _decompressed(start) if self.path.endswith(".gz") else start
+            chunks = decompressed(self.path, start) if is_compressed(self.path) else start
             return first_time(chain.from_iterable(blocks_of(chunks)))
         except zlib.error:
             return None
 
     def sections(self, since: float, until: float) -> Iterator[Blocks]:
         """Divide the part of the file that may be in a period into sections, the newest first."""
-        if self.path.endswith(".gz"):
+        if is_compressed(self.path):
             yield self.blocks(since)
             return
         start, end = self._offset_of(since), self._offset_after(until)
@@ -53,8 +51,8 @@ class LogFile:
 
     def blocks(self, since: float) -> Blocks:
         """Yield the lines from a time on, and in a compressed file the earlier ones too."""
-        if self.path.endswith(".gz"):
-            return blocks_of(_decompressed(self._chunks(0, self.status.size)))
+        if is_compressed(self.path):
+            return blocks_of(decompressed(self.path, self._chunks(0, self.status.size)))
         return blocks_of(self._chunks(self._offset_of(since), self.status.size))
 
     def _offset_of(self, time: float) -> int:
@@ -98,15 +96,23 @@ class LogFile:
 def log_files(files: Files, log: str) -> list[LogFile]:
     """Return the log and its rotated copies."""
     folder, name = split(log)
-    pattern = re.compile(re.escape(name) + ROTATION_SUFFIX)
-    paths = [f"{folder}/{each}" for each in files.names(folder) if pattern.fullmatch(each)]
+    # logrotate may add anything before or after the extension, and move a copy to a subfolder.
+    folders = [folder, *filter(files.is_folder, (f"{folder}/{it}" for it in files.names(folder)))]
+    stem = splitext(name)[0]
+    paths = [f"{it}/{each}" for it in folders for each in files.names(it) if each.startswith(stem)]
     # While logrotate compresses a file, both copies exist.
-    whole = (each for each in paths if not each.endswith(".gz") or each[:-3] not in paths)
+    whole = (each for each in paths if not is_compressed(each) or splitext(each)[0] not in paths)
     return [LogFile(files, path, status) for path in whole if (status := files.status(path))]
 
 
-def _decompressed(chunks: Iterable[bytes]) -> Iterator[bytes]:
-    """Decompress gzip data in chunks of bounded size; raises zlib.error if it is damaged."""
+def is_compressed(path: str) -> bool:
+    return path.endswith(COMPRESSED)
+
+
+def decompressed(path: str, chunks: Iterable[bytes]) -> Iterator[bytes]:
+    """Decompress a file in chunks of bounded size; raises zlib.error if that is impossible."""
+    if not path.endswith(".gz"):
+        raise zlib.error("only gzip is supported, so unpack it or search it with `exec`")
     gzip = zlib.decompressobj(GZIP_FORMAT)
     for chunk in chunks:
         while chunk:

@@ -44,13 +44,13 @@ class Files:
             return file.read(limit)
         return None
 
-    def read_untrusted(self, path: str, limit: int) -> bytes:
+    def read_untrusted(self, path: str, limit: int, start: int = 0) -> bytes:
         """Read a file that another user controls; return b"" for a link, a pipe or any error."""
         with suppress(OSError):
             descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
             try:
                 if stat.S_ISREG(os.fstat(descriptor).st_mode):
-                    return os.read(descriptor, limit)
+                    return os.pread(descriptor, limit, start)
             finally:
                 os.close(descriptor)
         return b""

@@ -4,19 +4,19 @@ import re
 from typing import NamedTuple
 
 from roles.agent.log_search.access import AccessLogSearch
-from roles.agent.log_search.journal import JournalSearch
+from roles.agent.log_search.app import AppLogSearch
 from roles.agent.log_search.search import CAUGHT_UP, Criteria, encoded
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
+from roles.agent.slots.layout import Layout
 
 ALL = -1
 POLL_SECONDS = 0.5
 
 
 class Log(NamedTuple):
-    """The log to search: `access_log`, or if that is empty, the journal of `app_name`."""
+    """The log to search: `access_log`, or if that is empty, all that the app has logged."""
 
-    app_name: str
     access_log: str
 
 
@@ -31,7 +31,7 @@ class Search(NamedTuple):
     follows: bool = False
 
 
-def main(machine: Machine, log: Log, search: Search) -> None:
+def main(machine: Machine, layout: Layout, log: Log, search: Search) -> None:
     try:
         pattern = re.compile(search.pattern)
     except re.error as error:
@@ -40,7 +40,7 @@ def main(machine: Machine, log: Log, search: Search) -> None:
     source = (
         AccessLogSearch(machine, log.access_log, criteria)
         if log.access_log
-        else JournalSearch(machine, log.app_name, criteria)
+        else AppLogSearch(machine, layout, criteria)
     )
     for entry in source.all() if search.last == ALL else source.last(search.last):
         machine.say(encoded(entry))

@@ -7,6 +7,7 @@ import re
 from typing import NamedTuple, NoReturn
 
 from roles.agent.limits import LET_GO_SECONDS
+from roles.agent.log_search.recent import recent_log
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import (
@@ -326,7 +327,7 @@ class Actions:
 
     def log(self) -> None:
         since = int(self._began) - self._order.seconds
-        lines = self._machine.systemd.log(self._slot.unit, since)[-MOST_LOG_LINES:]
+        lines = recent_log(self._machine, self._slot, since)[-MOST_LOG_LINES:]
         self.reply = self.reply._replace(log=tuple(lines))
 
     def _stop_alone(self) -> None:

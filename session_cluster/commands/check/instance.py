@@ -8,7 +8,11 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, chdir, contextmanager, suppress
 from pathlib import Path
 from select import select
+from time import time
 
+from roles.agent.log_search.finding import possible_logs_in
+from roles.agent.log_search.recent import with_lines_of_files
+from roles.agent.machine.files import Files
 from roles.agent.slots.description import broken_hooks_in
 from roles.app.artifact import read_artifact
 from roles.app.dependencies import has_library
@@ -77,6 +81,7 @@ class LocalApp:
     def __init__(self, folder: Path, port: int, stack: ExitStack) -> None:
         self.folder, self.port, self._stack = folder, port, stack
         self.disk, self._log = folder / "disk", folder / "output"
+        self._ignored_bytes, self._ignored_until = 0, 0
         for name in ("state", "cache", "tmp", "home", "logs"):
             (self.disk / name).mkdir(parents=True)
         self._runtime = folder / "runtime"
@@ -171,7 +176,7 @@ class LocalApp:
                 if is_slow
                 else "does not start"
             )
-            raise AppError(f"the app {what}: {self.last_error() or 'its log has no exception'}")
+            raise AppError(f"the app {what}: {self.error() or 'its log has no exception'}")
         self._probe = self._stack.enter_context(self._listener.accept()[0])
         self._probe.settimeout(REPLY_SECONDS)
 
@@ -184,7 +189,7 @@ class LocalApp:
                 if line == "\n":
                     return rows
                 rows.append(line.removesuffix("\n").split("\t"))
-        raise AppError(f"the app has stopped responding: {self.last_error()}")
+        raise AppError(f"the app has stopped responding: {self.error()}")
 
     def broken_hooks(self) -> list[str]:
         return broken_hooks_in(self._description.read_text("utf-8"))
@@ -194,9 +199,15 @@ class LocalApp:
         log = self._log.read_text("utf-8", errors="replace")
         return re.findall(r"^session-cluster: (cannot .*)", log, re.MULTILINE)
 
-    def last_error(self) -> str:
-        """Return the root cause of the last exception in the app's log; "" if there is none."""
-        log = self._log.read_text("utf-8", errors="replace")
+    def ignore_errors_so_far(self) -> None:
+        self._ignored_bytes, self._ignored_until = self._log.stat().st_size, int(time())
+
+    def error(self) -> str:
+        """Return the root cause of the exceptions in the app's logs; "" if there is none."""
+        output = self._log.read_bytes()[self._ignored_bytes :].decode(errors="replace")
+        files = Files()
+        paths = possible_logs_in(files, [str(self.disk)])
+        log = "\n".join(with_lines_of_files(output.split("\n"), files, paths, self._ignored_until))
         cause = root_cause(log)
         if not (UNREACHABLE.match(cause) and DRIVER_ERROR.search(log)):
             return cause

@@ -100,13 +100,14 @@ class Stages:
     @contextmanager
     def _journey(self, stage: str, instances: Sequence[LocalApp]) -> Iterator[None]:
         """Record the stage as passed, or as failed if the block raises StepFailedError."""
-        earlier = {"", *(instance.last_error() for instance in instances)}
+        for instance in instances:
+            instance.ignore_errors_so_far()
         try:
             yield
             self.report.stages[stage] = PASSED
         except StepFailedError as error:
             self.report.stages[stage] = FAILED
-            logged = {instance.last_error() for instance in instances} - earlier
+            logged = {instance.error() for instance in instances} - {""}
             log = f" The app logged {min(logged)}" if logged else ""
             details = "".join(f"\n    {line}" for line in error.details)
             first = next(name for name in STAGES if self.report.stages[name] == FAILED)
@@ -149,7 +150,10 @@ class Stages:
         for response in first[0].responses:
             add(proxy.response_findings(response))
         if inspects_state:
-            add(attribute_findings(read_uses(instances)))
+            found = attribute_findings(read_uses(instances))
+            # A site without Redis works with such attributes, because its old JVMs can drain.
+            matters = profile.in_redis or self.settings.session_profile.in_redis
+            add(found if matters else (replace(each, severity="warning") for each in found))
             add(state_findings(states))
 
     def _in_redis(self, browser: Browser, instances: Sequence[LocalApp]) -> None:

@@ -37,7 +37,7 @@ def explain_and_recover(run: Run, rollout: Rollout, error: StepError) -> str:
     # Test sessions were created before the rollout. Check them now, so that the final output shows
     # whether sessions survived the recovery.
     rollout.checks.returning.finish()
-    advice = f"{state} Read the log: {_log_of(run, error)} on {first.host}."
+    advice = f"{state} Read the log of {first.host}: {_log_of(run, error)}."
     return "\n".join([what, *(f"    {line}" for line in (reason, *first.lines)), advice])
 
 
@@ -66,4 +66,6 @@ def _recover(run: Run, rollout: Rollout, error: StepError) -> Iterable[str]:
 def _log_of(run: Run, error: StepError) -> str:
     if error.step.action in (Action.VISIT, Action.RETURN):
         return f"`session-cluster logs`, and nginx's in {dirname(run.paths.error_log)}"
-    return f"`journalctl -u {'nginx' if error.step.action is Action.ROUTE else run.paths.unit}`"
+    if error.step.action is Action.ROUTE:
+        return "`journalctl -u nginx`"
+    return "`session-cluster logs`"

@@ -16,9 +16,9 @@ from roles.app.log import printable
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_internals import Stage, after_reading_inventory, replace_stages
 from roles.engine.ssh.connecting import ADVICE
-from roles.lb.paths import LbPaths
 from session_cluster.commands.logs.streams import Found, Stream, existing_entries, new_entries
 from session_cluster.commands.logs.times import shown_time
+from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.output.shell_run import print_output
 
 
@@ -51,11 +51,11 @@ def _show_logs(state: State, groups: Sequence[str], search: Search) -> NoReturn:
         if not host.connected:
             report(f"The log of {host.name} is missing. {host.connector_data.get(ADVICE, '')}")
             continue
-        paths = LbPaths(host.data.app_name)
+        paths = Paths(host.data.app_name)
         for group in (each for each in groups if each in host.groups):
             streams.append(stream := Stream(host, report))
-            log = Log(paths.app_name, paths.access_log if group == "lb" else "")
-            gevent.spawn(stream.run, log, search)
+            log = Log(paths.access_log if group == "lb" else "")
+            gevent.spawn(stream.run, paths.layout, log, search)
     has_found = False
     for found in existing_entries(streams):
         has_found = True

@@ -13,6 +13,7 @@ from pyinfra.api import Host
 
 from roles.agent.log_search.search import CAUGHT_UP, ENTRY, PROBLEM, Entry, decoded
 from roles.agent.queries.search_log import POLL_SECONDS, Log, Search
+from roles.agent.slots.layout import Layout
 from roles.engine.agent import variables_of
 from roles.engine.declared_script import Script
 from roles.engine.ssh.streaming import stream_query
@@ -51,10 +52,10 @@ class Stream:
     def is_exhausted(self) -> bool:
         return self._has_ended and self._queue.empty()
 
-    def run(self, log: Log, search: Search) -> None:
+    def run(self, layout: Layout, log: Log, search: Search) -> None:
         try:
             result = stream_query(
-                self._host, STREAM_LOG_SCRIPT, variables_of(log, search), self._take
+                self._host, STREAM_LOG_SCRIPT, variables_of(layout, log, search), self._take
             )
             if result.code:
                 reason = self._other_line or result.errors.decode()

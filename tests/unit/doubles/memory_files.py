@@ -85,8 +85,8 @@ class MemoryFiles(Files):
         content = self._content(path, bytes)
         return content and content[start : None if limit < 0 else start + limit]
 
-    def read_untrusted(self, path, limit):
-        return (self._content(path, bytes, follow_link=False) or b"")[:limit]
+    def read_untrusted(self, path, limit, start=0):
+        return (self._content(path, bytes, follow_link=False) or b"")[start : start + limit]
 
     def status(self, path, follow_link=True):
         if not (node := self._find(path, follow_link)):

@@ -142,12 +142,12 @@ class Trial:
         return instance
 
     def _failure(self, visit: Callable[[], None]) -> str:
-        earlier = self._old.last_error()
+        self._old.ignore_errors_so_far()
         try:
             visit()
         except StepFailedError as error:
-            logged = self._old.last_error()
-            return f"{error}." if logged == earlier else f"{error}. The app logged {logged}"
+            logged = self._old.error()
+            return f"{error}. The app logged {logged}" if logged else f"{error}."
         return ""
 
 

@@ -21,8 +21,47 @@ TRACE = "a.OuterException: failed\n\tat a.B\nCaused by: a.InnerException: sesame
         ("INFO BasicErrorController started", ""),
     ],
 )
-def test_last_cause_is_found(log, cause):
+def test_innermost_cause_is_found(log, cause):
     assert root_cause(log) == cause
+
+
+def entry(second, level, thread, exception):
+    return f"2027-01-09T10:00:{second:06.3f}Z {level} 7 --- [shop] [{thread}] a.B : no\n{exception}"
+
+
+REAL, OTHER = "a.TemplateException: no field", "a.MailException: no server"
+PAGE = "a.NotWritableException: no converter"
+MISSING = f"a.NoResourceFoundException: /{MISSING_PAGE}"
+
+
+@pytest.mark.parametrize(
+    "entries",
+    [
+        # The error page fails after the request, even twice, or is reported first as a warning.
+        [(1, "ERROR", "exec-1", REAL), *[(1.1, "ERROR", "exec-1", PAGE)] * 2],
+        [(1, "WARN", "exec-1", PAGE), (1.1, "ERROR", "exec-1", REAL)],
+        [(1, "ERROR", "", REAL), (1.1, "ERROR", "", PAGE)],
+        # Other failures are earlier, rarer, or only warnings.
+        [(1, "ERROR", "exec-2", OTHER), (1.1, "ERROR", "exec-1", REAL)],
+        [(1, "ERROR", "exec-1", OTHER), (9, "ERROR", "exec-1", REAL)],
+        [(1, "ERROR", "exec-1", REAL), (2, "ERROR", "exec-2", REAL), (3, "ERROR", "job-1", OTHER)],
+        [(1, "ERROR", "exec-1", REAL), (2, "WARN", "exec-2", OTHER)],
+        [(1, "ERROR", "main", OTHER), (2, "ERROR", "main", f"Application run failed\n{REAL}")],
+        [(1, "ERROR", "", MISSING), (2, "ERROR", "", REAL)],
+    ],
+)
+def test_root_cause_is_what_has_caused_the_failure(entries):
+    assert root_cause("\n".join(entry(*each) for each in entries)) == REAL
+
+
+def test_error_page_of_the_kits_missing_page_is_no_cause():
+    entries = [entry(1, "ERROR", "exec-1", exception) for exception in (MISSING, PAGE)]
+    assert root_cause("\n".join(entries)) == ""
+
+
+def test_colours_are_removed_before_secrets_are_masked():
+    summary = log_summary(["\x1b[31ma.BadException: ses\x1b[0;39mame"], ["sesame"])
+    assert summary[-1] == "root cause: a.BadException: ***"
 
 
 def test_cause_is_shown_after_many_other_lines_and_without_secrets():

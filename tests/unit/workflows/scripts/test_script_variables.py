@@ -135,7 +135,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AnsweringHosts:
     run.journeys.read(server, "0ld.1")
     AccessLog(run, lb1, "0 0").read()
     monkeypatch.setattr(streaming, "streaming_script", hosts.streaming_script)
-    Stream(host, pytest.fail).run(Log("site", ""), Search())
+    Stream(host, pytest.fail).run(Paths("site").layout, Log(""), Search())
     opening_advice(lambda *asked: run.ask(*asked).lines, lb1, [80], None)
     read_list(
         run,
