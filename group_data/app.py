@@ -37,13 +37,14 @@ spring_properties: dict[str, object] = {}
 app_environment: dict[str, str] = {}
 app_secrets: list[str] = []
 
-# A .env file on this machine with further variables, which are all treated as secrets.
+# A .env file on this machine with further variables, which are all treated as secrets: as for
+# app_secrets, a rollback to another JAR keeps today's values.
 app_env_file = ""
 
 # Configuration and key files to upload to /etc/<app_name>/files, where only the app can read them.
 # Maps each name to a local path: {"keystore.p12": "private/keystore.p12"}. Spring loads
 # application.yml, application.properties and their profile variants from that folder. A rollback
-# restores the files along with the environment variables, except for secrets. See docs/apps.md.
+# restores the files along with the environment variables, except for keys. See docs/apps.md.
 app_files: dict[str, str] = {}
 
 # Further folders that the app may write to, such as ["/srv/uploads"]. Missing folders are created

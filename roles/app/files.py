@@ -15,6 +15,7 @@ from roles.agent.slots.environment_file import (
     APP_FILES,
     PROFILE,
     READINESS,
+    SECRETS,
     STATIC_FILES,
     UPLOAD_LIMIT,
     Environment,
@@ -100,6 +101,8 @@ def render_environment(
         APP_FILES: files_sum(read_app_files(settings.app_files)),
         STATIC_FILES: static,
         UPLOAD_LIMIT: str(written_values(settings, artifact, secrets).upload_limit_mb),
+        # A rollback keeps these, also if its settings or its machine no longer name them.
+        SECRETS: " ".join(sorted(secrets)),
     }
     variables = app_environment(settings, member, peers, artifact, secrets)
     return environment_text(Environment(variables, notes))

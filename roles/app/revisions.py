@@ -91,6 +91,12 @@ def most_recent_server(all_facts: Mapping[str, AppFacts]) -> str:
     return max(all_facts, key=lambda server: positions.get(all_facts[server].revision, -1))
 
 
+def revisions_after(all_facts: Mapping[str, AppFacts], name: str) -> list[str]:
+    """Return the stored revisions that were deployed after one, also if they were rolled back."""
+    order = list(_kept(all_facts))
+    return order[order.index(name) + 1 :] if name in order else []
+
+
 def has_same_jar(revision: str, other: str) -> bool:
     """Compare the JAR's checksum in two revisions' names, without release_label and settings."""
     return re.split("[-.]", revision)[0] == re.split("[-.]", other)[0]

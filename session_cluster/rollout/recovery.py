@@ -1,9 +1,10 @@
 """Restores a working site after a failed rollout, and describes the resulting state to the user."""
 
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 
+from roles.engine.errors import RefusedError
 from session_cluster.features.migrations.wording import recovery_advice
 from session_cluster.rollout.goals import (
     MIXED_PROFILES,
@@ -18,6 +19,7 @@ from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.model import Goal, StepError
 from session_cluster.rollout.rollout import Rollout
 from session_cluster.shared.cluster.journey import proves_sessions
+from session_cluster.shared.run.revision_files import running_files
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import fresh_caches
 
@@ -87,8 +89,25 @@ class Recovery:
         except StepError as again:
             problem = again.problems[0]
             yield f"The recovery stopped at {problem.host} ({problem.reason}): see the status."
+        if names := self._unreplaced_secrets():
+            yield (
+                f"The app still has the earlier value of {', '.join(names)}. If that has leaked, "
+                "deploy the new value with a release that works."
+            )
         for member in self.run.unreadable:
             yield f"The state of {member.name} is unknown. When it is back, repeat the command."
+
+    def _unreplaced_secrets(self) -> list[str]:
+        """A recovery restores the earlier secrets too, because a new one may be the fault."""
+        desired, names = self.run.decision.secrets, set[str]()
+        for server in self.run.cluster.app if desired else ():
+            if server in self.run.unreadable:
+                continue
+            # The run fails anyway, and a server that is gone by now must not hide why.
+            with suppress(RefusedError):
+                running = running_files(self.run, server).environment.variables
+                names |= {name for name, new in desired.items() if running.get(name, new) != new}
+        return sorted(names)
 
     def _has_migrated(self, failed: Goal) -> bool:
         """Return whether this rollout may have migrated the database."""

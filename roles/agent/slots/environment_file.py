@@ -15,6 +15,7 @@ PROFILE = "Made by the deploy. Session profile"
 READINESS, ACTUATOR = "Readiness", "Actuator"
 APP_FILES, STATIC_FILES = "Files", "Static files"
 UPLOAD_LIMIT = "Upload limit in MB"
+SECRETS = "Secret variables"
 
 # The syntax of EnvironmentFile= in systemd.exec(5). The kit writes only double quotes, but an
 # operator may have added a line in any of the other forms.

@@ -6,16 +6,19 @@ from roles.app.artifact import Artifact, is_sample
 from roles.app.built_jars import newer_build_warning
 from roles.app.dependencies import keeps_own_sessions, own_session_store
 from roles.app.environment import COOKIE, configured_cookie_value
+from roles.engine.errors import RefusedError
 from roles.lb.conflicts import displaced_defaults
 from roles.lb.own_routes import visitors_path
 from session_cluster.commands.deploy.app_harms import is_first_deploy, refuse_known_harm
 from session_cluster.commands.deploy.forbidden_paths import forbidden_path_warnings
+from session_cluster.commands.deploy.secret_harms import returning_secrets, secret_harms
 from session_cluster.commands.deploy.separate_folders import separate_folder_warnings
 from session_cluster.features.adoption.steps import nginx_warnings
 from session_cluster.features.certificates.steps import chain_warnings
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import bypass_errors
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
+from session_cluster.shared.cluster.harms import harms_error
 from session_cluster.shared.cluster.jar_checks import other_profiles
 from session_cluster.shared.cluster.journey import StartPageStep
 from session_cluster.shared.cluster.paths import Paths
@@ -165,20 +168,23 @@ def _apps_at_same_name(settings: Settings, lb: HostFacts) -> Iterator[str]:
 
 
 def announced_old_revision(run: Run) -> Iterator[str]:
-    """Warn if a rollback would restore an outdated revision.
+    """Warn if the restored revision lacks its Java, or brings back secrets.
 
-    A revision is outdated if its Java runtime is no longer installed, or if it brings back secrets
-    or URLs that have since been changed or removed.
+    Raises RefusedError for a harm that this rollback would do, and that isn't accepted.
     """
+    if not any(map(run.needs_update, run.cluster.app)):
+        return
+    harms = [*secret_harms(run)]
+    if error := harms_error(harms, run.settings.accepted_differences):
+        raise RefusedError(error)
     for server in run.cluster.app:
         if java := run.facts(server).missing_java.get(run.decision.revision):
             yield (
                 f"{server.name} no longer has {java}, so the restored revision will use the same "
                 "Java as the running one."
             )
-    outdated = filter(run.needs_update, run.cluster.app)
-    if names := {n for each in outdated for n in run.decision.restoration.earlier_values(each)}:
+    if names := returning_secrets(run):
         yield (
-            f"That revision has earlier values of {', '.join(sorted(names))}. If they have leaked "
+            f"That revision has earlier values of {', '.join(names)}. If they have leaked "
             "or no longer work, deploy its JAR with today's settings instead (--data app_jar=…)."
         )

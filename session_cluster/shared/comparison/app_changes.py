@@ -127,7 +127,7 @@ class AppChange:
     def sentences(self) -> Iterator[str]:
         before, after = self.before, self.after
         yield from listed_changes(
-            "Variables", self._listed(before), self._listed(after), self._values
+            "Variables", self.listed_variables(before), self.listed_variables(after), self._values
         )
         yield from listed_changes("Properties", before.properties, after.properties)
         yield from listed_changes("Files", before.files, after.files)
@@ -135,7 +135,7 @@ class AppChange:
         if before.static != after.static:
             yield "The files of static_folder change."
 
-    def _listed(self, setup: AppSetup) -> dict[str, str]:
+    def listed_variables(self, setup: AppSetup) -> dict[str, str]:
         changes_profile = self.before.profile != self.after.profile
         return {
             name: value

@@ -15,6 +15,7 @@ from lab import commands
 from lab.certificates import NAMES, issue
 from lab.topology import STATE
 from session_cluster.shared.cluster.paths import Paths
+from tests.advice import settings_in
 from tests.browser.chromium import chromium
 from tests.lab.authority import DIRECTORY, Authority
 from tests.lab.operating import assert_refused, meanwhile, served_certificate, status_rows
@@ -112,7 +113,9 @@ class TestOwnNginxFile:
             assert seen_by_app(rig, "draining").startswith("secret key a\n")
             assert rig.deploy_well(*second).changed == {}
 
-            rig.deploy_well(*second, script="rollback.py")
+            refusal = rig.deploy(*second, script="rollback.py").output
+            accepted = settings_in(refusal, "all the same, add")["accept_differences"]
+            rig.deploy_well(*second, f"accept_differences={accepted}", script="rollback.py")
             click(new, "#show", "b: a cart")
             new.reload()
             assert new.title() == "a"

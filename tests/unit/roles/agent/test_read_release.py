@@ -7,15 +7,20 @@ import pytest
 
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
-from roles.agent.queries.read_release import ReleaseQuery, main
+from roles.agent.queries.read_release import SCRIPT, ReleaseQuery, main
 from roles.agent.slots.candidate import decoded_files
 
-FILES = {"application.yml": "a: b", "db.yml": "spring:\n  a: b", "messages.properties": "a=b"}
+FILES = {
+    "application.yml": "a: b",
+    "db.yml": "spring:\n  a: b",
+    "messages.properties": "a=b",
+    "schema.sql": "drop table a",
+}
 
 
-def read(releases):
+def read(releases, script=""):
     layout = SimpleNamespace(releases=str(releases.parent))
-    return main(SimpleNamespace(files=Files()), layout, ReleaseQuery(releases.name))
+    return main(SimpleNamespace(files=Files()), layout, ReleaseQuery(releases.name, script))
 
 
 @pytest.mark.parametrize(
@@ -36,6 +41,8 @@ def test_extracted_and_whole_releases(tmp_path, jar, root):
         "application.yml": b"a: b",
         "db.yml": b"spring:\n  a: b",
     }
+    assert decoded_files(read(tmp_path, "schema.sql").lines) == {SCRIPT: b"drop table a"}
+    assert read(tmp_path, "data.sql").lines == ""
 
 
 def test_damaged_release_is_an_error(tmp_path):

@@ -1,244 +1,222 @@
-"""A manual rollback to another JAR keeps today's secrets."""
+"""A rollback brings no replaced secret back, but undoes a wrong one."""
+
+from unittest.mock import Mock
 
 import pytest
-import yaml
 
-from roles.agent.queries.read_settings import SettingsFiles
-from roles.agent.slots.candidate import file_lines
-from roles.agent.slots.environment import with_profile_of
+from roles.agent.slots.environment import EXCLUDE, with_profile_of
 from roles.agent.slots.environment_file import (
     APP_FILES,
     PROFILE,
+    SECRETS,
     Environment,
     environment_text,
     parse_environment,
 )
 from roles.agent.steps.slot import Actions
-from roles.app.files import properties_text
 from roles.app.own_files import files_sum
-from roles.engine.steps import run as engine_run
 from session_cluster.commands.deploy.warnings import announced_old_revision
-from session_cluster.rollout.plan.model import Slot
+from session_cluster.rollout.plan.actions import Action
+from session_cluster.rollout.plan.model import Goal, Problem, Slot, Step, StepError
+from session_cluster.rollout.recovery import Recovery
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.comparison.reading import app_changes
-from session_cluster.shared.run.kept_secrets import (
-    Configuration,
-    earlier_values,
-    with_todays_secrets,
-)
-from session_cluster.shared.run.revision_files import RevisionFiles
-from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.replies import printed
-from tests.unit.doubles.role import FRESH_HOST
+from tests.unit.doubles.stored_revisions import SiteWithHistory, Stored
 
 DB = "jdbc:postgresql://db/shop"
 PEM = '-----BEGIN PRIVATE KEY-----\n{}\nSERVER_PORT="1"\n\\ `\n-----END PRIVATE KEY-----\n'
+LEAKED, NEW = {"KEY": "leaked"}, {"KEY": "new"}
+ISSUER = "spring.security.oauth2.client.provider.sso.issuer-uri"
 
 
-def revision(variables=None, properties=None, files=None):
-    environment = Environment(variables or {}, {PROFILE: "sticky"})
-    found = RevisionFiles(environment, properties_text(properties or {}), "", files or {})
-    return Configuration(found, {"DECLARED", "DB_LOGIN"}, {"PAY_SK", "THEME"})
+@pytest.fixture
+def site(monkeypatch):
+    return SiteWithHistory(monkeypatch)
 
 
-def restored_variables(old, today):
-    return with_todays_secrets(revision(old), revision(today)).files.environment.variables
+def restored(site, **data):
+    """Return the files of a rollback, which must not be refused."""
+    assert not site.refusal(**data)
+    run = site.rollback(**data)
+    return run.decision.restoration.restored(run.cluster.app[0]).files
 
 
+def variables(site, **data):
+    return restored(site, **data).environment.variables
+
+
+@pytest.mark.parametrize("value", ["new", "", PEM.format("new")])
 @pytest.mark.parametrize(
-    ("name", "old", "today"),
+    ("old", "today"),
     [
-        ("DECLARED", "1", "2"),
-        ("DECLARED", "leaked", ""),
-        ("DECLARED", PEM.format("leaked"), PEM.format("new")),
-        ("JWT_SECRET", "leaked", "new"),
-        ("SECRET_KEY_BASE", "0a1b2c3d4e", "5f6a7b8c9d"),
-        ("AWS_ACCESS_KEY_ID", "A", "B"),
-        ("PAY_SK", "sk_live_0123456789abcdefg", "sk_live_gfedcba9876543210"),
-        ("QUEUE", "amqp://shop:leaked@queue/a", "amqp://shop:new@queue/a"),
-        ("DB_URL", f"{DB}?user=a&password=leaked", f"{DB}?user=a&password=new"),
-        ("CHAT_WEBHOOK_URL", "https://chat.example/leaked", "https://chat.example/new"),
-        ("JAVA_OPTS", "-Xss1m -Djwt.secret=leaked", "-Xss1m -Djwt.secret=newer"),
+        ({}, {"DB_PORT": "5432"}),
+        ({"DB_USER": "a", "DB_HOST": "a"}, {"DB_USER": "b", "DB_HOST": "b"}),
+        ({"DB_URL": DB}, {"DB_URL": "jdbc:postgresql://db:5432/shop?ssl=true"}),
+        ({"ROUTING_KEY": "a", "API_TOKEN": "a"}, {"ROUTING_KEY": "b", "API_TOKEN": "b"}),
     ],
 )
-def test_secret_keeps_todays_value_and_a_setting_goes_back(name, old, today):
-    found = restored_variables({name: old, "COLOUR": "red"}, {name: today, "COLOUR": "blue"})
-    assert found == {name: today, "COLOUR": "red"}
-
-
-@pytest.mark.parametrize(
-    ("name", "old", "today"),
-    [
-        ("TOKEN_VALIDITY", "30m", "8h"),
-        ("PASSWORD_MIN_LENGTH", "8", "12"),
-        ("REQUIRE_PASSWORD", "false", "true"),
-        ("CACHE_BYPASS", "none", "all"),
-        ("OAUTH_TOKEN_URI", "https://a.example/token", "https://b.example/token"),
-        ("THEME", "summer-2026", "winter-2026"),
-        ("QUEUE", "amqp://shop:old@queue", "amqp://shop:new@other"),
-        ("QUEUE", "amqp://shop:old@queue", "amqp://other:new@queue"),
-        ("JAVA_OPTS", "-Xss1m", "-Xss2m"),
-        ("SPRING_DATA_REDIS_PASSWORD", "left to", "the agent"),
-    ],
-)
-def test_other_value_goes_back(name, old, today):
-    assert restored_variables({name: old}, {name: today}) == {name: old}
-
-
-@pytest.mark.parametrize(
-    ("secret", "other", "belongs"),
-    [
-        ("DB_PASSWORD", "DB_URL", True),
-        ("DB_PASSWORD", "DB_LOGIN", True),
-        ("DB_PASSWORD", "DB_NAME", True),
-        ("PGPASSWORD", "SPRING_DATASOURCE_URL", True),
-        ("SPRING_DATASOURCE_PASSWORD", "SPRING_DATASOURCE_USERNAME", True),
-        ("SMTP_PASSWORD", "SPRING_MAIL_HOST", True),
-        ("PAY_API_KEY", "PAY_BASE_URL", True),
-        ("API_KEY", "API_URL", True),
-        ("OAUTH_CLIENT_SECRET", "OAUTH_CLIENT_ID", True),
-        ("SERVER_SSL_KEYSTOREPASSWORD", "SERVER_SSL_KEYSTORE", True),
-        ("JWT_SECRET", "DB_URL", False),
-        ("DB_PASSWORD", "REPORTS_DB_URL", False),
-        ("DB_PASSWORD", "DB_POOL_SIZE", False),
-        ("APP_SECRET", "APP_URL", False),
-        ("SECRET_KEY", "SERVER_PORT", False),
-    ],
-)
-def test_secret_goes_back_with_its_own_url_or_user(secret, other, belongs):
-    found = restored_variables({secret: "old", other: "a"}, {secret: "new", other: "b"})
-    assert found == {secret: "old" if belongs else "new", other: "a"}
-
-
-def test_options_of_a_url_are_no_other_account():
-    old, today = {"DB_URL": DB, "DB_PASS": "old"}, {"DB_URL": f"{DB}?ssl=true", "DB_PASS": "new"}
-    assert restored_variables(old, today) == {"DB_URL": DB, "DB_PASS": "new"}
-
-
-@pytest.mark.parametrize(("url", "expected"), [(DB, "new"), (f"{DB}2", "old")])
-def test_placeholder_ties_a_variable_to_its_account(url, expected):
-    def of(password, url):
-        return revision({"X": password}, {"spring.datasource": {"password": "${X}", "url": url}})
-
-    files = with_todays_secrets(of("old", DB), of("new", url)).files
-    assert files == of(expected, DB).files
-
-
-def test_added_secret_stays_and_a_removed_one_returns_with_a_warning():
-    old = revision({"PAY_KEY": "removed"})
-    today = revision({"JWT_SECRET": "added", "DB_URL": DB, "DB_PASSWORD": "of another database"})
-    files = with_todays_secrets(old, today).files
-    assert files.environment.variables == {"PAY_KEY": "removed", "JWT_SECRET": "added"}
-    assert earlier_values(Configuration(files, set(), set()), today) == ["PAY_KEY"]
-
-
-def test_secret_in_properties_is_replaced_also_if_it_has_moved():
-    old = revision({}, {"jwt": {"secret": "leaked", "ttl": 1}, "users": [{"password": "leaked"}]})
-    today = revision({"JWT_SECRET": "new"}, {"jwt.ttl": 2, "users": [{"password": "other"}]})
-    assert yaml.safe_load(with_todays_secrets(old, today).files.properties) == {
-        "jwt": {"secret": "new", "ttl": 1},
-        "users": [{"password": "other"}],
-    }
-
-
-def test_key_files_stay_with_their_certificates():
-    def files(text):
-        return {
-            "application.yml": f"jwt.secret: {text}",
-            "keystore.p12": text,
-            "logo.svg": text,
-            "mail.conf": f"host=mail\npassword={text}",
-            "tls.crt": f"-----BEGIN CERTIFICATE-----\n{text}",
-            "tls.pem": PEM.format(text),
-        }
-
-    old, today = ({name: t.encode() for name, t in files(e).items()} for e in ("leaked", "newer"))
-    restored = with_todays_secrets(revision(files=old), revision(files=today)).files
-    assert restored.app_files == today | {"logo.svg": b"leaked"}
-    assert restored.environment.note(APP_FILES) == files_sum(restored.app_files)
-
-
-def test_secret_in_a_file_with_other_changes_is_overridden():
-    text = "users[0].name=a\nusers[0].password={0}\njwt.secret={0}\ncolour={0}"
-    old, today = (
-        revision(files={"application.properties": text.format(each).encode()})
-        for each in ("leaked", "new")
+def test_declared_secret_stays_and_all_else_goes_back(site, old, today, value):
+    site.has_deployed(
+        Stored("a.1", {"DB_PASSWORD": "leaked"}, old, {"mq.routing-key": "a"}),
+        Stored("b.1", {"DB_PASSWORD": value}, today, {"mq.routing-key": "b"}),
     )
-    restored = with_todays_secrets(old, today).files
-    assert restored.app_files == old.files.app_files
-    assert yaml.safe_load(restored.properties) == {
-        "jwt.secret": "new",
-        "users[0].name": "a",
-        "users[0].password": "new",
-    }
-    assert not with_todays_secrets(Configuration(restored, set(), set()), today).kept
+    assert variables(site) == old | {"DB_PASSWORD": value}
+    assert '"mq.routing-key": "a"' in restored(site).properties
+
+
+def test_deploy_notes_the_declared_names_in_the_revision(site, tmp_path, monkeypatch):
+    (tmp_path / "app.env").write_text("IN_FILE=1")
+    monkeypatch.setenv("EXPORTED", "2")
+    run = site.run(
+        app_secrets=["EXPORTED"], app_env_file=str(tmp_path / "app.env"), app_environment={"A": "b"}
+    )
+    text = run.decision.revision_files(run.cluster.app[0])["environment"]
+    assert parse_environment(text).note(SECRETS) == "EXPORTED IN_FILE"
+
+
+def test_settings_declare_the_secrets_of_revisions_from_an_earlier_kit(site, tmp_path):
+    site.has_deployed(Stored("a.1", variables=LEAKED), Stored("b.1", variables=NEW))
+    assert variables(site, app_secrets=["KEY"]) == NEW
+    assert restored(site, app_secrets=["KEY"]).environment.note(SECRETS) == "KEY"
+
+    file = tmp_path / "app.env"
+    assert "provide the file" in site.refusal(app_env_file=str(file))
+    assert variables(site, app_secrets=["KEY"], app_env_file="") == NEW
+    file = file.with_name("provided.env")
+    file.write_text("KEY=whatever")
+    assert variables(site, app_env_file=str(file)) == NEW
+
+
+def test_rollback_needs_no_env_file_if_the_revision_has_noted_its_secrets(site, tmp_path):
+    site.has_deployed(Stored("a.1", variables=LEAKED), Stored("b.1", NEW))
+    assert variables(site, app_env_file=str(tmp_path / "missing.env")) == NEW
+
+
+def test_exclusions_go_back_with_their_profile(site):
+    site.has_deployed(Stored("a.1", {EXCLUDE: "sticky"}), Stored("b.1", {EXCLUDE: "clustered"}))
+    assert variables(site) == {EXCLUDE: "sticky"}
+
+
+@pytest.mark.parametrize(("undone", "data"), [(1, {}), (0, {"release": "a.1"})])
+def test_secret_that_was_replaced_before_a_later_release_stays(site, undone, data):
+    site.has_deployed(Stored("a.1", LEAKED), Stored("a.2", NEW), Stored("b.2", NEW), undone=undone)
+    assert site.rollback(**data).decision.revision == "a.1" and variables(site, **data) == NEW
+
+
+def test_removed_secret_returns_with_its_last_value_and_a_warning(site):
+    site.has_deployed(Stored("a.1", LEAKED), Stored("a.2", NEW), Stored("b.3"))
+    assert variables(site, release="a.1") == NEW
+    (warning,) = announced_old_revision(site.rollback(release="a.1"))
+    assert "earlier values of KEY." in warning
+
+
+def test_secret_that_was_replaced_under_another_name_needs_a_decision(site):
+    site.has_deployed(Stored("a.1", LEAKED), Stored("b.2", {"OTHER": "leaked"}))
+    assert not site.refusal()
+    site.has_deployed(Stored("a.1", LEAKED), Stored("b.2", {"OTHER": "new"}))
+    assert "earlier value of KEY" in site.refusal()
+    assert variables(site, **site.accepted(site.refusal())) == LEAKED | {"OTHER": "new"}
+
+
+def test_new_secret_is_not_sent_to_an_earlier_server(site):
+    old, new = "https://old.example/realm", "https://new.example/realm"
+    site.has_deployed(
+        Stored("a.1", LEAKED, {}, {ISSUER: old}), Stored("b.2", NEW, {}, {ISSUER: new})
+    )
+    assert ISSUER in (refusal := site.refusal()) and "KEY" in refusal
+    assert variables(site, **site.accepted(refusal)) == NEW
+
+    site.has_deployed(Stored("a.1", NEW, {}, {ISSUER: old}), Stored("b.2", NEW, {}, {ISSUER: new}))
+    assert old in restored(site).properties
+
+    site.has_deployed(Stored("a.1", LEAKED | {"URL": old}), Stored("b.2", NEW | {"URL": new}))
+    assert variables(site) == NEW | {"URL": new}
+
+
+def test_keys_stay_with_their_certificates_whatever_their_names(site):
+    def files(text):
+        keys = {
+            "a": b"\x30\x82" + text,
+            "b": b"\xfe\xed\xfe\xed" + text,
+            "c": b"-----BEGIN CERTIFICATE-----\n" + text,
+            "d": b'{"private_key": "-----BEGIN PRIVATE KEY-----' + text,
+        }
+        return keys, {"routing-key.txt": text, "application.yml": b"a: '-----BEGIN %s'" % text}
+
+    (old_keys, old_others), (keys, others) = files(b"old"), files(b"new")
+    site.has_deployed(
+        Stored("a.1", files=old_keys | old_others), Stored("b.2", files=keys | others)
+    )
+    found = restored(site)
+    assert found.app_files == keys | old_others
+    assert found.environment.note(APP_FILES) == files_sum(dict(sorted(found.app_files.items())))
 
 
 def test_secret_of_several_lines_survives_the_merge_of_two_profiles():
     key = {"SPRING_SSL_BUNDLE_PEM_REDIS_KEY": PEM.format("one")}
-    clustered = revision(key).files.environment.with_notes({PROFILE: "clustered"})
-    merged = with_profile_of(revision({"A": "b"}).files.environment, clustered)
+    clustered = Environment(key, {PROFILE: "clustered"})
+    merged = with_profile_of(Environment({"A": "b"}, {PROFILE: "sticky"}), clustered)
     assert parse_environment(environment_text(merged)) == ({**key, "A": "b"}, clustered.notes)
 
 
-@pytest.fixture
-def rollback(monkeypatch):
-    """Return a function that plans a rollback of app1 and app2, and the hosts."""
-    hosts = AnsweringHosts(monkeypatch)
-
-    def plan(running, *more_facts, in_slot="leaked"):
-        def run_script(host, script, variables, timeout=None):
-            if script.name == "read_settings":
-                secret = "leaked" if variables["revision"] else "today"
-                secret = in_slot if variables["slot"] else secret
-                text = environment_text(revision({"JWT_SECRET": secret}).files.environment)
-                lines = file_lines({"environment": text.encode()})
-                hosts.answers[script.name] = printed(SettingsFiles(lines))
-            return hosts.run_script(host, script, variables, timeout)
-
-        monkeypatch.setattr(engine_run, "run_script", run_script)
-        facts = [*FRESH_HOST.splitlines(), f"revision {running}", "healthy sum", *more_facts]
-        for name in ("0ld.1", running):
-            release = name.rpartition(".")[0]
-            facts += [
-                f"history {name}",
-                f"installed {release}",
-                f"revisions {name} {release} 1 sticky",
-            ]
-        hosts.all_facts |= {"app1": facts, "app2": facts}
-        return hosts.run("rollback", session_profile="sticky")
-
-    return plan, hosts
-
-
-def sent_environment(run, hosts, is_recovery=False):
+def sent_environment(run, site, is_recovery=False):
     SlotController(run, is_recovery).act(Actions.start, Slot("app1", "blue"))
-    return parse_environment(hosts.given["slot"]["environment"]).variables
+    return parse_environment(site.given["slot"]["environment"]).variables
 
 
-def test_rollback_to_another_jar_sends_todays_secret_and_plans_no_change(rollback):
-    plan, hosts = rollback
-    run = plan("2ew.1")
-    assert sent_environment(run, hosts) == {"JWT_SECRET": "today"}
+def test_rollback_to_another_jar_sends_todays_secret_and_plans_no_change(site):
+    site.has_deployed(Stored("a.1", LEAKED), Stored("b.2", NEW))
+    run = site.rollback()
+    assert sent_environment(run, site) == NEW
     assert not [line for each in app_changes(run) for line in each.sentences()]
     assert not list(announced_old_revision(run))
-    assert sent_environment(run, hosts, is_recovery=True) == {}
+    assert sent_environment(run, site, is_recovery=True) == {}
 
 
-@pytest.mark.parametrize("running", ["0ld.2", "0ld-v1.2.1"])
-def test_rollback_of_settings_alone_undoes_a_secret(rollback, running):
-    plan, hosts = rollback
-    run = plan(running)
-    assert sent_environment(run, hosts) == {}
-    (warning,) = announced_old_revision(run)
-    assert "earlier values of JWT_SECRET." in warning
+@pytest.mark.parametrize("running", ["a.2", "a-v1.2.2"])
+def test_rollback_undoes_a_deploy_that_has_changed_only_secrets(site, running):
+    site.has_deployed(Stored("a.1", {"KEY": "right"}), Stored(running, {"KEY": "wrong"}))
+    assert variables(site) == {"KEY": "right"}
+    (warning,) = announced_old_revision(site.rollback())
+    assert "earlier values of KEY." in warning
 
 
-@pytest.mark.parametrize("secret", ["leaked", "today"])
-def test_draining_jvm_is_reused_only_with_todays_secret(rollback, secret):
-    slot = ("state draining", "revision 0ld.1", "profile sticky", "is_fresh yes")
-    run = rollback[0]("2ew.1", *(f"blue_{each}" for each in slot), in_slot=secret)
+@pytest.mark.parametrize(
+    ("later", "undone", "data"),
+    [
+        ([Stored("a.2", NEW, {"DB_PORT": "5432"})], 0, {}),
+        ([Stored("a.2", NEW), Stored("a.3", NEW, {"A": "b"})], 1, {}),
+        ([Stored("b.2", NEW), Stored("a.3", NEW)], 0, {"release": "a.1"}),
+    ],
+)
+def test_other_rollback_of_settings_brings_a_secret_back_only_on_request(site, later, undone, data):
+    site.has_deployed(Stored("a.1", LEAKED), *later, undone=undone)
+    assert "earlier value of KEY" in (refusal := site.refusal(**data))
+    assert variables(site, **data, **site.accepted(refusal)) == LEAKED
+
+
+def test_rollback_of_settings_that_have_only_added_a_secret_is_not_refused(site):
+    site.has_deployed(Stored("a.1"), Stored("a.2", NEW, {"A": "b"}))
+    assert variables(site) == {}
+
+
+@pytest.mark.parametrize("secret", [LEAKED, NEW])
+def test_draining_jvm_is_reused_only_with_todays_secret(site, secret):
+    site.has_deployed(Stored("a.1", LEAKED), Stored("b.2", NEW))
+    site.in_slots["green"] = Stored("a.1", secret)
+    slot = ("state draining", "revision a.1", "profile sticky", "is_fresh yes")
+    site.all_facts["app1"] += [f"green_{each}" for each in slot]
+    run = site.rollback()
     server = run.cluster.app[0]
-    assert run.decision.is_desired(server, run.facts(server).slot("draining")) == (
-        secret == "today"
-    )
+    assert run.decision.is_desired(server, run.facts(server).slot("draining")) == (secret == NEW)
+
+
+@pytest.mark.parametrize("exported", ["leaked", "new"])
+def test_failed_deploy_says_that_it_has_not_replaced_a_secret(site, monkeypatch, exported):
+    site.has_deployed(Stored("a.1", LEAKED))
+    monkeypatch.setenv("KEY", exported)
+    failed = Mock(goal=Goal("run", (8080,)), planned_migration="", start_pages=None)
+    error = StepError(Step(Action.START), [Problem("app1", "it crashes")])
+    recovery = Recovery(site.run(app_secrets=["KEY"]), Mock())
+    said = " ".join(recovery.recover(failed, error))
+    assert ("still has the earlier value of KEY" in said) == (exported == "new")

@@ -33,6 +33,7 @@ def rolled_back(monkeypatch):
         run = Mock(cluster=Mock(app=[server], lb=[]), facts=lambda member: facts, unreadable={})
         run.disconnected, run.record = set(), Mock(started=False, moved_sessions={"app1": 3})
         run.decision.revision, run.settings.rollback_on_failure = "new", scope
+        run.decision.secrets = {}
         failed, rollout_for = Mock(goal=Goal("run", PORTS), start_pages=None), Mock()
         moving = Slot("app1", "blue", takes_saved=danger is not None)
         rollout_for.return_value.plan = Plan([Step(Action.START, (moving,))])
