@@ -11,6 +11,7 @@ from roles.lb.conflicts import displaced_defaults
 from roles.lb.own_routes import visitors_path
 from session_cluster.commands.deploy.app_harms import is_first_deploy, refuse_known_harm
 from session_cluster.commands.deploy.forbidden_paths import forbidden_path_warnings
+from session_cluster.commands.deploy.schema_harms import schema_harms
 from session_cluster.commands.deploy.secret_harms import returning_secrets, secret_harms
 from session_cluster.commands.deploy.separate_folders import separate_folder_warnings
 from session_cluster.features.adoption.steps import nginx_warnings
@@ -174,7 +175,7 @@ def announced_old_revision(run: Run) -> Iterator[str]:
     """
     if not any(map(run.needs_update, run.cluster.app)):
         return
-    harms = [*secret_harms(run)]
+    harms = [*schema_harms(run), *secret_harms(run)]
     if error := harms_error(harms, run.settings.accepted_differences):
         raise RefusedError(error)
     for server in run.cluster.app:

@@ -7,7 +7,7 @@ from roles.app.dependencies import has_library
 from roles.app.schema_drops import HIBERNATE, SchemaDrop, database_url, drops_in
 from session_cluster.shared.cluster.database_urls import database_name
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.run.running_apps import RunningApp, running_apps
+from session_cluster.shared.run.running_apps import RunningApp, restored_app, running_apps
 
 
 class DropAtStop(NamedTuple):
@@ -18,8 +18,9 @@ class DropAtStop(NamedTuple):
 
 
 def drops_at_stop(run: Run, desired: Configuration) -> list[DropAtStop]:
-    """Only Hibernate drops at a stop, so the deploy of another app costs no round trip."""
-    if not has_library(run.decision.new_artifact, HIBERNATE):
+    """Only Hibernate drops at a stop, so any other app costs no round trip."""
+    artifact = run.decision.artifact or restored_app(run)[0].artifact
+    if not has_library(artifact, HIBERNATE):
         return []
     found = []
     for app in (each for each in running_apps(run) if each.slot.process):

@@ -89,8 +89,8 @@ def test_deploy_that_restarts_nothing_is_not_refused(site, monkeypatch):
     assert not site.refusal(f"{SHOP}{AUTO}=create-drop")
 
 
-def test_rollback_is_not_refused(site):
-    site.runs("sticky", jar=f"{SHOP}{AUTO}=create-drop")
+def test_rollback_is_not_refused_for_its_folders(site):
+    site.runs("sticky")
     assert announced_app_warnings(site.hosts.run("rollback", app_folders=[UPLOADS])) == []
 
 

@@ -1,0 +1,47 @@
+"""Finds the rollbacks that would drop the app's tables."""
+
+from collections.abc import Iterator
+
+from roles.app.schema_drops import drops_in
+from session_cluster.shared.cluster.accepting import difference_id
+from session_cluster.shared.cluster.harms import Harm
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.run.running_apps import restored_app
+from session_cluster.shared.run.running_drops import drops_at_stop
+
+
+def schema_harms(run: Run) -> Iterator[Harm]:
+    """The IDs are those of a deploy, so a site whose data may be lost accepts that only once."""
+    jar, configuration = restored_app(run)
+    release = run.decision.release
+    if jar.unread:
+        yield _unread(release, jar.unread)
+        return
+    drops = drops_in(jar.artifact, configuration, jar.read)
+    for drop in drops:
+        yield Harm(
+            f"The rollback would restore {release} with {drop.name}={drop.value}, which drops the "
+            f'app\'s tables when it starts. Deploy that JAR with "{drop.name}": '
+            f'"{drop.safe_value}" instead (--data app_jar=…), or choose another revision with '
+            "--data release=NAME.",
+            difference_id("schema"),
+        )
+    for app, at_stop in [] if drops else drops_at_stop(run, configuration):
+        if at_stop is None:
+            yield _unread(app.slot.release, app.jar.unread)
+            continue
+        yield Harm(
+            f"The running release {app.slot.release} on {app.server.name} has {at_stop.name}="
+            f"{at_stop.value}, so it drops the tables when this rollback stops it. To keep the "
+            "data, copy the database under another name, and deploy the earlier JAR with the "
+            "copy's URL as spring.datasource.url.",
+            difference_id("schema at stop"),
+        )
+
+
+def _unread(release: str, reason: str) -> Harm:
+    return Harm(
+        f"The release {release} can't be read ({reason}), so the kit doesn't know whether it drops "
+        "its tables, as with ddl-auto=create-drop. Run the command again.",
+        difference_id("unread release"),
+    )
