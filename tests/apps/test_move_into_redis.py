@@ -341,6 +341,17 @@ def test_oauth2_tokens_outside_the_sessions_prevent_the_move_but_not_the_test(tm
             assert not swap.is_in_redis(visitor)
 
 
+def test_rollback_in_place_leaves_out_only_the_sessions_that_redis_cannot_store(tmp_path):
+    with local_swap(tmp_path, counter_jar("2.7")) as (swap, _):
+        with swap.running(Profile.STICKY, OLD_ID) as url:
+            fit, unfit = Visitor(url), Visitor(url, "ada")
+        (tmp_path / "sessions/SESSIONS.ser").rename(tmp_path / "sessions/saved.ser")
+        with swap.running(Profile.CLUSTERED, NEW_ID, options=["--json=plain"]) as swap.new:
+            assert swap.give("load", NEW_ID)[0] == "moved 0"
+            assert swap.give("salvage", NEW_ID) == ["moved 1", ALL_MOVED]
+            assert swap.is_in_redis(fit) and not swap.is_in_redis(unfit)
+
+
 def test_same_deploy_can_add_spring_session(tmp_path):
     with local_swap(tmp_path, notes(tmp_path, "3.1", "redis")) as (swap, stack):
         old = stack.enter_context(swap.running(Profile.STICKY, OLD_ID, notes(tmp_path, "3.1")))

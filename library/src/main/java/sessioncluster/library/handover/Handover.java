@@ -122,9 +122,9 @@ public final class Handover {
             phases.sessions.other.introduce(tomcat.connectors()[0]);
             switch (order.get(0)) {
                 case "copy":
-                    return phases.copy(isReceiver(order)).map(Handover::stays).orElse("");
+                    return phases.copy(isReceiver(order)).map(Handover::someStay).orElse("");
                 case "rehearse":
-                    return isReceiver(order) ? phases.rehearse().map(Handover::stays).orElse("") : "";
+                    return isReceiver(order) ? rehearse() : "";
                 case "leave":
                     if (isReceiver(order)) {
                         phases.listAwaitedSessions();
@@ -147,6 +147,13 @@ public final class Handover {
         }
     }
 
+    private String rehearse() throws IOException {
+        if (!phases.hasSameCookie()) {
+            return stays("the release has another session cookie or context path") + "code OTHER_COOKIE\n";
+        }
+        return phases.rehearse().map(Handover::someStay).orElse("");
+    }
+
     private String staying(List<String> order) throws IOException {
         if (isReceiver(order)) {
             return phases.reportSessionsAwaited();
@@ -161,6 +168,14 @@ public final class Handover {
 
     private static String stays(String reason) {
         return "stays " + reason + "\n";
+    }
+
+    /**
+     * The code tells the kit that it may go on without the sessions that can't move. A lack of room gets no code,
+     * because a restart would keep those sessions.
+     */
+    private static String someStay(String reason) {
+        return stays(reason) + (HandoverPhases.LACK_OF_ROOM.contains(reason) ? "" : "code SESSION_OBSTACLE\n");
     }
 
     private void join(List<String> order) throws IOException {

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
@@ -30,6 +31,8 @@ import sessioncluster.library.support.Turns;
  * <p>This class works on all sessions in the background. ReplicatedSessions handles single sessions and their turns.
  */
 final class HandoverPhases {
+
+    static final Set<String> LACK_OF_ROOM = Set.of(Obstacle.fullHeap().getMessage(), Obstacle.fullDisk().getMessage());
 
     private static final String COOKIES = "cookies.txt";
     // Writing a session to the shared folder is postponed while a request is using that session. The method `copy`
@@ -67,28 +70,25 @@ final class HandoverPhases {
      */
     Optional<String> copy(boolean isReceiver) throws IOException {
         Files.writeString(path.resolve(COOKIES), cookie() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-        writeAll(!isReceiver);
+        Optional<String> sharedObject = writeAll();
         long deadline = System.nanoTime() + BUSY_SESSIONS_TIMEOUT.toNanos();
         while (sessions.pinned.containsValue("") && System.nanoTime() - deadline < 0) {
             LockSupport.parkNanos(Inspection.PAUSE.toNanos());
             writePostponed();
         }
-        return isReceiver ? Optional.empty() : firstReason(withoutKeptTests(sessions.pinned));
+        return isReceiver ? Optional.empty() : firstReason(Stream.concat(sharedObject.stream(), withoutKeptTests(sessions.pinned)));
+    }
+
+    boolean hasSameCookie() throws IOException {
+        return Files.readAllLines(path.resolve(COOKIES)).stream().allMatch(cookie()::equals);
     }
 
     /** Loads the other JVM's sessions as a trial, and returns the reason if a session can't move. */
     Optional<String> rehearse() throws IOException {
-        if (!Files.readAllLines(path.resolve(COOKIES)).stream().allMatch(cookie()::equals)) {
-            return Optional.of("the release has another session cookie or context path");
-        }
         for (String id : folder.scan()) {
             sessions.pull(id);
-            Optional<String> reason = firstReason(withoutKeptTests(sessions.refused).map(refusal -> refusal.reason));
-            if (reason.isPresent()) {
-                return reason;
-            }
         }
-        return Optional.empty();
+        return firstReason(withoutKeptTests(sessions.refused).map(refusal -> refusal.reason));
     }
 
     void share() throws IOException {
@@ -118,7 +118,7 @@ final class HandoverPhases {
 
     /** Writes all sessions again before this JVM stops, to include changes that were made outside requests. */
     void beginToLeave() throws IOException {
-        writeAll(false);
+        writeAll();
         hasWrittenAll = true;
     }
 
@@ -177,7 +177,7 @@ final class HandoverPhases {
      */
     void leave() {
         tomcat.requests.endFinished();
-        Tasks.attempt("write the sessions", hasWrittenAll ? this::writePostponed : () -> writeAll(false));
+        Tasks.attempt("write the sessions", hasWrittenAll ? this::writePostponed : this::writeAll);
         sessions.isClosed = true;
         sessions.replicas.keySet().forEach(sessions::drop);
     }
@@ -196,7 +196,8 @@ final class HandoverPhases {
         sessions.turns.close();
     }
 
-    private void writeAll(boolean stopsAtObstacle) throws IOException {
+    /** Returns the reason if sessions can't move because they share an object. */
+    private Optional<String> writeAll() throws IOException {
         sessions.appState = AppState.of(tomcat.copying);
         SharedObjectFinder shared = new SharedObjectFinder();
         for (StandardSession session : tomcat.all()) {
@@ -211,18 +212,13 @@ final class HandoverPhases {
                     shared.add(session, packing);
                 }
             }));
-            if (stopsAtObstacle && !tomcat.visitors.isKept(session) && !(shared.found.isEmpty() && sessions.pinned.getOrDefault(id, "").isEmpty())) {
-                break;
-            }
         }
         shared.found.forEach((session, obstacle) -> Tasks.attempt("write a session", () -> {
             String id = session.getIdInternal();
             Optional.ofNullable(sessions.replicas.get(id)).ifPresent(replica -> replica.sharedObject = Optional.of(obstacle));
             sessions.pushIfIdle(id, packing -> { });
         }));
-        if (stopsAtObstacle && !shared.found.isEmpty()) {
-            throw shared.found.values().iterator().next();
-        }
+        return shared.found.values().stream().findFirst().map(Obstacle::getMessage);
     }
 
     private void writePostponed() {
@@ -245,8 +241,9 @@ final class HandoverPhases {
         return "staying " + ids.size() + "\n" + firstReason(reasons).map(reason -> "stays " + reason + "\n").orElse("");
     }
 
+    /** Prefers a lack of room, which concerns the whole handover. */
     private static Optional<String> firstReason(Stream<String> reasons) {
-        return reasons.filter(reason -> reason != null && !reason.isEmpty()).findFirst();
+        return reasons.filter(reason -> reason != null && !reason.isEmpty()).min(Comparator.comparing(reason -> !LACK_OF_ROOM.contains(reason)));
     }
 
     private String cookie() {

@@ -4,9 +4,11 @@ import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.RandomAccessFile;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +40,8 @@ import sessioncluster.library.support.TextFiles;
  * visitor's session lacks something, and would fail until the session times out.
  *
  * <p>All real visitors' sessions are serialized into one object stream, as in Tomcat's format. With one stream per
- * session, an object that many sessions share would be loaded once for each session, which could fill the heap.
+ * session, an object that many sessions share would be loaded once for each session, which could fill the heap. Only
+ * if that stream fails to load are the remaining sessions loaded one by one (see SpareCopies).
  *
  * <p>A test session is saved only if its visitor has asked to keep it (see TestOrders). Each test session has its own
  * nested stream, so that a failure to load it affects no other session. The test sessions come last in the file.
@@ -93,11 +96,9 @@ public final class SavedSessions {
         Tasks.attempt("resume the sessions", () -> resume.takeOrDelete(file));
         if (Files.exists(file)) {
             Tasks.attempt("load all saved sessions", () -> {
-                try (InputStream content = new BufferedInputStream(Files.newInputStream(file))) {
+                try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "r")) {
                     deleteDurably(file);
-                    readTests(readAll(content, tomcat, this::activate), tomcat, this::activateTest);
-                } catch (Obstacle obstacle) {
-                    Tasks.say(NOT_LOADED + obstacle.getMessage());
+                    readLoadable(content, tomcat, this::activate, this::activateTest);
                 }
             });
         }
@@ -132,6 +133,35 @@ public final class SavedSessions {
         }
         SessionInput.requireRestored(skipped);
         return sessions;
+    }
+
+    /** Like `read`, but leaves out the real sessions that are incomplete or fail to load. */
+    public static List<StandardSession> readIntact(Path file, TomcatSessions tomcat, TestTaker tests) throws IOException {
+        List<StandardSession> sessions = new ArrayList<>();
+        try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "r")) {
+            readLoadable(content, tomcat, (session, skipped) -> {
+                if (Tasks.attemptSilently(() -> SessionInput.requireRestored(skipped))) {
+                    sessions.add(session);
+                }
+            }, tests);
+        }
+        return sessions;
+    }
+
+    private static void readLoadable(RandomAccessFile file, TomcatSessions tomcat,
+            BiConsumer<StandardSession, List<SessionOutput.Skipped>> taker, TestTaker tests) throws IOException {
+        long[] taken = {0};
+        try {
+            SessionInput rest = readAll(new BufferedInputStream(new FileInputStream(file.getFD())), tomcat, (session, skipped) -> {
+                taken[0]++;
+                taker.accept(session, skipped);
+            });
+            readTests(rest, tomcat, tests);
+        } catch (Obstacle obstacle) {
+            Tasks.say(NOT_LOADED + obstacle.getMessage());
+            Tasks.attempt("load the sessions one by one", () -> SpareCopies.read(file, taken[0], tomcat.copying.heap,
+                    copy -> Tasks.attemptSilently(() -> readAll(new ByteArrayInputStream(copy), tomcat, taker))));
+        }
     }
 
     /** Passes each session that `writeAll` has written to `taker`. Returns the stream, positioned after them. */
@@ -279,6 +309,13 @@ public final class SavedSessions {
             }
         }
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        Tasks.attempt("save spare copies of the sessions", () -> SpareCopies.append(file, sessions, session -> {
+            ByteArrayOutputStream copy = new ByteArrayOutputStream();
+            try (SessionOutput stream = new SessionOutput(copy, tomcat.copying)) {
+                writeAll(stream, List.of(session));
+            }
+            return copy.toByteArray();
+        }));
     }
 
     private static void writeAll(SessionOutput stream, List<StandardSession> sessions) throws IOException {

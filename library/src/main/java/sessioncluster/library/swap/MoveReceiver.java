@@ -175,19 +175,19 @@ public final class MoveReceiver {
 
     private void followOrder() throws IOException {
         MoveOrder order = MoveOrder.readOwn(slot);
-        if (order == null || !List.of("load", "test").contains(order.phase) || order.attempt.equals(answered)) {
+        if (order == null || !List.of("load", "salvage", "test").contains(order.phase) || order.attempt.equals(answered)) {
             return;
         }
         answered = order.attempt;
         try {
-            if (order.phase.equals("load")) {
+            if (order.phase.equals("test")) {
+                testSavedSessions(order);
+                order.answer(0, 0, Answer.DONE);
+            } else {
                 int moved = moveSavedSessions(order);
                 // All sessions were in the heap at once. On a small host, Redis needs that memory from now on.
                 Heap.shrink();
                 order.answer(moved, 0, Answer.DONE);
-            } else {
-                testSavedSessions(order);
-                order.answer(0, 0, Answer.DONE);
             }
         } catch (Obstacle obstacle) {
             order.answer(0, 0, Answer.obstacle(obstacle));
@@ -199,27 +199,37 @@ public final class MoveReceiver {
     private void testSavedSessions(MoveOrder order) throws IOException {
         List<StandardSession> real = SavedSessions.read(slot.savedForRedis(), tomcat, (test, skipped, travel) -> { });
         for (StandardSession each : real.subList(0, Math.min(real.size(), Inspection.SAMPLE))) {
-            requireFit(MovingSession.of(each), order);
+            fitForRedis(each, order);
         }
+    }
+
+    private MovingSession fitForRedis(StandardSession saved, MoveOrder order) throws IOException {
+        MovingSession session = MovingSession.of(saved);
+        requireFit(session, order);
+        return session;
     }
 
     /**
      * Moves the sessions that the previous JVM saved on disk into Redis. Returns the number of sessions moved, not
-     * counting the kit's test sessions.
+     * counting the kit's test sessions. A session that can't move fails the phase `load`, and is left out in `salvage`.
      */
     private int moveSavedSessions(MoveOrder order) throws IOException {
         List<MovingSession> saved = new ArrayList<>();
         List<MovingSession> tests = new ArrayList<>();
-        List<StandardSession> real = SavedSessions.read(slot.savedForRedis(), tomcat, (test, skipped, travel) -> {
+        SavedSessions.TestTaker testTaker = (test, skipped, travel) -> {
             SessionInput.requireRestored(skipped);
             MovingSession session = MovingSession.of(test);
             sessions.roundTrip.require(session.attributes);
             tests.add(session);
-        });
-        for (StandardSession each : real) {
-            MovingSession session = MovingSession.of(each);
-            requireFit(session, order);
-            saved.add(session);
+        };
+        if (order.phase.equals("salvage")) {
+            for (StandardSession each : SavedSessions.readIntact(slot.savedForRedis(), tomcat, testTaker)) {
+                Tasks.attempt("move all saved sessions into Redis", () -> saved.add(fitForRedis(each, order)));
+            }
+        } else {
+            for (StandardSession each : SavedSessions.read(slot.savedForRedis(), tomcat, testTaker)) {
+                saved.add(fitForRedis(each, order));
+            }
         }
         List.of(saved, tests).forEach(all -> all.removeIf(session -> session.hasExpired() || !SessionIds.canMove(session.id)));
         List<String> lines = new ArrayList<>(List.of(slot.ownId()));

@@ -237,6 +237,22 @@ public class HandoverTest {
     }
 
     @Test
+    void sessionsThatCannotMoveKeepNoOtherFromMoving() throws Exception {
+        List<String> movable = new ArrayList<>(List.of(id));
+        for (int each = 0; each < 5; each++) {
+            old.sessionWith(new Thread());
+            old.sessionWith(new Missing());
+            movable.add(old.sessionWith(new AtomicInteger()).getId());
+        }
+        assertTrue(slots.order("copy").endsWith("code SESSION_OBSTACLE\n"));
+        assertTrue(slots.order("rehearse").endsWith("code SESSION_OBSTACLE\n"));
+        slots.order("share");
+        movable.forEach(each -> assertEquals("1next", slots.get(next, "count/where", each)));
+        slots.stop(old);
+        assertEquals("kept 6\nlost 10\n", slots.order("take"));
+    }
+
+    @Test
     void aSessionWithLocksIsNotSerializedNextToARequest() throws Exception {
         List<String> wishes = Collections.synchronizedList(new ArrayList<>());
         old.session(id).setAttribute("wishes", wishes);
@@ -253,7 +269,7 @@ public class HandoverTest {
     @Test
     void aReleaseWithAnotherCookieWouldNotFindTheSessions() throws Exception {
         next.context.setSessionCookieName("OTHER");
-        assertEquals("stays the release has another session cookie or context path\n",
+        assertEquals("stays the release has another session cookie or context path\ncode OTHER_COOKIE\n",
                 slots.order("copy") + slots.order("rehearse"));
     }
 
@@ -297,7 +313,7 @@ public class HandoverTest {
     @Test
     void theRehearsalNamesOnlyTheClassAndChangesNothing() throws Exception {
         old.sessionWith(new Changed());
-        assertEquals("stays " + Obstacle.unreadable(Changed.class.getName()).getMessage() + "\n", slots.share());
+        assertEquals("stays " + Obstacle.unreadable(Changed.class.getName()).getMessage() + "\ncode SESSION_OBSTACLE\n", slots.share());
         Files.delete(folder.resolve("order"));
         App.await(() -> next.context.getManager().getActiveSessions() == 0);
         assertEquals("1", slots.get(old, "count", id));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.Serializable;
 import java.nio.file.Files;
@@ -67,6 +68,24 @@ class SavedSessionsTest {
         try (App app = new App(folder).startWithLibrary()) {
             assertEquals("cart", app.session(whole).getAttribute("value"));
             assertNull(app.context.getManager().findSession(ended));
+        }
+    }
+
+    @Test
+    void sessionThatFailsToLoadEndsNoOther() throws Exception {
+        List<String> loadable = new ArrayList<>();
+        try (App app = new App(folder).startWithLibrary()) {
+            for (int each = 0; each < 10; each++) {
+                app.sessionWith(new Changed());
+                loadable.add(app.sessionWith("cart").getId());
+            }
+        }
+        assertEquals("saved 20\nended 0\n", Files.readString(folder.resolve("SESSIONS.count")));
+        try (App app = new App(folder).startWithLibrary()) {
+            assertTrue(app.read("report").startsWith("loaded 10\nlive 10\n"));
+            for (String id : loadable) {
+                assertEquals("cart", app.session(id).getAttribute("value"));
+            }
         }
     }
 
@@ -177,6 +196,14 @@ class SavedSessionsTest {
     private void assertNothingSaved() {
         assertFalse(Files.exists(folder.resolve("SESSIONS.ser")));
         assertFalse(Files.exists(folder.resolve("SESSIONS.count")));
+    }
+
+    private static final class Changed implements Serializable {
+        private static final long serialVersionUID = 1;
+
+        private void readObject(ObjectInputStream stream) {
+            throw new IllegalStateException("of another release");
+        }
     }
 
     /** Tomcat would give up its whole file for this. */
