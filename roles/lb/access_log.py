@@ -49,7 +49,8 @@ class AccessLog:
         Requests before `since` or after `until` are omitted. Both arguments are Unix times on the
         host's clock. A call with `back` leaves `position` unchanged.
         """
-        part = read_log.Part(self.paths.access_log, self.position, back, since, until)
+        logs = self.paths.access_log, self.paths.error_log
+        part = read_log.Part(*logs, self.position, back, since, until)
         result = self.hosts.ask(self.lb, *call_of(read_log.main, part), READ_LOG_TIMEOUT)
         reply = reply_in(read_log.LogPart, result)
         if isinstance(reply, NoReply):

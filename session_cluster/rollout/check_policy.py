@@ -137,7 +137,10 @@ class CheckPolicy:
 
     def watch(self, step: Step) -> list[Problem]:
         with_visitors = self.plan.lingering + self.plan.emptied
-        return self.checks.watch(step.slots, self.plan.replaced, with_visitors)
+        is_repeated = bool(self.plan.slots(Action.WATCH_MOVED))
+        return self.checks.watch(
+            step.slots, self.plan.replaced, with_visitors, is_repeated=is_repeated
+        )
 
     def watch_moved(self, step: Step, move_began: float) -> list[Problem]:
         # The old JVMs of the swap, as they were when the plan was made.

@@ -74,6 +74,8 @@ class Checks:
         self.tester, self.returning = SlotTester(run, progress), survival_check_of(run)
         self._old_releases = OldReleases(run)
         self._verdict: RehearsalVerdict | None = None
+        # Whether the watch of a new JAR has ended early, so that the second watch must follow.
+        self.owes_watch = False
 
     def check(
         self, slots: Sequence[Slot], held: Collection[str], rehearses: bool, old: Slot | None
@@ -250,11 +252,12 @@ class Checks:
         replaced: Sequence[Slot] = (),
         with_visitors: Sequence[Slot] = (),
         old: Sequence[Watched] = (),
+        is_repeated: bool = False,
     ) -> list[Problem]:
         """Monitor slots after the cutover; return a problem if their release is faulty.
 
         The slots in `with_visitors` go on serving visitors with the previous release. `old` are
-        apps that the kit didn't start.
+        apps that the kit didn't start. `is_repeated` means that `watch_moved` will follow.
         """
         new = self._watched(slots)
         running = (slot for slot in replaced if slot.runs and slot.key not in keys_of(slots))
@@ -262,7 +265,10 @@ class Checks:
         if with_visitors:
             serving = self._watched(with_visitors)
             watch.find_harm = partial(self._old_releases.harm, new[0], serving)
-        return self._outcome_of(watch, slots)
+        is_plain_swap = _is_plain_swap(replaced, slots)
+        problems = self._outcome_of(watch, slots, needs_requests=is_plain_swap or is_repeated)
+        self.owes_watch = watch.has_ended_early and not is_plain_swap
+        return problems
 
     def watch_moved(
         self, slots: Sequence[Slot], emptied: Sequence[Slot], began: float
@@ -270,11 +276,13 @@ class Checks:
         """Monitor slots after the sessions of `emptied` have begun to move at the time `began`."""
         move = Move(began, self._watched(emptied))
         watch = Watch(self.run, self._watched(slots), [], _cutover_of(slots), move)
-        return self._outcome_of(watch, slots)
+        return self._outcome_of(watch, slots, needs_requests=_is_plain_swap(emptied, slots))
 
-    def _outcome_of(self, watch: Watch, slots: Sequence[Slot]) -> list[Problem]:
+    def _outcome_of(
+        self, watch: Watch, slots: Sequence[Slot], needs_requests: bool
+    ) -> list[Problem]:
         began, new = monotonic(), dict(zip(watch.new, slots, strict=True))
-        verdict = watch.verdict(self.cluster.settings.watch_seconds)
+        verdict = watch.verdict(self.cluster.settings.watch_seconds, needs_requests)
         suspect = new[watch.suspect]
         self.progress.record.note_check(suspect.server, "watch", began, not verdict)
         if verdict is None:
@@ -450,6 +458,13 @@ class SlotTester:
     def unreadable(self, slot: Slot, visitor: Visitor) -> str | None:
         with self._visits(slot) as visits:
             return unreadable(visitor, visits)
+
+
+def _is_plain_swap(old: Sequence[Slot], new: Sequence[Slot]) -> bool:
+    """Return whether the session profile changes, and the JAR stays the same."""
+    slots = [*old, *new]
+    releases = {slot.revision.rpartition(".")[0] for slot in slots}
+    return len(releases) == 1 and len({slot.profile for slot in slots}) > 1
 
 
 def _cutover_of(slots: Iterable[Slot]) -> int:

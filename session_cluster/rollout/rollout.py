@@ -122,7 +122,7 @@ class Rollout:
         done = 0
         while done < len(self.plan.steps):
             step = self.plan.steps[done]
-            if step.action is Action.WATCH_MOVED and not self._has_moved_sessions:
+            if step.action is Action.WATCH_MOVED and not self._needs_second_watch:
                 done += 1
                 continue
             self.progress.step_begins(step, self.plan)
@@ -176,9 +176,10 @@ class Rollout:
             raise
 
     @property
-    def _has_moved_sessions(self) -> bool:
+    def _needs_second_watch(self) -> bool:
         record = self.progress.record
-        return record.has_uncounted_moves or any(record.moved_sessions.values())
+        has_moved_sessions = record.has_uncounted_moves or any(record.moved_sessions.values())
+        return has_moved_sessions or self.checks.owes_watch
 
     def _check_start_pages(self, step: Step) -> None:
         if self.start_pages and (step.is_final or step.action is Action.WATCH):

@@ -1,20 +1,19 @@
-"""Tracks each page's responses in the access log, to detect pages that have stopped working.
+"""Groups of logged requests, and what they say about a page.
 
-A "refusal" is a 4xx response from the app. A page's history also shows whether the page is normally
-fast. Callers need that to distinguish a page that hangs from a page that is always slow, as in long
-polling.
+A "refusal" is a 4xx response from the app.
 """
 
 import re
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from fnmatch import fnmatchcase
+from functools import cached_property
 from urllib.parse import unquote
 
 from roles.agent.access_log.requests import ABANDONED, NOTHING, SLOW_SECONDS, WEBSOCKET
 
-NOT_FOUND, GONE = 404, 410
+NOT_FOUND, GONE, TOO_MANY_REQUESTS = 404, 410, 429
 # Matches assets with a version or hash in their name, such as app-3f9a1c2e.js. A release renames
 # such files while open browser tabs still request the old names, so their 404s don't count as
 # refusals.
@@ -23,11 +22,6 @@ VERSIONED_FILE = re.compile(
 )
 # A page with at least this share of slow responses is slow by design, as in long polling.
 SLOW_SHARE = 0.25
-# The p-value below which a page counts as broken. The p-value is the probability that a working
-# page would produce the observed streak of refusals by chance.
-SIGNIFICANCE = 1e-4
-# A page counts as broken only if the streak has at least this many refusals, and lasts this long.
-LEAST_REFUSALS, LEAST_SECONDS = 5, 5
 
 
 @dataclass(frozen=True)
@@ -55,6 +49,14 @@ class RequestGroup:
     longest_wait_seconds: float
 
     @property
+    def began(self) -> float:
+        return self.time - self.longest_seconds
+
+    @property
+    def is_served(self) -> bool:
+        return self.status < 400 and self.upstream != NOTHING
+
+    @property
     def has_failed(self) -> bool:
         return self.status >= 500
 
@@ -69,13 +71,14 @@ class RequestGroup:
 
     @property
     def is_refused(self) -> bool:
-        if self.status == GONE or (
+        """410 says that a page was removed on purpose, and a client earns a 429 by itself."""
+        if self.status in (GONE, TOO_MANY_REQUESTS) or (
             self.status == NOT_FOUND and VERSIONED_FILE.search(self.example)
         ):
             return False
         return 400 <= self.status < ABANDONED and self.upstream != NOTHING
 
-    @property
+    @cached_property
     def page(self) -> str:
         """The method and the path, as text that is safe to print."""
         text = f"{self.method} {unquote(self.path)}"
@@ -86,83 +89,19 @@ class RequestGroup:
         return any(fnmatchcase(path, pattern) for pattern in patterns for path in paths)
 
 
-@dataclass
-class PageHistory:
-    """The statistics of one page's responses.
-
-    Time is measured with a counter that advances by 1 for each second in which the site had
-    traffic. An hour without visitors therefore doesn't count as an hour of failure. `served_at`,
-    `streak_began` and the argument `now` are values of this counter.
-    """
-
-    served: int = 0
-    slow: int = 0
-    served_at: int = 0
-    refused: int = 0
-    # The streak consists of the refusals since the page's last success, counted per client.
-    streak: Counter[str] = field(default_factory=Counter)
-    streak_began: int = 0
-    last_refused: RequestGroup | None = None
-    has_stopped: bool = False
-
-    @property
-    def is_quick(self) -> bool:
-        return self.slow < SLOW_SHARE * self.served
-
-    def serve(self, requests: RequestGroup, now: int) -> None:
-        self.served += requests.count
-        self.slow += requests.count if requests.is_slow else 0
-        self.served_at, self.has_stopped = now, False
-        self.streak.clear()
-
-    def refuse(self, requests: RequestGroup, now: int) -> None:
-        if not self.streak:
-            self.streak_began = now
-        self.refused += requests.count
-        self.streak[requests.client] += requests.count
-        self.last_refused = requests
-        if self.is_quick and not self.has_stopped and now - self.streak_began >= LEAST_SECONDS:
-            self.has_stopped = self._is_streak_significant(now)
-
-    def _is_streak_significant(self, now: int) -> bool:
-        """Return whether the current streak of refusals is statistically significant.
-
-        Two probabilities must both be below SIGNIFICANCE. `by_refusals` is the probability that the
-        page refuses this many requests in a row, given its earlier rate of refusals. `by_silence`
-        is the probability that the page goes this long without a success, given its earlier
-        successes.
-
-        The client with the most refusals is left out of the streak, because a single client can
-        provoke any number of 4xx responses from a working page.
-        """
-        refusals = self.streak.total() - max(self.streak.values())
-        earlier = self.refused - self.streak.total()
-        by_refusals = ((earlier + 1) / (earlier + self.served + 2)) ** refusals
-        by_silence = (self.served_at / now) ** self.served
-        return refusals >= LEAST_REFUSALS and max(by_refusals, by_silence) < SIGNIFICANCE
+def total(requests: Iterable[RequestGroup]) -> int:
+    return sum(each.count for each in requests)
 
 
-class PageHistories(defaultdict[str, PageHistory]):
-    """The history of each page.
+def by_page(requests: Iterable[RequestGroup]) -> defaultdict[str, list[RequestGroup]]:
+    """Return each page's requests in order. Within a second, the successes come last."""
+    pages = defaultdict[str, list[RequestGroup]](list)
+    for each in sorted(requests, key=lambda each: (each.time, each.is_served)):
+        pages[each.page].append(each)
+    return pages
 
-    `removed` has the path patterns of pages that were removed on purpose. Refusals of these pages
-    are ignored.
-    """
 
-    def __init__(self, removed: Iterable[str] = ()) -> None:
-        super().__init__(PageHistory)
-        self.removed, self._seconds = list(removed), set[int]()
-
-    def add(self, requests: Iterable[RequestGroup]) -> None:
-        for each in sorted(requests, key=lambda each: each.time):
-            self._seconds.add(int(each.time))
-            if each.status < 400 and each.upstream != NOTHING:
-                self[each.page].serve(each, len(self._seconds))
-            elif each.is_refused and not each.is_among(self.removed):
-                self[each.page].refuse(each, len(self._seconds))
-
-    def refusing(self) -> list[RequestGroup]:
-        """Return the last refusal of each page that used to work and now refuses all requests."""
-        return [
-            each.last_refused for each in self.values() if each.has_stopped and each.last_refused
-        ]
+def is_quick(requests: Iterable[RequestGroup]) -> bool:
+    """Return whether a page with these requests is known to respond at once, unlike a long poll."""
+    served = [each for each in requests if each.is_served]
+    return total(each for each in served if each.is_slow) < SLOW_SHARE * total(served)

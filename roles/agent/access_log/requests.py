@@ -21,6 +21,8 @@ LONGEST_WORD = 200
 HEALTH_CHECK = b"session-cluster-health"
 # The statuses that nginx logs for a WebSocket, and for a client that disconnected early.
 WEBSOCKET, ABANDONED = 101, 499
+# The kit's own status for a response that the app has aborted (see cut_off.py).
+CUT_OFF = 599
 # The statuses with which an app may redirect to its login page.
 REDIRECTS = (302, 303, 307)
 SLOW_SECONDS = 0.9
@@ -44,6 +46,7 @@ class LoggedRequest(NamedTuple):
     # The last upstream that nginx tried, which determined the response.
     upstream: str
     was_retried: bool
+    is_event_stream: bool = False
 
 
 def requests_after(since: float, lines: Iterable[bytes]) -> Iterator[LoggedRequest]:
@@ -82,15 +85,16 @@ def _parse(line: bytes) -> LoggedRequest | None:
     until_header = float(fields.get(b"header_seconds", seconds))
     return LoggedRequest(
         time=datetime.fromisoformat(time[1].decode()),
-        client=_percent_encoded(_unescaped(fields.get(b"client", b""))),
-        method=_percent_encoded(_unescaped(fields.get(b"method", b""))),
-        path=_percent_encoded(path),
-        group=_percent_encoded(ID.sub(b"*", path)),
+        client=percent_encoded(_unescaped(fields.get(b"client", b""))),
+        method=percent_encoded(_unescaped(fields.get(b"method", b""))),
+        path=percent_encoded(path),
+        group=percent_encoded(ID.sub(b"*", path)),
         status=status,
         seconds=seconds,
         wait_seconds=min(until_header, max(seconds - _streaming_seconds(fields), 0)),
-        upstream=_percent_encoded(upstream),
+        upstream=percent_encoded(upstream),
         was_retried=bool(earlier),
+        is_event_stream=_is_event_stream(fields),
     )
 
 
@@ -105,14 +109,17 @@ def _streaming_seconds(fields: Mapping[bytes, bytes]) -> float:
     # For server-sent events, count the wait for the response header as streaming too. An app may
     # send the header only with the first event. That delay would otherwise count as a slow
     # response.
-    is_event_stream = fields.get(b"content_type", b"").startswith(b"text/event-stream")
-    return whole if is_event_stream else whole - header
+    return whole if _is_event_stream(fields) else whole - header
+
+
+def _is_event_stream(fields: Mapping[bytes, bytes]) -> bool:
+    return fields.get(b"content_type", b"").startswith(b"text/event-stream")
 
 
 def _unescaped(text: bytes) -> bytes:
     return ESCAPE.sub(lambda found: found[2] or bytes([int(found[1], 16)]), text)
 
 
-def _percent_encoded(text: bytes) -> str:
+def percent_encoded(text: bytes) -> str:
     encoded = UNSAFE.sub(lambda found: b"%%%02X" % found[0][0], text[:LONGEST_WORD])
     return encoded.decode() or NOTHING

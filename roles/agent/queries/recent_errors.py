@@ -6,8 +6,10 @@ Errors from before the kit's last change of nginx's configuration, such as a cut
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from roles.agent.access_log.pages import PageHistories, RequestGroup
+from roles.agent.access_log.cut_off import with_cut_off
+from roles.agent.access_log.pages import RequestGroup, by_page, is_quick
 from roles.agent.access_log.requests import ABANDONED, NOTHING, LoggedRequest, requests_after
+from roles.agent.access_log.stopped_pages import unserved
 from roles.agent.health.symptoms import Symptom, Symptoms
 from roles.agent.limits import RECENT_ERRORS_SECONDS
 from roles.agent.machine.files import Files
@@ -35,6 +37,7 @@ class RecentErrorsInputs(NamedTuple):
     """
 
     access_log: str
+    error_log: str
     site_file: str
     state: str
     removed_pages: str
@@ -48,21 +51,22 @@ def main(machine: Machine, site: RecentErrorsInputs) -> Symptoms:
     since = max(machine.clock.now() - RECENT_ERRORS_SECONDS, cutover.modified if cutover else 0)
     end = files.read(site.access_log, max(0, log.size - MOST_BYTES), MOST_BYTES) or b""
     in_maintenance = "\n# Maintenance: on" in f"\n{files.text(site.site_file)}"
-    last = list(requests_after(0, end.split(b"\n")))
+    last = list(with_cut_off(requests_after(0, end.split(b"\n")), files, site.error_log))
     recent = [each for each in last if each.time.timestamp() > since]
-    pages = PageHistories(site.removed_pages.splitlines())
-    if any(400 <= each.status <= ABANDONED for each in recent):
-        pages.add(map(_as_group, [*_samples(files, site.access_log), *last]))
+    needs_history = any(400 <= each.status <= ABANDONED for each in recent)
+    history = [*_samples(files, site.access_log), *last] if needs_history else []
+    groups = list(map(_as_group, history))
+    quick = {page for page, own in by_page(groups).items() if is_quick(own)}
     requests = [
         each
         for each in recent
-        if each.status != ABANDONED or _has_hung(_as_group(each), pages)
+        if each.status != ABANDONED or _has_hung(_as_group(each), quick)
         if not (in_maintenance and each.upstream == NOTHING)
     ]
     refusals = [
         f"{each.method} {each.path} has worked, and now refuses its visitors with {each.status} "
         "(if that is intended, add it to removed_pages)"
-        for each in pages.refusing()
+        for each in _refusing(groups, site.removed_pages.splitlines())
         if each.time > since
     ]
     sentences = (*_many_errors(requests), *_failing_page(requests), *refusals[:3])
@@ -76,8 +80,15 @@ def _as_group(each: LoggedRequest) -> RequestGroup:
     )
 
 
-def _has_hung(request: RequestGroup, pages: PageHistories) -> bool:
-    return request.is_abandoned_after_wait and pages[request.page].is_quick
+def _has_hung(request: RequestGroup, quick_pages: set[str]) -> bool:
+    return request.is_abandoned_after_wait and request.page in quick_pages
+
+
+def _refusing(requests: Sequence[RequestGroup], removed: Sequence[str]) -> list[RequestGroup]:
+    """Return the last refusal of each page that has stopped, and has served nobody since."""
+    stopped = unserved(requests, removed)
+    pages = by_page(each for each in requests if each.is_served or each in stopped)
+    return [own[-1] for own in pages.values() if own[-1].is_refused]
 
 
 def _samples(files: Files, log: str) -> Iterator[LoggedRequest]:

@@ -15,11 +15,13 @@ from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.run import Failure
 from roles.redis.steps import planned_changes
+from session_cluster.commands.deploy.outage_check import outage_during
 from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.outside_losses import planned_evictions
 from session_cluster.rollout.plan.model import IN_REDIS, Plan
 from session_cluster.shared.reports.harm import unplanned_harm
 from session_cluster.shared.reports.measuring import expired_requests, losses_so_far
-from session_cluster.shared.run.redis_history import ObservedRedis
+from session_cluster.shared.run.redis_history import EVICTED, ObservedRedis
 from session_cluster.shared.run.run import Run
 
 if TYPE_CHECKING:
@@ -69,13 +71,17 @@ def require_sessions(run: Run) -> None:
         raise RefusedError(f"{harm} {CHANGES_STAY}")
 
 
+def _require_no_outage(run: Run) -> None:
+    if lines := outage_during(run):
+        what, *pages = lines
+        run.failure = Failure(run.members[0].name, what, what.rstrip("."))
+        raise RefusedError("\n".join([what, *(f"    {each}" for each in pages), CHANGES_STAY]))
+
+
 def _unplanned_harm(run: Run) -> str:
     record = run.record
-    losses = losses_so_far(run)
-    if run.settings.allow_session_loss:
-        return ""
-    is_expected = record.is_loss_planned or record.returning.is_loss_accepted
-    return unplanned_harm(losses, is_expected, IN_REDIS in record.returning.survived)
+    has_redis_kept = IN_REDIS in record.returning.survived
+    return unplanned_harm(losses_so_far(run), record.is_loss_planned, has_redis_kept)
 
 
 def _expired_wait(run: Run) -> str:
@@ -133,6 +139,8 @@ def begin_before_redis(run: Run, member: Member) -> Commands:
             create_test_sessions(run)
         if any(restart and restart.starts_empty for restart in changes):
             _survival_check(run).tolerate_loss_in_redis()
+        if changes and any(planned_evictions(run)):
+            run.redis_history.expect_loss(EVICTED)
     yield from ()
 
 
@@ -142,5 +150,6 @@ def finish(run: Run, member: Member) -> Commands:
         try:
             require_sessions(run)
             run.record.has_final_facts = True
+            _require_no_outage(run)
         except RefusedError as error:
             yield FunctionCommand(refuse, (str(error),), {})

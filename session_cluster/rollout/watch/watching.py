@@ -13,23 +13,18 @@ import gevent
 from gevent.pool import Group
 from pyinfra import logger
 
-from roles.agent.access_log.pages import PageHistories, RequestGroup
-from roles.agent.access_log.requests import ABANDONED
+from roles.agent.access_log.pages import RequestGroup, by_page, is_quick, total
 from roles.agent.limits import MANY_CRASHES
 from roles.engine.replies import NoReply
 from roles.engine.steps.changes import lost_lock_message
 from roles.lb.access_log import BASELINE_BYTES, AccessLog
-from session_cluster.rollout.watch.broken_pages import BrokenPages
-from session_cluster.rollout.watch.error_rates import Tally
-from session_cluster.rollout.watch.hangs import Hangs
-from session_cluster.rollout.watch.judge import Judge
-from session_cluster.rollout.watch.old_errors import OldErrors
+from session_cluster.rollout.watch.comparison import BUSY_REQUESTS, Comparison
 from session_cluster.rollout.watch.old_releases import SHARED_DATA
-from session_cluster.rollout.watch.refusals import Refusals
-from session_cluster.rollout.watch.verdict import ReleaseProbes, WatchVerdict
+from session_cluster.rollout.watch.verdict import WatchVerdict
 from session_cluster.rollout.watch.witness import SlotWitness, Watched, look_at
 from session_cluster.shared.catalog import ROLLBACK
 from session_cluster.shared.cluster.facts import PastRun
+from session_cluster.shared.reports.error_rates import Rate, failure_lines
 from session_cluster.shared.run.run import Run
 
 WATCH_POLL_SECONDS, JOURNEY_SECONDS = 1, 10
@@ -38,10 +33,13 @@ BASELINE_SECONDS = 3600
 # A page may be hanging if at least STUCK_REQUESTS requests have each been open for STUCK_SECONDS.
 # The watch can then be extended by up to MOST_EXTRA_SECONDS.
 STUCK_REQUESTS, STUCK_SECONDS, MOST_EXTRA_SECONDS = 3, 5, 300
-
-
-def _answered(requests: Iterable[RequestGroup]) -> list[RequestGroup]:
-    return [each for each in requests if each.status != ABANDONED]
+# With fewer requests than this, even a page that always fails could go unnoticed.
+MIN_REQUESTS = 30
+# The previous release is judged only by pages that have had no error for this long before the run.
+# Otherwise the run that deploys a fix would be blamed for the fault that it fixes.
+RECENT_SECONDS = 300
+# nginx's statuses for a JVM that has crashed, restarts or hangs. The release needn't be the cause.
+NO_RESPONSE = (502, 503, 504)
 
 
 def _to(instances: Iterable[Watched], requests: Iterable[RequestGroup]) -> list[RequestGroup]:
@@ -70,36 +68,6 @@ class Move:
     emptied: Sequence[Watched]
 
 
-class TrafficComparison:
-    """Compares two releases' server errors, refusals (4xx or login redirects) and hanging pages."""
-
-    def __init__(
-        self,
-        witness: ReleaseProbes,
-        earlier: Sequence[RequestGroup],
-        removed_pages: Iterable[str] = (),
-        has_ended_sessions: bool = False,
-    ) -> None:
-        pages = PageHistories(removed_pages)
-        pages.add(earlier)
-        self.judge = Judge(witness, Tally())
-        self.refusals = Refusals(witness, pages, has_ended_sessions)
-        self.hangs = Hangs(witness, earlier)
-        self.broken_pages = BrokenPages(witness, earlier, pages.removed, has_ended_sessions)
-        self.judge.old.add(_answered(earlier))
-
-    def add(self, new: Sequence[RequestGroup], old: Sequence[RequestGroup] = ()) -> None:
-        self.judge.old.add(_answered(old))
-        self.judge.add(_answered(new))
-        self.refusals.add(new)
-        self.hangs.add(new)
-        self.broken_pages.add(new, old)
-
-    def verdict(self) -> WatchVerdict | None:
-        found = self.judge.verdict_on_error_rate() or self.refusals.verdict()
-        return found or self.hangs.verdict() or self.broken_pages.verdict()
-
-
 class Watch:
     """Monitors the slots in `new`. `previous` holds the slots that still run the previous release.
 
@@ -121,7 +89,7 @@ class Watch:
     ) -> None:
         self.run, self.new, self.previous = run, new, previous
         self._emptied = move.emptied if move else ()
-        self.slots = SlotWitness(run, new, previous)
+        self._witness = SlotWitness(run, new, previous)
         self.began = time()
         self._counts_from = move.began if move else self.began - 1
         self.before = {lb: run.first_facts[lb] for lb in run.cluster.lb}
@@ -135,21 +103,22 @@ class Watch:
         # The slot to blame if the watch finds a fault.
         self.suspect = new[0]
         self._crash: str | None = None
-        self._is_prolonged = False
+        self._is_prolonged = self._has_journey_failed = self.has_ended_early = False
+        # A crash or a failed journey that an outage explains.
+        self._excused: WatchVerdict | None = None
         before_run = self._baseline(cutover)
         # Add the requests that were logged during this deploy. Skip this if the app was restarted
         # in place (`previous` is empty). Both releases then have the same upstream address, so
         # their requests can't be told apart.
         during_run = _to(previous, self._read()) if previous and not cutover else []
-        record = run.record
-        has_ended_sessions = record.has_ended_sessions or record.returning.is_loss_accepted
-        self.requests = TrafficComparison(
-            self.slots, before_run + during_run, run.settings.removed_pages, has_ended_sessions
+        self.of_new = Comparison(
+            before_run + during_run, self._witness, time, run.settings.removed_pages
         )
-        run_began = min((each.began for each in record.phases), default=self.began)
-        self._old_errors = OldErrors(self.slots, _answered(before_run), run_began)
-        self._old_errors.add([], _answered(during_run))
-        self.judge = self.requests.judge
+        run_began = min((each.began for each in run.record.phases), default=self.began)
+        recent = by_page(each for each in before_run if each.time > run_began - RECENT_SECONDS)
+        self._worked = {page for page, own in recent.items() if not Rate.of(own).failed}
+        self._of_old = Comparison(before_run, SlotWitness(run, previous, new), time)
+        self._unjudged_old = during_run
 
     def _read(self, back: int = 0, until: int = 0) -> list[RequestGroup]:
         def read(log: AccessLog) -> list[RequestGroup]:
@@ -179,19 +148,29 @@ class Watch:
         earlier = _to(self.previous or self._emptied or self.new, self._read(BASELINE_BYTES))
         return [each for each in earlier if each.time > self.began - BASELINE_SECONDS]
 
-    def _count_requests(self) -> None:
+    def _judge_requests(self, is_last: bool) -> WatchVerdict | None:
+        """Read the logs. Return a fault of the new release, and note harm to the previous one."""
         requests = self._read()
         # Filter by time too: after a restart in place, the previous release had the same address.
         to_new = _to([*self.new, *self._emptied], requests)
         to_new = [each for each in to_new if each.time >= self._counts_from]
         to_old = _to(self.previous, requests)
-        self.requests.add(to_new, to_old)
-        self._old_errors.add(to_new, _answered(to_old))
         failing = {
             each.upstream for each in to_new if each.has_failed or each.is_abandoned_after_wait
         }
         if not self._crash:
             self.suspect = next((s for s in self.new if s.address in failing), self.suspect)
+        if found := self.of_new.verdict(to_new, to_old, is_last):
+            return found
+        judged = [
+            each
+            for each in self._unjudged_old + to_old
+            if each.page in self._worked and each.status not in NO_RESPONSE
+            if each.is_served or each.has_failed
+        ]
+        self._unjudged_old = []
+        self._harm = self._harm or self._as_harm(self._of_old.verdict(judged, to_new, is_last))
+        return None
 
     def _find_crash(self, instance: Watched) -> None:
         before, now = self.looks[instance], look_at(self.run, instance)
@@ -216,28 +195,34 @@ class Watch:
             self._harm = WatchVerdict(harm)
         return None
 
-    def _harm_verdict(self) -> WatchVerdict | None:
-        """Return the harm to the previous release if a rollback would end it.
-
-        Otherwise keep the verdict for the end, and go on watching the new release.
-        """
-        self._harm = self._harm or self._as_harm(self._old_errors.verdict())
-        return self._harm if self._harm and not self._harm.stays else None
-
     def _as_harm(self, found: WatchVerdict | None) -> WatchVerdict | None:
         stays = None
         if not self.find_harm:
             stays = "all visitors have moved to it"
         elif self.run.record.migrations:
             stays = "it has migrated the database. `session-cluster drain` moves the visitors"
-        return found and replace(found, fault=f"{found.fault}. {SHARED_DATA}", stays=stays)
+        fault = f"pages that worked before the run now fail on the previous release. {SHARED_DATA}"
+        return found and replace(found, fault=fault, stays=stays)
+
+    def _unless_outage(self, fault: str) -> WatchVerdict | None:
+        """Return the verdict on a crash or a failed journey; keep it for the end in an outage."""
+        verdict = WatchVerdict(fault, failure_lines(self.of_new.requests), self._witness.outage())
+        if verdict.stays:
+            self._excused, self._has_journey_failed = verdict, False
+        return None if verdict.stays else verdict
 
     def _crash_verdict(self) -> WatchVerdict | None:
         if not self._crash:
             return None
-        if self.slots.earlier_crashes >= MANY_CRASHES:
+        if self._witness.earlier_crashes >= MANY_CRASHES:
             return WatchVerdict(self._crash, stays="the previous release has kept crashing too")
-        return self.judge.verdict_on_crash(self._crash)
+        return self._unless_outage(self._crash)
+
+    def _journey_verdict(self, error: str) -> WatchVerdict | None:
+        """A single failure may come from a short outage that ended before the witness looked."""
+        has_failed_before, self._has_journey_failed = self._has_journey_failed, True
+        verdict = self._unless_outage(error)
+        return verdict if has_failed_before else None
 
     def _prefer_crash_verdict(self, found: WatchVerdict) -> WatchVerdict:
         """Check for a crash once more, and return the crash's verdict or else `found`.
@@ -249,41 +234,49 @@ class Watch:
         Group().map(self._find_crash, self.new)
         return self._crash_verdict() or found
 
-    def verdict(self, seconds: int) -> WatchVerdict | None:
-        """Watch for `seconds`, or until the release is clearly worse; None if nothing is wrong."""
+    def verdict(self, seconds: int, needs_requests: bool = False) -> WatchVerdict | None:
+        """Watch for `seconds`, or until the release is clearly worse; None if nothing is wrong.
+
+        With `needs_requests`, the watch ends early once no requests reach the release.
+        """
         end = monotonic() + seconds
         journey = gevent.spawn(self._find_journey_error, min(JOURNEY_SECONDS, seconds))
         try:
             while not self.run.lease.lost_on:
                 gevent.wait([journey], WATCH_POLL_SECONDS)
-                counting = gevent.spawn(self._count_requests)
-                Group().map(self._find_crash, self.new)
-                counting.get()
-                if found := self._crash_verdict() or self.requests.verdict():
-                    return self._prefer_crash_verdict(found)
-                if found := self._harm_verdict():
+                if found := self._look():
                     return found
                 if not journey.ready():
                     continue
                 error, left = journey.get(), end - monotonic()
-                if error and (found := self.judge.verdict_on_failed_journey(error)):
+                if error and (found := self._journey_verdict(error)):
                     return self._prefer_crash_verdict(found)
-                if (
-                    left <= 0
-                    and not error
-                    and (self._may_exit(-left) or self._may_hang(seconds, -left))
-                ):
-                    left = JOURNEY_SECONDS
-                # End the watch when the time is up, unless the last journey has failed. A failed
-                # journey is repeated to confirm the failure. No confirmation is needed if an outage
-                # unrelated to the release explains the failure.
-                if left <= 0 and (not error or self.judge.excused):
-                    return self._final_verdict(error)
-                wait = 0 if error else min(JOURNEY_SECONDS, left)
+                # A failed journey is repeated at once, unless an outage explains it.
+                if error and self._has_journey_failed:
+                    wait = 0.0
+                elif left > 0 and not (needs_requests and self._is_quiet()):
+                    wait = min(JOURNEY_SECONDS, left)
+                elif self._may_exit(-left) or self._may_hang(-left):
+                    wait = JOURNEY_SECONDS
+                else:
+                    self.has_ended_early = left > 0
+                    return self._look(is_last=True) or self._final_verdict()
                 journey = gevent.spawn(self._find_journey_error, wait)
         finally:
             journey.kill()
         return WatchVerdict(lost_lock_message(self.run.lease.lost_on))
+
+    def _look(self, is_last: bool = False) -> WatchVerdict | None:
+        """Return a fault that a rollback would end. Other harm is kept for the end."""
+        judging = gevent.spawn(self._judge_requests, is_last)
+        Group().map(self._find_crash, self.new)
+        found = judging.get()
+        if found := self._crash_verdict() or found:
+            return self._prefer_crash_verdict(found)
+        return self._harm if self._harm and not self._harm.stays else None
+
+    def _is_quiet(self) -> bool:
+        return all(each.time < time() - JOURNEY_SECONDS for each in self.of_new.requests)
 
     def _may_exit(self, extra_seconds: float) -> bool:
         """Return whether to extend the watch until a JVM has recovered from a lack of memory."""
@@ -291,46 +284,46 @@ class Watch:
         is_short = any(each.is_short_of_memory for each in looks)
         return is_short and extra_seconds <= MOST_EXTRA_SECONDS
 
-    def _may_hang(self, seconds: int, extra_seconds: float) -> bool:
-        """Return whether to extend the watch because a page may be hanging.
+    def _may_hang(self, extra_seconds: float) -> bool:
+        """Return whether to extend the watch because a busy page may be hanging.
 
         nginx logs a request only when it ends, so requests that still wait are not in the log.
         """
-        # Allow time for two of nginx's read timeouts in a row. The first timeout may only mean that
-        # the new JVM is warming up. A second timeout confirms the hang.
+        # The test of rates must fail twice, which takes two of nginx's read timeouts in a row.
         limit = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
-        if extra_seconds <= limit and self.requests.hangs.is_undecided(time()):
-            return True
-        if extra_seconds > limit or not (unanswered := self.requests.hangs.missed(seconds)):
+        served = {each.page for each in self.of_new.requests if each.is_served}
+        silent = [
+            page
+            for page, usual in by_page(self.of_new.usual).items()
+            if page not in served and total(usual) >= BUSY_REQUESTS and is_quick(usual)
+        ]
+        if extra_seconds > limit or not silent:
             return False
-        if not self._is_prolonged:
-            ports = {each.port for each in self.new}
-            replies = (log.open_requests(ports) for log in self.logs)
-            waits = [wait for e in replies if not isinstance(e, NoReply) for wait in e.waits]
-            self._is_prolonged = sum(each >= STUCK_SECONDS for each in waits) >= STUCK_REQUESTS
-            if self._is_prolonged:
-                logger.warning(
-                    f"Watching longer: requests are waiting, and {unanswered[0]} has not responded "
-                    "since the cutover."
-                )
+        replies = (log.open_requests({each.port for each in self.new}) for log in self.logs)
+        waits = [wait for each in replies if not isinstance(each, NoReply) for wait in each.waits]
+        is_stuck = sum(each >= STUCK_SECONDS for each in waits) >= STUCK_REQUESTS
+        if is_stuck and not self._is_prolonged:
+            self._is_prolonged = True
+            logger.warning(
+                f"Watching longer: requests are waiting, and {silent[0]} has not responded since "
+                "the cutover."
+            )
         return self._is_prolonged
 
-    def _final_verdict(self, journey_error: str | None) -> WatchVerdict | None:
-        excused = self.judge.excused
-        if excused and (journey_error or self._crash):
-            return excused
-        if excused and (outage := self.slots.outage()):
-            return replace(excused, stays=outage)
-        if found := self.requests.broken_pages.last_verdict((self.began + time()) / 2):
-            return found
+    def _final_verdict(self) -> WatchVerdict | None:
         for subject, reason in self._unseen.items():
             return WatchVerdict(f"{subject} can't be read: {reason}", stays="no fault was found")
-        if harm := self._harm or self._as_harm(self._old_errors.last_verdict()):
-            return harm
-        if reason := self.judge.reason_not_to_compare:
+        if found := self._excused or self._harm:
+            return found
+        rate, usual = Rate.of(self.of_new.requests), Rate.of(self.of_new.usual)
+        summary = f"In the watch, {rate} failed; before the release, {usual}."
+        if rate.requests < MIN_REQUESTS:
+            summary = (
+                f"Too little traffic to compare errors ({rate.requests} requests): the journey "
+                "decides."
+            )
             watched = "moved sessions" if self._emptied else "release"
-            self.run.record.note_skipped_check("", f"error rates of the {watched}", reason)
-        log = logger.warning if self.judge.new.errors else logger.info
-        for line in self.judge.summary():
-            log(line)
+            self.run.record.note_skipped_check("", f"error rates of the {watched}", summary)
+        for line in (summary, *failure_lines(self.of_new.requests)):
+            (logger.warning if rate.failed else logger.info)(line)
         return None

@@ -4,23 +4,23 @@ If both releases fail, the likely cause is an outage, such as of the database. T
 the state of each release's slot (JVM instance) on the hosts, and sends test requests.
 """
 
-import re
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import partial
 
-from roles.agent.machine.network import ProbeResponse
+from roles.agent.access_log.pages import RequestGroup
 from roles.agent.queries import look_at_slot
 from roles.agent.queries.look_at_slot import SlotSnapshot
 from roles.engine.agent import call_of
 from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
 from roles.lb.backends import ADOPTED
+from session_cluster.rollout.watch.repeating import Finding, is_error, is_error_or_refusal, repeat
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.visits import Visits
 
 LOOK_SECONDS = 10
 UNAVAILABLE = 503
-LOGIN = re.compile(r"log-?[io]n|sign[-_]?in|\b(oauth2?|auth|authorize|sso|saml2?)\b", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -51,44 +51,27 @@ def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> SlotSnaps
     return reply_in(SlotSnapshot, result)
 
 
-def _needs_login(answer: ProbeResponse) -> bool:
-    return answer.status in (401, 403) or bool(LOGIN.search(answer.location))
-
-
-def _is_refusal(answer: ProbeResponse) -> bool:
-    return 400 <= answer.status < 500 or _needs_login(answer)
-
-
 class SlotWitness:
-    """Probes the slots of both releases. `ReleaseProbes` in verdict.py documents the methods.
+    """Probes the `suspects`, which run one release, and the `others`, which run the other one.
 
-    The methods that take a URL path return a pair of results: (new release, previous release).
+    After a restart in place there are no `others`, and only Actuator can reveal an outage.
     """
 
-    def __init__(self, run: Run, new: Sequence[Watched], previous: Sequence[Watched]) -> None:
-        self.run, self.new = run, new
-        # An instance of the previous release to compare with. It is None if the deploy restarted
-        # the JVMs in place instead of starting new JVMs beside them. `outage` then relies on the
-        # health endpoint of the new release.
-        self.old = previous[0] if previous else None
-        self._at_first = look_at(run, self.old or new[0], is_thorough=True)
+    def __init__(self, run: Run, suspects: Sequence[Watched], others: Sequence[Watched]) -> None:
+        self._run, self._suspects, self._others = run, suspects, others
+        self._reference = [*others, *suspects][0]
+        self._at_first = look_at(run, self._reference, is_thorough=True)
 
     @property
     def earlier_crashes(self) -> int:
-        """How often the previous release is known to have crashed shortly before the watch."""
+        """How often the other release is known to have crashed shortly before the watch."""
         return 0 if isinstance(self._at_first, NoReply) else self._at_first.crashes or 0
 
     def outage(self) -> str | None:
-        if self.old and (error := self.old.visits(self.run).find_journey_error_once()):
+        instance = self._reference
+        if self._others and (error := instance.visits(self._run).find_journey_error_once()):
             return f"the previous release fails its journey too ({error})"
-        return self._outage_in_actuator(self.old or self.new[0])
-
-    def is_new_release_well(self) -> bool:
-        error = self.new[0].visits(self.run).find_journey_error_once()
-        return not (error or self._outage_in_actuator(self.new[0]))
-
-    def _outage_in_actuator(self, instance: Watched) -> str | None:
-        now = look_at(self.run, instance, is_thorough=True)
+        now = look_at(self._run, instance, is_thorough=True)
         if isinstance(now, NoReply):
             return f"{instance.member.name} can't be read ({now.reason})"
         # Report an outage only if the status wasn't already 503 when monitoring began. Some apps
@@ -98,30 +81,14 @@ class SlotWitness:
             return f"Actuator on {instance} reports an outage, such as of the database or Redis"
         return None
 
-    def fails(self, path: str) -> tuple[bool, bool]:
-        new, old = self._try(path, lambda answer: not answer.is_from_app)
-        return new, bool(old and not old.is_from_app)
-
-    def previous_serves(self, path: str) -> bool:
-        answer = self.old.visits(self.run).answer(path) if self.old else None
-        return answer is not None and answer.is_from_app and not _is_refusal(answer)
-
-    def refuses(self, path: str) -> tuple[bool, bool]:
-        new, old = self._try(path, _is_refusal)
-        # The test request has no session and no query string. So even a working page may demand a
-        # login or respond with 400. If the previous release does so, the test is inconclusive.
-        # In that case, report that neither release refuses the request.
-        if not old or _needs_login(old) or old.status == 400 or not old.is_from_app:
-            return False, False
-        return new, _is_refusal(old)
-
-    def _try(
-        self, path: str, is_bad: Callable[[ProbeResponse], bool]
-    ) -> tuple[bool, ProbeResponse | None]:
-        """Request `path`; return (whether the new release fails, previous release's response)."""
-        if self.old is None:
-            return False, None
-        # An outage that begins or ends between two requests could make only the new release fail.
-        # So the new release must fail twice: before and after the request to the previous release.
-        first, old = (each.visits(self.run).answer(path) for each in (self.new[0], self.old))
-        return is_bad(first) and is_bad(self.new[0].visits(self.run).answer(path)), old
+    def repeat(self, request: RequestGroup) -> Finding:
+        if not self._others:
+            return Finding()
+        suspect = next(each for each in self._suspects if each.address == request.upstream)
+        # Prefer the same server, so that a fault of the host hits both releases.
+        other = min(self._others, key=lambda each: each.member != suspect.member)
+        ask, ask_other = (
+            partial(e.visits(self._run).answer, request.example) for e in (suspect, other)
+        )
+        was_refused = request.is_refused or request.is_served
+        return repeat(ask, ask_other, is_error_or_refusal if was_refused else is_error)

@@ -6,8 +6,9 @@ from dataclasses import dataclass
 from math import ceil
 from typing import Any
 
-from roles.agent.access_log.pages import PageHistories, RequestGroup
+from roles.agent.access_log.pages import RequestGroup, by_page, is_quick, total
 from roles.agent.access_log.requests import ABANDONED, REDIRECTS
+from roles.agent.access_log.stopped_pages import unserved
 
 MOST_BARS, MOST_PAGES = 120, 10
 # The label in the report's chart for requests to which no app server responded. All other requests
@@ -29,10 +30,6 @@ class ClassifiedRequests:
     longest_wait_seconds: float = 0
 
 
-def total(requests: Iterable[RequestGroup]) -> int:
-    return sum(each.count for each in requests)
-
-
 def needs_earlier_requests(requests: Iterable[RequestGroup]) -> bool:
     return any(each.is_abandoned_after_wait or each.is_refused for each in requests)
 
@@ -41,7 +38,7 @@ def classify_requests(
     requests: Sequence[RequestGroup],
     earlier: Sequence[RequestGroup],
     began: float,
-    removed_pages: Iterable[str] = (),
+    removed_pages: Sequence[str] = (),
     refusing: Collection[str] = (),
 ) -> ClassifiedRequests:
     """Classify a run's requests as served or failed.
@@ -50,20 +47,19 @@ def classify_requests(
     `refusing` lists the pages that began to return a 4xx status or a redirect after the cutover. On
     these pages, 4xx responses and redirects count as failed.
     """
-    pages, rejecting_pages = PageHistories(removed_pages), set(refusing)
-    pages.add(earlier)
+    stopped = unserved([*earlier, *requests], removed_pages)
     # The pages that were already slow before the run, such as long polls. If a client gives up on
     # such a page, the request doesn't count as failed.
-    slow_pages = {each.page for each in earlier if each.is_slow and not pages[each.page].is_quick}
-    for each in requests:
-        pages.add([each])
-        if pages[each.page].has_stopped:
-            rejecting_pages.add(each.page)
+    slow_pages = {
+        page
+        for page, own in by_page(earlier).items()
+        if any(each.is_slow for each in own) and not is_quick(own)
+    }
 
     def has_failed(each: RequestGroup) -> bool:
         if each.status in REDIRECTS:
             return each.page in refusing
-        is_refused = each.is_refused and each.page in rejecting_pages
+        is_refused = each.is_refused and (each.page in refusing or each in stopped)
         return (
             each.has_failed
             or is_refused

@@ -4,6 +4,9 @@ A revision is a release plus its settings. The choice is between the journey tha
 stored with the revision, and the currently configured journey (`today`).
 """
 
+from collections import defaultdict
+from typing import TYPE_CHECKING
+
 from roles.agent.queries import read_journey as query
 from roles.engine.agent import call_of
 from roles.engine.command import Command
@@ -19,6 +22,9 @@ from session_cluster.shared.cluster.stored_journey import UnusableJourneyError, 
 from session_cluster.shared.run.decision import Decision
 from session_cluster.shared.run.hosts import ClusterHosts
 
+if TYPE_CHECKING:
+    from httpx import URL, Response
+
 READING_SECONDS = 20
 
 
@@ -32,6 +38,8 @@ class Journeys:
         self._settled: dict[str, list[JourneyStep]] = {}
         # The revisions that have failed `today` when a test session was to begin with it.
         self._unfit_for_today = set[str]()
+        # `Walk.missing_pages` of each JVM, by its server, port and revision.
+        self.missing_pages: dict[tuple[Member, int, str], dict[URL, Response]] = defaultdict(dict)
         self._logged_lines: set[tuple[Member, str]] = set()
 
     def of(self, member: Member, revision: str) -> list[list[JourneyStep]]:

@@ -6,10 +6,12 @@ from contextlib import AbstractContextManager, closing, contextmanager
 from copy import copy
 from dataclasses import replace
 from functools import partial
+from time import monotonic
 
 import httpx
 
-from roles.agent.machine.network import ProbeResponse
+from roles.agent.access_log.requests import CUT_OFF
+from roles.agent.machine.network import NO_RESPONSE, PROBE, TEST_HEADER, ProbeResponse
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
 from session_cluster.shared.cluster.journey import JourneyStep
@@ -25,6 +27,8 @@ from session_cluster.shared.visits.walk import StepFailedError
 
 # The name of the check in which a new visitor completes the journey.
 SMOKE = "smoke"
+# How much of a body `Visits.answer` reads at most, because a download or a stream may be endless.
+MOST_BODY_BYTES, MOST_BODY_SECONDS = 2 * 2**20, 3
 
 
 class Visits(AbstractContextManager["Visits"]):
@@ -106,6 +110,9 @@ class Visits(AbstractContextManager["Visits"]):
         """Return a new visitor, and register it so that `forget` later logs it out."""
         visitor = Visitor(self.client(port, seconds), journey, self._secrets)
         self.set_journey(visitor, journey)
+        visitor.walk.missing_pages = self.run.journeys.missing_pages[
+            self.member, port, self.revision
+        ]
         self._visitors.append((visitor, port))
         return visitor
 
@@ -250,18 +257,29 @@ class Visits(AbstractContextManager["Visits"]):
         return str(error) if (error := self.failed_step()) else None
 
     def answer(self, path: str) -> ProbeResponse:
-        """Request `path` without a session; return the status (0 if no response) and Location."""
-        client = self.visitor(self.port, self.settings.smoke_timeout, self.settings.journey).client
-        try:
-            # The path comes from the access log. Set it as the raw path, so that httpx can't
-            # interpret it as the URL of another host.
-            with client.stream(
-                "GET", client.base_url.copy_with(raw_path=path.encode())
-            ) as response:
-                return ProbeResponse(response.status_code, response.headers.get("Location", ""))
-        except httpx.InvalidURL:
-            return ProbeResponse(httpx.codes.BAD_REQUEST)
-        except httpx.HTTPError:
-            return ProbeResponse(0)
-        finally:
-            self.forget()
+        """Request `path` as a crawler would, without a session."""
+        with self.client(self.port, self.settings.smoke_timeout) as client:
+            try:
+                # The path comes from the access log. Set it as the raw path, so that httpx can't
+                # interpret it as the URL of another host.
+                url = client.base_url.copy_with(raw_path=path.encode())
+                with client.stream("GET", url, headers={TEST_HEADER: PROBE}) as response:
+                    status = CUT_OFF if _is_cut_off(response) else response.status_code
+                    return ProbeResponse(status, response.headers.get("Location", ""))
+            except httpx.InvalidURL:
+                return ProbeResponse(httpx.codes.BAD_REQUEST)
+            except httpx.HTTPError:
+                return ProbeResponse(NO_RESPONSE)
+
+
+def _is_cut_off(response: httpx.Response) -> bool:
+    if response.headers.get("Content-Type", "").startswith("text/event-stream"):
+        return False
+    deadline = monotonic() + MOST_BODY_SECONDS
+    try:
+        for _ in response.iter_raw():
+            if response.num_bytes_downloaded > MOST_BODY_BYTES or monotonic() > deadline:
+                break
+    except httpx.HTTPError:
+        return True
+    return False

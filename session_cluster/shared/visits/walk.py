@@ -161,6 +161,9 @@ class Walk:
     # The URL that the login was sent to, and the last HTML page since then. The logout needs both.
     login_url: httpx.URL | None = None
     last_html: httpx.Response | None = None
+    # The app's responses to nonexistent URLs. Visitors of one JVM share them, because an app may
+    # log a stack trace for each such request.
+    missing_pages: dict[httpx.URL, httpx.Response] = field(default_factory=dict)
     # Maps a step's number to its response, if the response had status 200 and contained the text in
     # the step's `shows` field. `rule_out_error_page` examines these responses.
     _shown: dict[int, httpx.Response] = field(default_factory=dict)
@@ -205,10 +208,12 @@ class Walk:
             return
         # Build the URL relative to a page of the app, so that the URL is inside the context path.
         url = self._shown[max(self._shown)].url.join(MISSING_PAGE)
-        try:
-            missing = yield self.client.build_request("GET", url)
-        except httpx.HTTPError:
-            return
+        if url not in self.missing_pages:
+            try:
+                self.missing_pages[url] = yield self.client.build_request("GET", url)
+            except httpx.HTTPError:
+                return
+        missing = self.missing_pages[url]
         for number, page in self._shown.items():
             if is_error_page(page, missing):
                 step, found = self.journey[number - 1], "the app's error page, with status 200"

@@ -74,6 +74,8 @@ class _Handler(BaseHTTPRequestHandler):
             self._respond(200, b"", {"X-Large": "a" * int(query)})
         elif path == "/parts":
             self._send_parts(int(query))
+        elif path.startswith("/aborted"):
+            self._abort(query)
         elif path == "/paused":
             self._pause_at_end_of_buffer()
         elif path == "/lines":
@@ -116,6 +118,16 @@ class _Handler(BaseHTTPRequestHandler):
                 self.server.held_up.set()
             self.wfile.write(PART)
         self.server.has_sent.set()
+
+    def _abort(self, framing: str) -> None:
+        """End the connection in the middle of the body, as Tomcat does after an exception."""
+        headers = {
+            "length": f"Content-Length: {2 * len(PART)}",
+            "buffered": "Transfer-Encoding: chunked\r\nX-Accel-Buffering: yes",
+            "events": "Transfer-Encoding: chunked\r\nContent-Type: text/event-stream",
+        }.get(framing, "Transfer-Encoding: chunked")
+        self.wfile.write(f"HTTP/1.1 200 OK\r\n{headers}\r\n\r\n{len(PART):x}\r\n".encode() + PART)
+        self.close_connection = True
 
     def _pause_at_end_of_buffer(self) -> None:
         """Send two parts, and wait for `let_go` when exactly one of nginx's buffers is full."""

@@ -20,7 +20,7 @@ from tests.unit.doubles.shell_scripts import text_of_script
 
 def read(log, position="0 0", back=0, now=None, since=0, until=0):
     variables = {"access_log": str(log), "position": position, "back": str(back)}
-    variables |= {"since": str(since), "until": str(until)}
+    variables |= {"error_log": f"{log}.errors", "since": str(since), "until": str(until)}
     output = subprocess.check_output(["sh"], input=text_of_script("read_log", variables), text=True)
     part = replies.read(LogPart, output.splitlines())
     return requests_in(part, now or time()), part.position
@@ -47,12 +47,14 @@ def test_each_request_is_read_once(tmp_path, rotation):
     assert read(log, position) == ([], position)
 
 
-@pytest.mark.parametrize(("clients", "named"), [("aaa", "a"), ("aba", "-")])
-def test_successes_of_one_second_name_their_client_if_there_is_only_one(tmp_path, clients, named):
+@pytest.mark.parametrize(
+    ("clients", "named"), [("aba", {"a": 2, "b": 1}), ("abcdd", {"d": 2}), ("abcde", {"-": 2})]
+)
+def test_successes_name_the_first_clients_and_any_that_is_alone(tmp_path, clients, named):
     now = time()
     (tmp_path / "log").write_text("".join(line(at=now, client=each) for each in clients))
-    ((found,), _) = read(tmp_path / "log")
-    assert (found.count, found.client) == (3, named)
+    found, _ = read(tmp_path / "log")
+    assert named.items() <= {each.client: each.count for each in found}.items()
 
 
 def test_only_the_end_of_a_large_log_is_read(tmp_path):
@@ -149,7 +151,7 @@ def test_recent_errors_are_a_symptom(tmp_path, parts, symptoms):
     (tmp_path / "log").write_text("".join(line(*each) for each in parts))
     (tmp_path / "site").touch()
     places = {"access_log": tmp_path / "log", "state": tmp_path, "site_file": tmp_path / "site"}
-    places["removed_pages"] = "/old/*"
+    places |= {"removed_pages": "/old/*", "error_log": tmp_path / "errors"}
     script = text_of_script("recent_errors", {name: str(path) for name, path in places.items()})
 
     def found():
@@ -176,7 +178,7 @@ def test_log_on_a_full_disk_is_no_evidence(tmp_path, free_bytes, is_known):
     log, machine = tmp_path / "log", Mock(files=Files(), **{"clock.now.return_value": time()})
     log.write_text(line(200))
     machine.files.free_bytes = lambda path: free_bytes
-    lines = replies.printed(main(machine, Part(str(log), "0 0", 0, 0, 0)))
+    lines = replies.printed(main(machine, Part(str(log), f"{log}.errors", "0 0", 0, 0, 0)))
     hosts = Mock(**{"ask.return_value": ScriptResult(True, lines), "paths.app_name": "shop"})
     found = AccessLog(hosts, Member("lb1", "lb1"), "0 0").read()
     assert statuses(found) == [200] if is_known else "/var/log/nginx on lb1 is full" in found.reason

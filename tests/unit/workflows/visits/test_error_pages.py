@@ -136,3 +136,13 @@ def test_hidden_error_message_fails_no_step(element):
 def test_error_message_that_overrides_its_hiding_fails_its_step(element):
     with pytest.raises(StepFailedError, match=ERROR_PAGE_FOUND):
         arrive([LOANS], everywhere(element))
+
+
+def test_missing_page_is_requested_once_for_visitors_who_share_it():
+    shared, paths = {}, []
+    for _ in range(3):
+        guest, requests = visitor([LOANS], lambda _: page(WORKING))
+        guest.walk.missing_pages = shared
+        guest.arrive_and_reject_error_pages()
+        paths += [request.url.path for request in requests]
+    assert paths.count(f"/app/{MISSING_PAGE}") == 1

@@ -11,15 +11,16 @@ from types import SimpleNamespace
 from typing import NamedTuple
 from unittest.mock import Mock, patch
 
-from roles.agent.access_log.requests import ABANDONED, ID, LoggedRequest
+from roles.agent.access_log.requests import ABANDONED, CUT_OFF, ID, LoggedRequest
 from roles.agent.machine.network import NO_RESPONSE, ProbeResponse
 from roles.agent.queries import read_log
 from roles.agent.queries.look_at_slot import SlotSnapshot
 from roles.engine.member import Member
 from roles.lb.access_log import requests_in
-from session_cluster.rollout.watch import watching, witness
+from session_cluster.rollout.watch import repeating, watching, witness
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.reports.outages import outage_in
 from session_cluster.shared.run.record import RunRecord
 from tests.unit.workflows.watch.simulated_sites import (
     CUT,
@@ -34,7 +35,6 @@ from tests.unit.workflows.watch.simulated_sites import (
 )
 from tests.unit.workflows.watch.simulated_time import SimulatedTime
 
-CUT_OFF = 200
 CUTOVER, WATCH_SECONDS, PROBE_TIMEOUT = 1_800_000_000, 60, 10
 SERVER = Member("app1", "192.0.2.11")
 NEW, OLD = Watched(SERVER, "green", 18080), Watched(SERVER, "blue", 8080)
@@ -80,7 +80,7 @@ class Hosts:
         )
 
     def groups(self, first, last):
-        groups = read_log._aggregate(request for _, request in self.log[first:last])
+        groups = read_log.aggregate(request for _, request in self.log[first:last])
         return requests_in(read_log.LogPart(groups, "", self.clock.now), self.clock.now)
 
     def read(self, back, since, until):
@@ -134,13 +134,16 @@ class Hosts:
         seconds = self.clock.now - CUTOVER
         if verdict:
             return Outcome(FAILS if verdict.stays else ROLLS_BACK, seconds, verdict.fault)
-        return Outcome(PASSES, seconds)
+        during = self.groups(self._cutover, self._position)
+        outage = outage_in(during, self.groups(0, self._cutover))
+        return Outcome(FAILS if outage else PASSES, seconds, " ".join(outage))
 
     def watch(self):
         clock = self.clock
         replaced = {
             watching: {"gevent": clock, "time": clock, "monotonic": clock, "logger": Mock()}
             | {"AccessLog": lambda *_: self, "look_at": self.look_at},
+            repeating: {"gevent": clock},
             witness: {"look_at": self.look_at},
             Watched: {"visits": lambda instance, run: self.visits(instance)},
         }

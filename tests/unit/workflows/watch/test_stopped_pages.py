@@ -1,7 +1,6 @@
-"""A page that has worked and no longer does counts in the watch, the summary and the status."""
+"""A page that has worked and no longer does counts in the last line and in `status`."""
 
 from time import time
-from types import SimpleNamespace
 
 import pytest
 
@@ -10,15 +9,11 @@ from roles.agent.health.symptoms import Symptoms
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import machine_of
-from session_cluster.rollout.watch.watching import TrafficComparison
 from session_cluster.shared.reports.requests import classify_requests, counts_of
 from tests.unit.doubles.access_logs import line, requests
 from tests.unit.doubles.replies import read
 
 REMOVED = ["/old/*"]
-NO_WITNESS = SimpleNamespace(
-    outage=lambda: None, fails=lambda path: (False, False), refuses=lambda path: (False, False)
-)
 # A path, its status and seconds before and after a release, and whether that counts.
 CASES = {
     "forbidden": ("/shop", (200, 0), (403, 0), True),
@@ -39,24 +34,13 @@ each_case = pytest.mark.parametrize(("path", "old", "new", "counts"), CASES.valu
 
 def visits(path, answer, seconds):
     status, wait = answer
-    return [requests(1, status, path, c, time=s, seconds=wait) for s in seconds for c in "abcd"]
-
-
-def verdict(path, old, new, witness=NO_WITNESS, **options):
-    comparison = TrafficComparison(witness, visits(path, old, range(30)), REMOVED, **options)
-    looks = (comparison.add(visits(path, new, [s])) or comparison.verdict() for s in range(30, 60))
-    return next(filter(None, looks), None)
-
-
-@each_case
-def test_watch(path, old, new, counts):
-    assert bool(verdict(path, old, new)) == counts
+    return [requests(1, status, path, c, time=s, seconds=wait) for s in seconds for c in "abcde"]
 
 
 @each_case
 def test_summary(path, old, new, counts):
     during, before = visits(path, new, range(30, 60)), visits(path, old, range(30))
-    assert counts_of(classify_requests(during, before, 30, REMOVED))["failed"] == 120 * counts
+    assert counts_of(classify_requests(during, before, 30, REMOVED))["failed"] == 150 * counts
 
 
 @each_case
@@ -71,24 +55,15 @@ def test_status(tmp_path, path, old, new, counts, seconds):
     (tmp_path / "log").write_text("".join(lines))
     said = []
     places = {"access_log": tmp_path / "log", "state": tmp_path, "site_file": tmp_path / "site"}
+    places["error_log"] = tmp_path / "errors"
     machine = machine_of(Clock(), Files(), None, said.append)
     assert call("queries.recent_errors", machine, {**places, "removed_pages": REMOVED[0]}) == 0
     assert any(path in each.sentence for each in read(Symptoms, said).found) == counts
 
 
-def test_refusal_names_the_way_through():
-    assert 'removed_pages = ["/shop"]' in verdict("/shop", (200, 0), (404, 0)).pages[0]
-
-
-def test_visitors_whose_sessions_the_run_has_ended_are_rightly_refused():
-    assert not verdict("/api", (200, 0), (401, 0), has_ended_sessions=True)
-
-
-@pytest.mark.parametrize("new", [(404, 0), (499, 10)])
-@pytest.mark.parametrize("has_outage", [True, False])
-def test_release_stays_if_the_previous_one_is_no_better(new, has_outage):
-    both = (not has_outage,) * 2
-    witness = SimpleNamespace(
-        outage=lambda: has_outage, fails=lambda _: both, refuses=lambda _: both
+def test_open_tabs_of_two_users_who_have_logged_out_are_no_failures():
+    before, during = (
+        [requests(1, status, "/autosave", tab, "POST", s) for s in seconds for tab in "ab"]
+        for status, seconds in ((200, range(30)), (401, range(30, 60)))
     )
-    assert not verdict("/shop", (200, 0), new, witness)
+    assert counts_of(classify_requests(during, before, 30))["failed"] == 0

@@ -7,8 +7,10 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.machine.network import ProbeResponse
 from roles.agent.queries.look_at_slot import SlotSnapshot
 from session_cluster.rollout.watch import watching
+from session_cluster.rollout.watch.repeating import Finding
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.run.record import RunRecord
@@ -45,13 +47,14 @@ class FailingRelease:
     def outage(self):
         self.suspicions += 1
 
-    def fails(self, path):
-        return True, False
+    def repeat(self, request):
+        self.suspicions += 1
+        return Finding(ProbeResponse(502))
 
 
 @pytest.mark.parametrize("crashes", [True, False])
 @pytest.mark.parametrize(
-    ("symptom", "fault"), [("errors", "27 of 27 requests failed"), ("journey", "the journey fails")]
+    ("symptom", "fault"), [("errors", "GET / gets 502"), ("journey", "the journey fails")]
 )
 def test_crash_between_two_looks_is_named(monkeypatch, symptom, fault, crashes):
     release = FailingRelease(symptom, crashes)

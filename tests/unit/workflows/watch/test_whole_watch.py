@@ -5,11 +5,13 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.machine.network import ProbeResponse
 from roles.agent.queries.look_at_slot import SlotSnapshot
 from roles.engine.replies import NoReply
 from session_cluster.rollout.watch import watching
-from session_cluster.rollout.watch.witness import SlotWitness, Watched
+from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.facts import HostFacts, PastRun
+from session_cluster.shared.reports.error_rates import Rate
 from session_cluster.shared.run.record import RunRecord
 from tests.unit.doubles.access_logs import requests
 
@@ -18,7 +20,7 @@ NEW, OLD = Watched(SERVER, "green", 18080), Watched(SERVER, "blue", 8080)
 
 
 def answered(status, upstream, at=None):
-    return [requests(9, status, "/news", each, time=at or time(), to=upstream) for each in "abc"]
+    return [requests(9, status, "/news", each, time=at or time(), to=upstream) for each in "abcde"]
 
 
 class Site:
@@ -28,6 +30,8 @@ class Site:
         self.earlier = [requests(100, path="/news", time=time() - 10, to=OLD.address)]
         self.later, self.waits = [], []
         self.journey_errors = {NEW: None, OLD: None}
+        # The status for the kit's own requests.
+        self.statuses = {NEW: 500, OLD: 200}
         self.lb, self.removed_pages, self.past_runs = Mock(), [], ()
 
     def read(self, back, since, until):
@@ -37,12 +41,17 @@ class Site:
 
     def open_requests(self, ports):
         # nginx logs them only when they have timed out.
-        self.later = answered(504, NEW.address)
+        if self.waits:
+            self.later = answered(504, NEW.address)
         return Mock(waits=self.waits)
 
     def visits(self, instance):
         error = self.journey_errors[instance]
-        return Mock(find_journey_error=lambda: error, find_journey_error_once=lambda: error)
+        return Mock(
+            find_journey_error=lambda: error,
+            find_journey_error_once=lambda: error,
+            answer=lambda path: ProbeResponse(self.statuses[instance]),
+        )
 
     def watch(self, cutover=0, move=None):
         facts = {self.lb: HostFacts(past_runs=self.past_runs)}
@@ -62,10 +71,6 @@ def site(monkeypatch):
     monkeypatch.setattr(watching, "WATCH_POLL_SECONDS", 0)
     monkeypatch.setattr(watching, "JOURNEY_SECONDS", 0.001)
     monkeypatch.setattr(Watched, "visits", lambda instance, run: site.visits(instance))
-    # Test requests confirm what the log says about the new release.
-    monkeypatch.setattr(SlotWitness, "fails", lambda *_: (True, False))
-    monkeypatch.setattr(SlotWitness, "refuses", lambda *_: (True, False))
-    monkeypatch.setattr(SlotWitness, "previous_serves", lambda *_: True)
     return site
 
 
@@ -76,15 +81,9 @@ def test_maintenance_page_is_no_error_of_the_release(site, upstream, is_faulty):
     assert bool(watch.verdict(0)) == is_faulty
 
 
-def test_watch_ends_with_a_test_of_the_pages_that_have_served_nobody(site):
-    watch = site.watch()
-    site.later = answered(500, NEW.address)[:1]
-    assert "fails for everyone" in watch.verdict(0).fault
-
-
 @pytest.mark.parametrize(("removed", "is_faulty"), [([], True), (["/ne*"], False)])
 def test_page_may_be_missing_if_it_was_removed_on_purpose(site, removed, is_faulty):
-    site.removed_pages = removed
+    site.removed_pages, site.statuses[NEW] = removed, 404
     watch = site.watch()
     site.later = answered(404, NEW.address)
     assert bool(watch.verdict(0)) == is_faulty
@@ -94,8 +93,7 @@ def test_repeated_watch_compares_with_the_requests_before_the_interrupted_run(si
     cutover = int(time()) - 7200
     before = requests(100, time=cutover - 10, to=OLD.address)
     site.earlier = [before, *answered(500, NEW.address, at=cutover + 10)]
-    baseline = site.watch(cutover).judge.old
-    assert (baseline.requests.total(), baseline.errors.total()) == (100, 0)
+    assert Rate.of(site.watch(cutover).of_new.usual) == (0, 100)
 
 
 @pytest.mark.parametrize(("waits", "is_faulty"), [([6, 7, 8], True), ([], False)])
@@ -123,21 +121,22 @@ def test_failing_release_stays_only_if_the_previous_one_fails_too(site, old_erro
 @pytest.mark.parametrize("is_resumed", [False, True])
 @pytest.mark.parametrize(
     ("work", "has_failed", "errors"),
-    [("deploy", True, 0), ("rollback", False, 0), ("deploy", False, 27)],
+    [("deploy", True, 0), ("rollback", False, 0), ("deploy", False, 45)],
 )
 def test_errors_of_a_rolled_back_release_are_no_baseline(
     site, is_resumed, work, has_failed, errors
 ):
     site.earlier += answered(500, OLD.address, at=time() - 100)
     site.past_runs = (PastRun(time() - 110, time() - 90, has_failed, work),)
-    baseline = site.watch(int(time()) if is_resumed else 0).judge.old
-    assert (baseline.errors.total(), baseline.requests.total()) == (errors, 100 + errors)
+    usual = site.watch(int(time()) if is_resumed else 0).of_new.usual
+    assert Rate.of(usual) == (errors, 100 + errors)
 
 
 def test_second_watch_counts_the_requests_that_the_old_jvm_has_forwarded(site):
     watch = site.watch(move=watching.Move(time() - 5, [OLD]))
-    site.later = answered(500, OLD.address, at=time() - 3)
-    assert watch.judge.old.requests.total() == 100 and watch.verdict(0)
+    site.later = answered(200, OLD.address, at=time() - 3)
+    watch.verdict(0)
+    assert Rate.of(watch.of_new.usual).requests == 100 and watch.of_new.requests[:5] == site.later
 
 
 @pytest.mark.parametrize("subject", ["the access log", "green"])
@@ -155,14 +154,39 @@ def test_watch_fails_without_a_rollback_if_it_has_no_answer(site, monkeypatch, s
     ("has_visitors", "migrations", "stays"),
     [(True, {}, False), (False, {}, True), (True, {"V2": "ran"}, True)],
 )
-def test_errors_on_the_old_jvm_fail_the_release(site, monkeypatch, has_visitors, migrations, stays):
-    monkeypatch.setattr(SlotWitness, "fails", lambda *_: (False, True))
+def test_errors_on_the_old_jvm_fail_the_release(site, has_visitors, migrations, stays):
+    site.statuses = {NEW: 200, OLD: 500}
     watch = site.watch()
     watch.run.record.migrations = migrations
     watch.find_harm = (lambda: None) if has_visitors else None
     site.later = answered(500, OLD.address)
     verdict = watch.verdict(0)
     assert "now fail on the previous release" in verdict.fault and bool(verdict.stays) == stays
+
+
+@pytest.mark.parametrize(("earlier", "later"), [(500, 500), (200, 502)], ids=["fix", "crash"])
+def test_release_is_not_blamed_for_other_errors_on_the_old_jvm(site, earlier, later):
+    site.earlier += answered(earlier, OLD.address, at=time() - 20)[:1]
+    site.statuses = {NEW: 200, OLD: later}
+    watch = site.watch()
+    site.later = answered(later, OLD.address)
+    assert watch.verdict(0) is None
+
+
+def test_outage_fails_the_watch_although_it_has_ended(site):
+    errors = iter(["no Redis"])
+    site.journey_errors[OLD] = "no Redis"
+    watch = site.watch()
+    watch._find_journey_error = lambda wait: next(errors, None)
+    assert "no Redis" in watch.verdict(0.05).stays
+
+
+@pytest.mark.parametrize(("has_requests", "ends_early"), [(False, True), (True, False)])
+def test_watch_of_a_swap_ends_early_without_requests(site, has_requests, ends_early):
+    watch = site.watch()
+    site.later = answered(200, NEW.address, at=time() + 60) * has_requests
+    assert watch.verdict(0.2 if has_requests else 600, needs_requests=True) is None
+    assert watch.has_ended_early == ends_early
 
 
 def test_failed_journey_on_the_old_jvm_fails_the_release(site):
