@@ -82,12 +82,14 @@ class _Connection(Connection):
         self._commands, self._endpoint, self._seconds = commands, endpoint, seconds
 
     def exchange(self, request: bytes) -> BinaryIO:
-        address, port, uses_tls, trusted = self._endpoint
+        address, port, uses_tls, trusted, checks_name = self._endpoint
         relay = [*TCP_RELAY, address, str(port)]
         if uses_tls:
             relay = ["openssl", "s_client", "-quiet", "-host", address, "-port", str(port)]
             # A query verifies only an external Redis, and does so with the system's CAs.
-            relay += ["-verify_return_error"] if trusted else ["-no-CAfile"]
+            relay += ["-verify_return_error"] if trusted or checks_name else ["-no-CAfile"]
+            if checks_name:
+                relay += ["-verify_ip" if _is_address(address) else "-verify_hostname", address]
         ended = self._commands.run(*relay, timeout=self._seconds, sent=request + HANG_UP)
         if ended.code == TIMED_OUT:
             raise TimeoutError
@@ -95,6 +97,10 @@ class _Connection(Connection):
 
     def close(self) -> None:
         pass
+
+
+def _is_address(name: str) -> bool:
+    return ":" in name or name.replace(".", "").isdecimal()
 
 
 class _Network(Network):
