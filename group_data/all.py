@@ -11,10 +11,9 @@ from roles.engine.ssh.transport import nodelay_transport
 # Where sessions are stored. "clustered" keeps them in Redis, and balances requests by round robin.
 # "sticky" keeps them in each server's memory, and pins each visitor to a server (see sticky_by).
 # "local" combines in-memory sessions with round robin, so it loses sessions and exists only for
-# comparison. A run that would end sessions is refused, and a run during which sessions end exits
-# with 1. allow_session_loss = True permits both. It also lets you choose "local", and lets the
-# `drain` command stop JVMs that still have sessions. A test visitor must still keep a session that
-# the plan keeps.
+# comparison. A run that would end sessions is refused. allow_session_loss = True permits the losses
+# that its plan announces. It also lets you choose "local", and lets the `drain` command stop JVMs
+# whose sessions can't move. After any other loss, such as a crash, the run still exits with 1.
 session_profile = "clustered"
 allow_session_loss = False
 
@@ -125,7 +124,7 @@ replace_site = False
 # it refuses something that would break the site, such as a schema that the app drops at its start.
 # It also prints one if it rolls back because a response has changed, such as status 404 instead of
 # 200, or because the test visitor has lost its session. Repeat the command with that ID if the harm
-# is intended.
+# is intended. An ID stays the same if you build the JAR again.
 accept_differences = ""
 
 # Shell commands (hooks) that run on this machine; "" runs nothing. before_roll runs before a

@@ -1,12 +1,13 @@
 """Decides which checks a step of a rollout needs, and on which slots. checks.py runs them."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING
 
 from gevent import spawn
 from gevent.pool import Group
+from pyinfra import logger
 
 from roles.agent.steps.slot import Actions
 from session_cluster.rollout.current_plan import CurrentPlan, rehearsed_slots
@@ -25,13 +26,20 @@ from session_cluster.rollout.plan.model import (
     problems_of,
 )
 from session_cluster.rollout.slots import SlotController
+from session_cluster.rollout.unreadable_sessions import let_unreadable_end
 from session_cluster.shared.run.record import RunRecord
 from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.accepted_loss import (
+    faults_so_far,
+    is_logout_accepted,
+    way_to_accept_logout,
+)
 
 if TYPE_CHECKING:
     from session_cluster.rollout.checks import Checks
 
 COOKIE_RENAMED = "the release has renamed the session cookie"
+OLD_RELEASE_CANNOT_READ = "the previous release can't read some sessions of the new one"
 
 
 @dataclass(eq=False, kw_only=True)
@@ -87,20 +95,40 @@ class CheckPolicy:
         if rehearses and self.plan.mixes_releases:
             problems = problems or self.checks.check_mixed_releases(step.slots[0])
         problems = problems or unreached.get() or self._check_shared_session(step)
-        return problems or self._check_old_releases(step)
+        return problems or self._check_old_releases(step) or self._prepare_for_unreadable(step)
+
+    def _prepare_for_unreadable(self, step: Step) -> list[Problem]:
+        """Prepare the JVMs for the sessions that they can't read, before they get visitors."""
+        if self.is_recovery or self.run.command.rolls_back:
+            restored = [slot for slot in step.slots if slot.profile.in_redis]
+            if restored and self.record.breaks_old_release:
+                self.record.note_uncounted_loss(OLD_RELEASE_CANNOT_READ)
+            # Going back is too urgent to stop for this.
+            for problem in let_unreadable_end(self.run, [], restored):
+                logger.warning(f"    {problem.host}: {problem.reason}")
+            return []
+        if self.record.breaks_old_release and self.plan.mixes_releases:
+            # `check_mixed_releases` has passed, so the operator has accepted that.
+            self.record.note_uncounted_loss(OLD_RELEASE_CANNOT_READ)
+        elif not self.record.may_end_unreadable:
+            return []
+        return let_unreadable_end(self.run, faults_so_far(self.run), self._old_releases())
 
     def _check_cookie(self, step: Step) -> list[Problem]:
         """The journey notices a renamed cookie only if it has a session, so compare the names."""
-        if self.goal.may_end_sessions:
-            return []
         cookies = self.record.candidate_cookies
         reasons = ((slot, renamed_cookie(self.site, slot, cookies)) for slot in step.slots)
         problems = [Problem(slot.server, reason) for slot, reason in reasons if reason]
-        if problems and self.goal.migrates == "breaking":
+        if not problems:
+            return []
+        if self.is_recovery or self.run.command.rolls_back or is_logout_accepted(self.run):
+            self.record.note_uncounted_loss(COOKIE_RENAMED)
+            return []
+        if self.goal.migrates == "breaking":
             # The old release may not fit the migrated database, so the run can only report this.
             self.record.note_uncounted_loss(COOKIE_RENAMED, is_accident=True)
             return []
-        return problems
+        return [replace(each, lines=(way_to_accept_logout(self.run),)) for each in problems]
 
     def _check_shared_session(self, step: Step) -> list[Problem]:
         """Check that one session in Redis works on all updated servers.

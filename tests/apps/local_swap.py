@@ -50,6 +50,7 @@ class LocalSwap:
             "SLOT_MOVE": str(self.order),
             "SLOT_SAVED": str(self.folder / "sessions/saved.ser"),
             "SLOT_SHARED": str(self.folder / "both"),
+            "SLOT_UNREADABLE": str(self.folder / "unreadable"),
         }
         if profile.saves_sessions:
             variables |= {

@@ -11,7 +11,7 @@ import pytest
 from lab.counting import counter_jar
 from roles.agent.machine.network import TEST_HEADER
 from roles.profile import Profile
-from tests.apps.local_swap import NEW_ID, local_swap
+from tests.apps.local_swap import NEW_ID, OLD_ID, local_swap
 from tests.apps.old_boot import notes
 
 pytestmark = pytest.mark.thorough
@@ -221,6 +221,61 @@ def test_half_written_session_has_ended_in_boot_3_1(tmp_path):
         leave_half_written(site, site.redis.ask("keys", "spring:session:sessions:????????-*"))
         assert client.get("/").text == "Note: null"
         assert client.options("/", headers={TEST_HEADER: "end"}).headers[TEST_HEADER] == "end"
+
+
+def rename_class_of_cart(shopper, name):
+    """Make the cart look as if an earlier release had stored it; return the session's key."""
+    script = """local cart = redis.call('HGET', KEYS[1], 'sessionAttr:cart')
+        redis.call('HSET', KEYS[1], 'sessionAttr:cart', (cart:gsub('ArrayList', ARGV[1])))"""
+    shopper.site.redis.ask("eval", script, "1", key := shopper.key, name)
+    return key
+
+
+@contextmanager
+def allowing_unreadable(site, line):
+    (site.folder / "unreadable").write_text(f"{line}\n")
+    try:
+        yield
+    finally:
+        (site.folder / "unreadable").unlink()
+
+
+def test_only_the_sessions_with_an_accepted_fault_end(site, shopper):
+    name = uuid4().hex
+    shopper.log_in(name)
+    key = rename_class_of_cart(shopper, "FirstCart")
+    assert shopper.client.get("/cart/show").status_code == 500
+    assert "unreadable java.util.FirstCart\n" in site.description()
+    with (
+        shopping(site) as readable,
+        shopping(site) as other,
+        allowing_unreadable(site, "java.util.FirstCart old"),
+    ):
+        rename_class_of_cart(other, "OtherCart")
+        assert shopper.ask("show") == "[]" and shopper.key != key
+        assert shopper.client.get("/").text != f"Hello {name}"
+        assert site.redis.ask("exists", key.replace("sessions:", "sessions:expires:")) == "0"
+        assert site.is_indexed or site.redis.ask("exists", key) == "0"
+        assert readable.ask("show") == "[tea]"
+        assert other.client.get("/cart/show").status_code == 500
+
+
+def test_unreadable_session_does_not_break_its_users_next_login(site, shopper):
+    name = uuid4().hex
+    shopper.log_in(name)
+    rename_class_of_cart(shopper, "LoginCart")
+    with shopping(site) as elsewhere, allowing_unreadable(site, "java.util.LoginCart old"):
+        elsewhere.log_in(name)
+        assert not site.is_indexed or elsewhere.ask("sessions", user=name) != "0"
+
+
+def test_restored_release_ends_any_unreadable_session_but_shows_it_to_a_rehearsal(site, shopper):
+    rename_class_of_cart(shopper, "NewerCart")
+    with allowing_unreadable(site, f"* {OLD_ID}"):
+        assert shopper.client.get("/cart/show").status_code == 500
+    with allowing_unreadable(site, f"* {NEW_ID}"):
+        assert shopper.client.get("/cart/show", headers={TEST_HEADER: "probe"}).status_code == 500
+        assert shopper.ask("show") == "[]"
 
 
 def test_apps_own_save_mode_wins(tmp_path):

@@ -92,13 +92,13 @@ class TestOneVm:
         site.assert_visitors_notice_nothing()
 
     def test_unplanned_logout_of_everybody_is_undone_though_losses_are_allowed(self, rig, site):
-        # The new JVM loads every session, so only a visitor notices that it finds none.
+        # The new JVM loads every session, but no visitor's cookie would lead to one.
         other_cookie = environment(SERVER_SERVLET_SESSION_COOKIE_NAME="OTHER")
         revision = rig.slots()["active"]["revision"]
         outcome = site.failed_deploy(
             site.jar_without_spring_session, other_cookie, "allow_session_loss=true"
         )
-        assert False in returning_visitors_in(outcome.output), outcome.output
+        assert "reads OTHER" in outcome.output and "accept_differences" in outcome.output
         assert rig.slots()["active"]["revision"] == revision
         site.assert_visitors_notice_nothing()
 

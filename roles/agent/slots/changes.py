@@ -18,7 +18,7 @@ files (see the drop-in 00-slot.conf):
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import accounts, handover, move_order, out_of_redis
+from roles.agent.slots import accounts, handover, move_order, out_of_redis, unreadable
 from roles.agent.slots.description import reported_cookie
 from roles.agent.slots.environment import with_profile_of
 from roles.agent.slots.environment_file import environment_text, read_environment
@@ -26,6 +26,7 @@ from roles.agent.slots.installing import install_slot, install_variables
 from roles.agent.slots.migrating import await_migration
 from roles.agent.slots.readiness import Readiness, await_readiness
 from roles.agent.slots.resuming import discard_resumable
+from roles.agent.slots.revisions import healthy_revision
 from roles.agent.slots.saved_sessions import (
     SessionCounts,
     discard_saved,
@@ -83,6 +84,9 @@ def copy_active_revision(files: Files, slot: HostSlot, folder: str) -> None:
 
 def begin_candidate(files: Files, slot: HostSlot, folder: str, record: SlotRecord) -> HostSlot:
     """Make the revision in a folder the candidate of a suspended slot."""
+    # An allowance for the healthy revision's sessions is from a release that has been rolled back.
+    # Like one for the slot's previous JVM, it would hide from the checks what this JVM can't read.
+    unreadable.withdraw(files, slot.layout, (healthy_revision(files, slot.layout), record.id))
     save_slot_record(files, slot._replace(files=folder), record)
     files.remove(slot.path("candidate"))
     files.move(folder, slot.path("candidate"))

@@ -62,6 +62,11 @@ def broken_hooks(files: Files, slot: HostSlot) -> list[str]:
     return broken_hooks_in(_text(files, slot))
 
 
+def read_faults(files: Files, slot: HostSlot) -> list[str]:
+    """Return why the JVM has failed to read sessions in Redis, such as "shop.Cart:-42"."""
+    return re.findall(r"^unreadable ([\w.$:-]+)\n", _text(files, slot), re.MULTILINE | re.ASCII)
+
+
 def follows_orders(files: Files, slot: HostSlot) -> bool:
     found = dict(_lines(files, slot))
     stated = found.get("protocol", "")

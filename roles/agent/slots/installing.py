@@ -57,6 +57,7 @@ def install_variables(files: Files, slot: HostSlot, must_load: int = 0) -> None:
         "SLOT_MOVE": layout.move_order,
         "SLOT_SAVED": f"{slot.sessions_folder}/saved.ser",
         "SLOT_SHARED": layout.shared_sessions,
+        "SLOT_UNREADABLE": layout.unreadable,
         "SPRING_CONFIG_ADDITIONALLOCATION": f"{app_files_location}file:{slot.properties}",
     }
     if port := own_port(environment.note(ACTUATOR), environment, record.port):

@@ -48,6 +48,16 @@ class Layout(NamedTuple):
         return f"{self.configuration}/only-server"
 
     @property
+    def unreadable(self) -> str:
+        """The list of the unreadable sessions in Redis that the library may end."""
+        return f"{self.configuration}/unreadable"
+
+    @property
+    def accepted(self) -> str:
+        """The IDs that deploys have had in `accept_differences`."""
+        return f"{self.state}/accepted"
+
+    @property
     def revisions(self) -> str:
         return f"{self.state}/revisions"
 

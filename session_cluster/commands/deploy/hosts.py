@@ -43,6 +43,7 @@ from session_cluster.features.virtual_ip.facts import PACKAGES as VIRTUAL_IP_PAC
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.public_links import added_links_error
 from session_cluster.shared.comparison.guards import destruction_error
+from session_cluster.shared.run.accepted_before import accepted_before
 from session_cluster.shared.run.run import Run
 
 
@@ -79,7 +80,7 @@ def _host_errors(run: Run, member: Member) -> list[str]:
         reasons.append(virtual_ip.preflight_error(run, member))
         reasons += firewall.preflight_errors(run, member)
     if run.command.installs_jar and member == run.members[0]:
-        reasons.append(added_links_error(cluster, run.facts))
+        reasons.append(added_links_error(cluster, run.facts, lambda: accepted_before(run)))
     reasons += adoption_errors(run, member)
     if member in cluster.app:
         reasons.append(app.login_shell_error(run, member))

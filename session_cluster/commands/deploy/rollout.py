@@ -28,6 +28,7 @@ from session_cluster.rollout.preloading import preload_visitors
 from session_cluster.rollout.proof.start_pages import start_pages_of
 from session_cluster.rollout.rollout import Rollout
 from session_cluster.rollout.start_page_check import record_start_pages
+from session_cluster.shared.run.accepted_before import remember_accepted
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import fresh_caches
 
@@ -108,6 +109,8 @@ class SharedRollout:
             raise RefusedError(explain_and_recover(run, rollout, error)) from None
         if run.command.installs_jar and losses_by_replacement(run.cluster, run.first_facts):
             run.record.note_uncounted_loss("all app servers are new")
+        if run.command.installs_jar:
+            remember_accepted(run)
         if not rollout.start_pages:
             record_start_pages(start_pages_of(run), rollout.progress)
 

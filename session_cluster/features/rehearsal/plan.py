@@ -135,7 +135,7 @@ def verdict(reading: ReadabilityResult, tolerated: int, notes: tuple[str, ...]) 
         return skipped(f"{reason}.", *notes)
     lines = [f"Rehearsal: {reading.sentence}."]
     if reading.unreadable:
-        lines.append("The run continues, and visitors with such sessions will notice it.")
+        lines.append("The run continues, and their visitors lose those sessions.")
     return RehearsalVerdict((*lines, *notes), tolerates=bool(reading.unreadable))
 
 

@@ -59,7 +59,8 @@ def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> RehearsalVerd
                 f"{ROLLBACK_BREAKS_SESSIONS}: the running release can't read a session that the "
                 f"new release has created ({error})."
             )
-            return replace(result, lines=(*result.lines, line), breaks_old_release=True)
+            result = replace(result, lines=(*result.lines, line), breaks_old_release=True)
+        run.record.breaks_old_release |= result.breaks_old_release
         return result
     finally:
         visits.forget()
@@ -124,7 +125,9 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> RehearsalVe
     if back.unreadable:
         notes.append(f"{ROLLBACK_BREAKS_SESSIONS} that the new release has saved: {back.sentence}.")
     tolerated = run.settings.tolerated_sessions(forward.tested)
-    found = verdict(forward, forward.tested if is_loss_accepted(run) else tolerated, tuple(notes))
+    if forward.unreadable > tolerated and is_loss_accepted(run):
+        tolerated = forward.unreadable
+    found = verdict(forward, tolerated, tuple(notes))
     found = replace(found, breaks_old_release=bool(back.unreadable))
     if found.error:
         return replace(found, advice=f"{found.advice} {way_to_accept_loss(run)}")

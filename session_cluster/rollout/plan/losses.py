@@ -48,8 +48,7 @@ def renamed_cookie(site: Site, new: Slot, cookies: Collection[str]) -> str:
         if inherits and old.profile == new.profile and is_renamed:
             return (
                 f"sessions: visitors have the cookie {old.cookie}, but the new JVM reads "
-                f"{' or '.join(sorted(cookies))}, which would log them out. Keep the cookie's "
-                f"name. {ALLOW_LOSS}"
+                f"{' or '.join(sorted(cookies))}, which would log them out. Keep the cookie's name."
             )
     return ""
 

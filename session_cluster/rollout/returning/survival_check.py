@@ -44,7 +44,7 @@ from session_cluster.rollout.returning.slots_at_risk import slots_at_risk
 from session_cluster.rollout.returning.visitor_routes import Routes
 from session_cluster.shared.run.redis_history import STARTED_EMPTY
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.visits.accepted_loss import is_loss_accepted, way_to_accept_loss
+from session_cluster.shared.visits.accepted_loss import is_logout_accepted, way_to_accept_logout
 from session_cluster.shared.visits.followed_session import RETURNING
 from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
@@ -67,6 +67,7 @@ OTHER_JOURNEY = "the two releases have different journeys"
 LOST_EARLIER = "the running release lost the test session before the run had changed its slot"
 ENDED_EARLY = "the run ended before the test visitor could return"
 
+UNREADABLE = "sessions in Redis that the release can't read end at their next request"
 CANNOT_UNDO = "going back would not restore the sessions"
 
 
@@ -156,7 +157,8 @@ class SurvivalCheck:
 
     def accept_unreadable_sessions(self) -> None:
         """Call this if the operator has accepted that the release can't read sessions in Redis."""
-        self._results.is_loss_accepted = True
+        self._record.may_end_unreadable = True
+        self._record.note_uncounted_loss(UNREADABLE)
         self._excuse_loss_in_redis(ANNOUNCED)
 
     def before(self, step: Step) -> None:
@@ -337,7 +339,7 @@ class SurvivalCheck:
                 Step(Action.RETURN), [replace(each, stays=CANNOT_UNDO) for each in losses]
             )
         else:
-            advice = (way_to_accept_loss(self._run),)
+            advice = (way_to_accept_logout(self._run),)
             raise StepError(Step(Action.RETURN), [replace(each, lines=advice) for each in losses])
 
     def _losses_of(
@@ -360,8 +362,7 @@ class SurvivalCheck:
         # Whatever has ended this session may have ended those of real visitors too.
         self._record.note_uncounted_loss("a test visitor has lost its session")
         self._end(session)
-        if is_loss_accepted(self._run):
-            self._results.is_loss_accepted = True
+        if is_logout_accepted(self._run):
             # A handover may have taken the session to the server's other slot.
             slots = (each for each in self._site.slots if each.server == session.slot.server)
             self._record.excused_slots |= keys_of(slots)

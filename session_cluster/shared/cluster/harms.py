@@ -22,5 +22,5 @@ def harms_error(harms: Iterable[Harm], accepted: Collection[str]) -> str:
     if not refused:
         return ""
     option = accepting_option([*accepted, *(each.id for each in refused)])
-    ending = f"Nothing was changed. To deploy all the same, add {option}."
+    ending = f"Nothing was changed. To go ahead all the same, add {option}."
     return "\n".join([*(each.text for each in refused), ending])

@@ -1,6 +1,6 @@
 """Finds the connections over which cookies or Redis's password cross a public network in clear."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
 from ipaddress import ip_address
 
@@ -65,11 +65,15 @@ def _is_in_use(link: Link, cluster: Cluster, source: HostFacts) -> bool:
     return url_address(link.target) in {each.rpartition(":")[0] for each in endpoints}
 
 
-def added_links_error(cluster: Cluster, facts: FactsOf) -> str | None:
+def added_links_error(
+    cluster: Cluster, facts: FactsOf, accepted_before: Callable[[], Collection[str]] = tuple
+) -> str | None:
     """Return an error if a deploy would add a link at a public address that isn't accepted."""
     links = (*links_between_hosts(cluster), *_links_to_external_redis(cluster, facts))
     added = [each for each in links if not _is_in_use(each, cluster, facts(each.source))]
-    return public_links_error(added, cluster.settings.accepted_differences)
+    accepted = cluster.settings.accepted_differences
+    error = public_links_error(added, accepted)
+    return error and public_links_error(added, [*accepted, *sorted(accepted_before())])
 
 
 def public_links_error(links: Sequence[Link], accepted: Collection[str]) -> str | None:

@@ -71,8 +71,6 @@ class ReturningResults:
     lost: set[Hashable] = field(default_factory=set)
     # Whether one of the lost sessions was in Redis at the time.
     has_lost_in_redis: bool = False
-    # Whether the operator has accepted such a loss with `accept_differences`.
-    is_loss_accepted: bool = False
     # Whether any test session still worked right after nginx had switched to the new JVMs (the
     # cutover). This remains true if the session is lost later.
     has_passed_cutover: bool = False
@@ -137,6 +135,12 @@ class RunRecord:
     # the health checks, but `cookies` is filled only afterwards.
     candidate_cookies: set[str] = field(default_factory=set)
     returning: ReturningResults = field(default_factory=ReturningResults)
+    # Why new JVMs have failed to read sessions in Redis, as the library names the causes.
+    read_faults: set[str] = field(default_factory=set)
+    # Whether those sessions may end.
+    may_end_unreadable: bool = False
+    # Whether the rehearsal has shown that the running release can't read the new one's sessions.
+    breaks_old_release: bool = False
     # The hosts whose disk was full when a step failed.
     full_disks: set[str] = field(default_factory=set)
     # Whether the watch has seen a crash.

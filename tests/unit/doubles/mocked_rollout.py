@@ -51,11 +51,15 @@ def rollout_for(goal, read_site, checks=None, is_recovery=False, **parts):
     ):
         run = Mock(
             record=RunRecord(),
+            first_facts={},
             **{
                 "command.installs_jar": False,
                 "command.rolls_back": False,
                 "settings.rehearsal_sessions": 0,
                 "settings.adopt_apps": [],
+                "settings.accepted_differences": [],
+                "command.work": "deploy",
+                "decision.profile": "",
                 "cluster.app": [Member("app1", "192.0.2.11")],
             },
         )
@@ -68,4 +72,5 @@ def rollout_for(goal, read_site, checks=None, is_recovery=False, **parts):
     )
     for name, part in parts.items():
         setattr(rollout, name, part)
+    rollout.check_policy._prepare_for_unreadable = lambda step: []
     return rollout

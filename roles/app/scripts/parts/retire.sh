@@ -40,7 +40,7 @@ remove_app() {
     rm -f "$follower_unit_file" "$follower_program" "$unit_file" "$unit_file.new" \
         "$environment_file" "$environment_file.new" "$properties_file" "$properties_file.new" \
         "$configuration/instance.env" "$configuration/only-server" "/run/$archive_unit.sh" \
-        "${unit_file%.service}@.service.d"
+        "$configuration/unreadable" "${unit_file%.service}@.service.d"
     # shellcheck disable=SC2086
     rm -f $shared_paths $earlier_shared_paths "$earlier_follower_script"
     rm -rf "$slots" "${slot_options%/*}" "${unit_options%/*}" "$saved_sessions@both" "$slot_runtime@both"
@@ -54,7 +54,7 @@ remove_app() {
     # Delete the releases too, because a JAR may contain passwords.
     rm -rf "$releases" "$current" "$current.new" "$home"/.upload* "$app_temporary"
     for kept in healthy healthy.new revisions history rolled-back previous before moved started-from \
-        old-instance starting site; do
+        old-instance starting site accepted; do
         rm -rf "${state:?}/$kept"
     done
     rmdir "$app_files_folder" "$configuration" "$home" "${loader_jar%/*}" 2>/dev/null || true

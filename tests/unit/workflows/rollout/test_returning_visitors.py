@@ -14,6 +14,7 @@ from gevent.pool import Group
 
 from roles.agent.machine.network import TEST_HEADER
 from roles.agent.queries.look_at_slot import SlotSnapshot
+from roles.agent.queries.read_faults import ReadFaults
 from roles.engine.errors import RefusedError
 from roles.lb.backends import Backend
 from roles.profile import Profile
@@ -120,6 +121,7 @@ class Rollout:
 
     def __init__(self, patch):
         self.app, self.hosts, self.events, self.done = App(), AnsweringHosts(patch), {}, []
+        self.running = "revision 0.9.a"
         patch.setattr(visits, "server_client", lambda _, m, *__: self.app.client(m.name))
         patch.setattr(through_nginx, "nginx_client", lambda *_: self.app.client())
         for module in (visits, through_nginx):
@@ -144,7 +146,7 @@ class Rollout:
     ):
         lines = FRESH_HOST.splitlines()
         self.hosts.all_facts["192.0.2.1"] = [*lines, *SENDING]
-        self.hosts.all_facts["app1"] = [*lines, f"blue_cookie {self.app.cookie}"]
+        self.hosts.all_facts["app1"] = [*lines, f"blue_cookie {self.app.cookie}", self.running]
         timeouts = dict.fromkeys(("smoke_timeout", "session_gate_timeout", "readiness_timeout"), 1)
         self.run = self.hosts.run(**{"journey": LOGIN, "session_profile": new, **timeouts, **data})
         self.run.command = command_for(work)
@@ -382,7 +384,6 @@ def test_site_that_allows_losses_gets_the_verdict_on_sessions_that_the_plan_keep
 ):
     rollout.events["cutover"] = rollout.app.lose_sessions
     assert rollout.plan(old, new, allow_session_loss=True).failure()
-    assert not rollout.run.record.returning.is_loss_accepted
 
 
 @pytest.mark.parametrize(
@@ -401,25 +402,69 @@ def test_allowance_excuses_only_the_slots_that_the_plan_puts_at_risk(
     assert rollout.run.record.excused_slots == excused
 
 
-def test_printed_id_accepts_the_loss_of_this_release_only(rollout, monkeypatch):
+def test_printed_id_survives_a_rebuild_but_covers_no_later_deploy(rollout, monkeypatch):
     monkeypatch.setattr(Decision, "release", "1.0")
     rollout.events["cutover"] = rollout.app.lose_sessions
     advised = settings_in(rollout.plan().failure().lines[-1], after="may end, add `")
     assert rollout.plan(**advised).go() == [] and rollout.last_line == LOST
-    assert rollout.run.record.returning.is_loss_accepted
+    assert rollout.run.record.excused_slots == {"app1 (blue)", "app1 (green)"}
     assert rollout.plan(new="clustered", **advised).failure()
     monkeypatch.setattr(Decision, "release", "1.1")
+    assert rollout.plan(**advised).go() == []
+    rollout.running = "revision 1.1.a"
     assert rollout.plan(**advised).failure()
 
 
-def test_same_id_accepts_a_release_that_cannot_read_the_old_sessions(rollout, monkeypatch):
+@pytest.fixture
+def cannot_read(rollout, monkeypatch):
+    """Return a function that makes the new JVM fail on the sessions with these faults."""
     unreadable = Verdict(SESSIONS, "a session of the previous release can't be read")
     monkeypatch.setattr(HealthChecks, "verdict", lambda *_, **__: unreadable)
+
+    plan = rollout.plan
+
+    def plan_with_real_hosts(*arguments, **data):
+        policy, run = plan(*arguments, **data).rollout.check_policy, rollout.run
+        policy.run, policy.record = run, run.record
+        del policy._prepare_for_unreadable
+        return rollout
+
+    monkeypatch.setattr(rollout, "plan", plan_with_real_hosts)
+
+    def fail_with(*faults):
+        rollout.hosts.answers["read_faults"] = printed(ReadFaults(faults))
+
+    return fail_with
+
+
+def test_id_of_a_changed_class_covers_that_change_only(rollout, cannot_read):
+    cannot_read("shop.Cart:1")
+    (*_, advice) = rollout.plan("clustered", "clustered").failure().lines
+    assert "shop.Cart" in advice and "allow_unreadable" not in rollout.hosts.given
+    advised = settings_in(advice, after="may end, add `")
+    for faults in (["shop.Cart:2"], ["shop.Cart:1", "shop.User"], []):
+        cannot_read(*faults)
+        assert rollout.plan("clustered", "clustered", **advised).failure()
+    cannot_read("shop.Cart:1")
+    rollout.running = "revision other.a"
+    assert rollout.plan("clustered", "clustered", **advised).go() == []
+    assert rollout.hosts.given["allow_unreadable"]["faults"] == "shop.Cart:1"
+    assert [each.is_accident for each in rollout.run.record.other_losses] == [False]
+
+
+def test_rollback_ends_the_sessions_that_the_restored_release_cannot_read(rollout, cannot_read):
+    cannot_read("shop.Cart:2")
+    assert rollout.plan("clustered", "clustered", work="rollback").go() == []
+    assert rollout.hosts.given["allow_unreadable"]["slot_ids"] and rollout.run.record.other_losses
+
+
+def test_one_id_accepts_old_sessions_that_fail_for_an_unknown_cause(rollout, cannot_read):
+    cannot_read()
     rollout.events["check"] = rollout.app.lose_sessions
     problem = rollout.plan("clustered", "clustered", allow_session_loss=True).failure()
     advised = settings_in(problem.lines[-1], after="may end, add `")
     assert rollout.plan("clustered", "clustered", **advised).go() == []
-    assert rollout.run.record.returning.is_loss_accepted
+    assert rollout.run.record.may_end_unreadable
 
 
 @pytest.mark.parametrize(

@@ -234,7 +234,7 @@ def test_swap_waits_for_the_copies_of_a_failed_swap_to_expire():
     ("profile", "host", "is_allowed", "fails"),
     [
         ("clustered", {}, False, True),
-        ("clustered", {}, True, False),
+        ("clustered", {}, True, True),
         ("sticky", {"obstacle": "files"}, False, True),
         ("sticky", {}, False, False),
     ],
@@ -248,7 +248,13 @@ def test_release_that_renames_the_cookie_fails_unless_the_old_jvm_drains(
     rollout.progress.record.candidate_cookies.add("SID")
     with pytest.raises(StepError) if fails else nullcontext() as error:
         rollout.execute()
-    assert not fails or "the new JVM reads SID" in error.value.problems[0].reason
+    if fails:
+        problem = error.value.problems[0]
+        assert "the new JVM reads SID" in problem.reason
+        advised = settings_in(problem.lines[-1], after="may end, add `")["accept_differences"]
+        rollout.run.settings.accepted_differences = [advised]
+        rollout.execute()
+        assert rollout.progress.record.has_ended_sessions
 
 
 @pytest.mark.parametrize(("percent", "is_loss"), [(10, True), (20, False)])

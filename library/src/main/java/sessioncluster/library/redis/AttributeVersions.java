@@ -22,8 +22,8 @@ final class AttributeVersions {
     private final Map<Object, Long> byValue = new IdentityHashMap<>();
 
     /** Puts the proxy around the serializer of the repository's RedisTemplate. */
-    static void enableIn(Object template) {
-        Object proxy = Types.implement(AttributeSerializer.WRITE.getDeclaringClass(), new Recorder(appSerializerOf(template)));
+    static void enableIn(Object template, UnreadableSessions unreadable) {
+        Object proxy = Types.implement(AttributeSerializer.WRITE.getDeclaringClass(), new Recorder(appSerializerOf(template), unreadable));
         Types.call(template, "setHashValueSerializer", proxy);
     }
 
@@ -51,14 +51,17 @@ final class AttributeVersions {
 
     private static final class Recorder implements InvocationHandler {
         private final Object serializer;
+        private final UnreadableSessions unreadable;
 
-        Recorder(Object serializer) {
+        Recorder(Object serializer, UnreadableSessions unreadable) {
             this.serializer = serializer;
+            this.unreadable = unreadable;
         }
 
         @Override
         public Object invoke(Object proxy, Method method, Object[] arguments) {
-            Object result = ReflectionUtils.invokeMethod(method, serializer, arguments);
+            Supplier<Object> call = () -> ReflectionUtils.invokeMethod(method, serializer, arguments);
+            Object result = method.equals(AttributeSerializer.READ) ? unreadable.attribute(call) : call.get();
             AttributeVersions recording = RECORDING.get();
             if (recording != null && result != null && arguments != null && arguments[0] != null) {
                 if (method.equals(AttributeSerializer.READ)) {

@@ -41,8 +41,24 @@ public final class RepositoryCalls {
         return Types.isA(SPRING + "data.redis.RedisIndexedSessionRepository").test(repository);
     }
 
-    /** Returns the session, or null if it has ended or is half-written. `repository` is the app's bean. */
+    /**
+     * Returns the session, or null if it has ended or is half-written. Ends an unreadable session if that is allowed.
+     * `repository` is the app's bean.
+     */
     public static Object find(Object repository, String id) {
+        UnreadableSessions.Reading reading = new UnreadableSessions.Reading();
+        return reading.during(() -> {
+            Object session = findWhole(repository, id);
+            // Without the deletion, a rollback would log the visitor in again. A probe has only a rehearsal's copy,
+            // whose end the app's listeners must not see.
+            if (session != null && reading.mustEnd() && !CurrentRequest.isProbe()) {
+                delete(repository, id);
+            }
+            return reading.mustEnd() ? null : session;
+        });
+    }
+
+    private static Object findWhole(Object repository, String id) {
         Instant start = Instant.now();
         Object session = unlessHalfWritten(() -> ReflectionUtils.invokeMethod(FIND, repository, id));
         // In Spring Session 2, the indexed repository doesn't throw on a half-written session, but fills in the current

@@ -41,7 +41,7 @@ public final class RepositoryProxy implements InvocationHandler {
     public static Object addTo(Object filter, Slot slot, AppProperties properties, IdPrefixes prefixes) {
         AppRepository store = new AppRepository(repositoryBeanOf(filter), properties, slot, prefixes);
         SpringSessionTrial.requireTrackedSession(new AppRepository(SpringSessionTrial.repositoryLike(store.repository), properties, slot, prefixes));
-        AttributeVersions.enableIn(Types.call(store.repository, "getSessionRedisOperations"));
+        AttributeVersions.enableIn(Types.call(store.repository, "getSessionRedisOperations"), new UnreadableSessions(slot));
         RepositoryCalls.hideHalfWrittenIn(store.bean);
         SessionProxy.translateDefaultTimeout(store.repository);
         new SessionIdHooks(filter).withholdIdFrom(request -> SessionProxy.ofRequest(request).filter(session -> session.saves.hasEnded()).isPresent());

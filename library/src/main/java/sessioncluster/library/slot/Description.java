@@ -17,10 +17,13 @@ public final class Description {
     public static final String TASK = "describe the app";
     // The version of the files and requests with which the kit and the JVMs talk to each other (library/README.md).
     private static final String PROTOCOL = "1";
+    // The kit reads only the beginning of a large file.
+    private static final int MOST_UNREADABLE = 30;
 
     private final Optional<Path> file;
     private final Set<String> locations = new LinkedHashSet<>();
     private final Set<String> flags = new LinkedHashSet<>();
+    private final Set<String> unreadable = new LinkedHashSet<>();
     private final Set<Hook> broken = EnumSet.noneOf(Hook.class);
     private String server = "";
     private String store = "";
@@ -81,6 +84,12 @@ public final class Description {
         }
     }
 
+    public synchronized void addUnreadable(String fault) {
+        if (unreadable.size() < MOST_UNREADABLE && unreadable.add(fault)) {
+            write();
+        }
+    }
+
     public synchronized boolean works(Hook hook) {
         return !broken.contains(hook);
     }
@@ -116,6 +125,7 @@ public final class Description {
         broken.forEach(hook -> add(lines, "broken", hook.code()));
         add(lines, "actuator", actuator);
         locations.forEach(location -> add(lines, "migrations", location));
+        unreadable.forEach(fault -> add(lines, "unreadable", fault));
         file.ifPresent(path -> Tasks.attempt(TASK, () -> TextFiles.replace(path, lines.toString())));
     }
 

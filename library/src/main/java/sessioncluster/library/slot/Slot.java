@@ -55,6 +55,11 @@ public final class Slot {
         return variable("SLOT_MOVE").map(Path::of);
     }
 
+    /** Returns the file that lists which unreadable sessions in Redis may end. */
+    public Optional<Path> unreadableList() {
+        return variable("SLOT_UNREADABLE").map(Path::of);
+    }
+
     /** Returns the slot's ID. The kit sets SLOT_OWN_ID for every slot, but SLOT_ID only if sessions are in memory. */
     public String ownId() {
         return variable("SLOT_OWN_ID").orElseThrow();
