@@ -214,9 +214,9 @@ def harm_of(hosts, before, after=(), redis=WELL, work="deploy", prepare=None, **
         (IN_REDIS, [], ANOTHER_PROCESS, RESTARTED),
     ],
 )
-def test_run_fails_if_sessions_have_ended_unless_that_is_allowed(hosts, before, after, redis, harm):
-    assert harm in harm_of(hosts, before, after, redis)
-    assert not harm_of(hosts, before, after, redis, allow_session_loss=True)
+@pytest.mark.parametrize("is_allowed", [False, True])
+def test_run_fails_after_an_unplanned_loss(hosts, before, after, redis, harm, is_allowed):
+    assert harm in harm_of(hosts, before, after, redis, allow_session_loss=is_allowed)
 
 
 @pytest.mark.parametrize(
