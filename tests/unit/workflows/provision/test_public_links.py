@@ -17,14 +17,14 @@ PUBLIC, PUBLIC_2, PUBLIC_IPV6 = "192.175.48.1", "192.175.48.6", "2620:4f:8000::1
 PRIVATE, PRIVATE_2 = "10.0.0.1", "10.0.0.2"
 
 
-def refusal(lb, app, redis, found=None, **data):
+def refusal(lb, app, redis, found=None, stored=(), **data):
     groups = {"lb": lb, "app": app, "redis": redis}
     defaults = {key: value for name in ("all", *GROUPS) for key, value in group_data(name).items()}
     cluster = build_cluster(
         InventoryHost(host, tuple(name for name in GROUPS if host in groups[name]), defaults | data)
         for host in dict.fromkeys([*lb, *app, *redis])
     )
-    return added_links_error(cluster, lambda member: found or facts())
+    return added_links_error(cluster, lambda member: found or facts(), lambda: stored)
 
 
 @pytest.mark.parametrize(
@@ -54,6 +54,7 @@ def test_advised_option_accepts_these_addresses_and_no_further_one():
     two = [PUBLIC], [PUBLIC, PUBLIC_2], [PUBLIC]
     accepted = settings_in(refusal(*two, accept_differences="c41f07"), "add --data")
     assert "c41f07" in accepted["accept_differences"]
+    assert not refusal(*two, stored=accepted["accept_differences"].split(","))
     assert refusal(*two, **accepted) is None
     error = refusal([PUBLIC], [PUBLIC, PUBLIC_2, PUBLIC_IPV6], [PUBLIC], **accepted)
     assert f"public addresses: {PUBLIC_IPV6}." in error
