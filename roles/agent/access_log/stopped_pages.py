@@ -15,8 +15,9 @@ from roles.agent.access_log.requests import NOTHING
 
 # A page has stopped if it has missed so many successes, at the rate of its last RECENT_SUCCESSES.
 SURELY_MISSED, RECENT_SUCCESSES = 12, 200
-# Fewer missed successes are enough if failures have taken their place: a bot sends far more.
-PROBABLY_MISSED, FLOOD_FACTOR = 3, 3
+# Fewer are enough if the failures come at about that rate, because a bot sends far more. If the
+# page has served somebody since, it must still have missed PROBABLY_MISSED.
+FLOOD_FACTOR, PROBABLY_MISSED = 3, 3
 # Fewer failures than these may be a coincidence.
 LEAST_FAILURES, LEAST_SECONDS = 3, 3
 # So many addresses are more than a few bots, or the open tabs of users who have logged out.
@@ -56,7 +57,8 @@ def unserved(requests: Sequence[RequestGroup], removed: Sequence[str] = ()) -> s
             if is_served:
                 served = (served + streak)[-RECENT_SUCCESSES:]
             elif total(streak) >= LEAST_FAILURES and is_quick(served):
-                found.update(_due_to_stop(streak, served, traffic))
+                has_ended = streak[-1] is not own[-1]
+                found.update(_due_to_stop(streak, served, traffic, has_ended))
     return found
 
 
@@ -71,14 +73,18 @@ def _missed_successes(streak: Sequence[RequestGroup], served: Sequence[RequestGr
 
 
 def _due_to_stop(
-    streak: Sequence[RequestGroup], served: Sequence[RequestGroup], traffic: Counter[str]
+    streak: Sequence[RequestGroup],
+    served: Sequence[RequestGroup],
+    traffic: Counter[str],
+    has_ended: bool,
 ) -> Sequence[RequestGroup]:
     """Return the part of a streak that neither a bot nor a logout is likely to have caused."""
     missed = _missed_successes(streak, served)
     clients, regulars = {each.client for each in streak}, {each.client for each in served}
     if missed >= SURELY_MISSED and len(clients) >= MANY_CLIENTS:
         return streak
-    if missed < min(SURELY_MISSED, max(PROBABLY_MISSED, total(streak) / FLOOD_FACTOR)):
+    needed = max(total(streak) / FLOOD_FACTOR, PROBABLY_MISSED if has_ended else 0)
+    if missed < min(needed, SURELY_MISSED):
         return ()
     # A logout doesn't make a page disappear, although it may hide an object such as /orders/42.
     missing = (each for each in streak if each.status in NO_SUCH_PAGE and "*" not in each.path)
