@@ -1,7 +1,8 @@
 """Fails the start of a new revision whose JVM hasn't loaded the kit's library."""
 
 from session_cluster.shared.cluster.accepting import accepting_option, difference_id
-from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.run.accepted_before import accepted_before
+from session_cluster.shared.run.run import Run
 
 MISSING_LIBRARY = difference_id("missing library")
 NOT_LOADED = (
@@ -15,10 +16,10 @@ ADVICE = (
 )
 
 
-def missing_library_error(settings: Settings) -> str:
+def missing_library_error(run: Run) -> str:
     """Return the error for a JVM without the library; "" if the operator has accepted that."""
-    accepted = settings.accepted_differences
-    if MISSING_LIBRARY in accepted:
+    accepted = run.settings.accepted_differences
+    if MISSING_LIBRARY in accepted or MISSING_LIBRARY in accepted_before(run):
         return ""
     option = accepting_option([*accepted, MISSING_LIBRARY])
     return f"start: {NOT_LOADED}. {ADVICE}. To deploy all the same, add {option}"

@@ -103,7 +103,7 @@ class SlotController:
             # A rollback or a recovery must be able to start any revision that has run before.
             is_new = self.how == "deploy" and slot.state == "active"
             if not started.has_library:
-                if is_new and (error := missing_library_error(self.cluster.settings)):
+                if is_new and (error := missing_library_error(self.run)):
                     return Problem(slot.server, error)
                 self.progress.warn(slot.server, [NOT_LOADED])
             if started.description and is_new:

@@ -27,6 +27,7 @@ from session_cluster.shared.cluster.redis_use import (
     forced_redis_sessions,
     shared_redis_changes,
 )
+from session_cluster.shared.run.accepted_before import accepted_before
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.run.running_apps import running_apps
 from session_cluster.shared.run.running_drops import DropAtStop, drops_at_stop
@@ -49,12 +50,12 @@ def refuse_known_harm(run: Run, artifact: Artifact) -> None:
     if error := _profile_error(run, artifact) or _forced_redis_error(run, artifact):
         raise RefusedError(error)
     configuration = Configuration(artifact, run.settings, run.decision.secrets)
+    lasting = [*_denied_redis(run, artifact), *separate_folder_harms(run)]
     harms = [
         *_lost_session_store(run, artifact),
         *_dropped_schema(run, artifact, configuration),
         *_wrong_database(run, configuration),
-        *_denied_redis(run, artifact),
-        *separate_folder_harms(run),
+        *(each for each in lasting if each.id not in accepted_before(run)),
         *forbidden_path_harms(run, artifact),
     ]
     if error := harms_error(harms, run.settings.accepted_differences):
@@ -167,11 +168,11 @@ def _denied_redis(run: Run, artifact: Artifact) -> Iterator[Harm]:
     had_redis = any(each.profile.in_redis or each.redis_in_clear for each in all_facts)
     if had_redis:
         for text in data_without_redis(artifact, settings):
-            yield Harm(text, difference_id("data without Redis"))
+            yield Harm(text, difference_id("data without Redis", text))
     is_same_jar = all(each.release == run.decision.release for each in all_facts)
     # An app that lists its prefixes for the first time gives up all other keys.
     loses_keys = settings.redis_key_prefixes and run.redis.installed_data()
     if settings.uses_redis and (loses_keys or not (had_redis and is_same_jar)):
         shared = shared_redis_changes(artifact, settings, run.redis.other_apps())
         for change in (*shared, *cache_changes(artifact, settings)):
-            yield Harm(str(change), difference_id("denied caches"))
+            yield Harm(str(change), difference_id("denied caches", change.problem))

@@ -50,18 +50,21 @@ def separate_folder_harms(run: Run) -> Iterator[Harm]:
     """Yield a harm for each folder that this deploy splits further than it already is."""
     is_sticky = run.settings.session_profile.pins_visitors
     for folder, has_files in _newly_separate(run).items():
+        # The files are hidden with either routing, so a swap needs no further ID. The last words
+        # keep the ID that inventories already have.
+        identity = difference_id("folder", folder, "round robin")
         if not is_sticky:
             yield Harm(
                 f"Each app server has its own {folder}. With round robin (session_profile "
                 f"{run.settings.session_profile}), a file that a visitor uploads to one server is "
                 f"missing in the next request. {ADVICE}",
-                difference_id("folder", folder, "round robin"),
+                identity,
             )
         elif has_files:
             yield Harm(
                 f"Each app server has its own {folder}, so the visitors of one server would miss "
                 f"the files that another has there. {ADVICE}",
-                difference_id("folder", folder, "sticky"),
+                identity,
             )
 
 

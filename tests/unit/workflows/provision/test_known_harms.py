@@ -1,15 +1,17 @@
 """A deploy refuses the harm that it would add, unless the operator accepts its ID."""
 
 from itertools import count
-from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.queries import read_accepted
+from roles.agent.queries.read_accepted import AcceptedIds
 from roles.agent.queries.read_release import ReleaseContent
 from roles.agent.queries.read_settings import SettingsFiles
 from roles.agent.slots.candidate import file_lines
 from roles.agent.slots.description import Description
 from roles.agent.slots.reply import SlotReply, StartedApp
+from roles.agent.steps import record_accepted
 from roles.agent.steps.slot import Actions
 from roles.app.redis_needs import RedisNeed
 from roles.engine.errors import RefusedError
@@ -20,10 +22,12 @@ from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster import redis_use
+from session_cluster.shared.run import accepted_before
 from session_cluster.shared.run.run import Run
 from tests.advice import settings_in
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.lone_server import LoneServer
 from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
 
@@ -161,12 +165,30 @@ def test_folder_that_round_robin_would_hide(site, before, after, storage, is_ref
     assert not refusal or not site.refusal("next=release", **data, **accepted(refusal))
 
 
-def test_new_server_lacks_the_files_and_accepting_that_does_not_accept_round_robin(site):
+def test_new_server_lacks_the_files_and_accepting_that_also_covers_the_swap(site):
     site.runs("sticky", HAS_UPLOADS, on=["app1"])
     site.stores("files ext4 /dev/a")
     in_sticky = accepted(site.refusal(app_folders=[UPLOADS], session_profile="sticky"))
     assert not site.refusal(app_folders=[UPLOADS], session_profile="sticky", **in_sticky)
-    assert "round robin" in site.refusal(app_folders=[UPLOADS], **in_sticky)
+    assert not site.refusal(app_folders=[UPLOADS], **in_sticky)
+
+
+def test_hosts_remember_an_accepted_folder_but_not_a_dropped_schema(site, monkeypatch):
+    site.runs("sticky", HAS_UPLOADS)
+    site.stores("files ext4 /dev/a")
+    dropping = f"{SHOP}{AUTO}=create"
+    ids = accepted(site.refusal(dropping, app_folders=[UPLOADS]))
+    server = LoneServer()
+
+    def record(run, member, script, variables, seconds):
+        stored = AcceptedIds(variables["ids"])
+        record_accepted.main(server.machine, server.layout, stored)
+
+    monkeypatch.setattr(accepted_before, "required", record)
+    accepted_before.remember_accepted(site.run(**ids))
+    site.hosts.answers["read_accepted"] = printed(read_accepted.main(server.machine, server.layout))
+    refusal = site.refusal(dropping, app_folders=[UPLOADS, "/srv/invoices"])
+    assert AUTO in refusal and "/srv/invoices" in refusal and UPLOADS not in refusal
 
 
 def test_server_may_export_its_folder_to_the_others(site, monkeypatch):
@@ -246,7 +268,11 @@ def test_swap_must_not_take_away_the_redis_with_the_apps_data(
 
 
 def test_caches_that_redis_would_deny_are_refused(site, monkeypatch):
-    monkeypatch.setattr(app_harms, "cache_changes", Mock(return_value=["NOPERM"]))
+    changes = [redis_use.RequiredAppChange("NOPERM for prices.", "List it.")]
+    monkeypatch.setattr(app_harms, "cache_changes", lambda *_: changes)
     site.runs("sticky")
-    assert "NOPERM" in site.refusal()
+    assert "NOPERM" in (refusal := site.refusal())
     assert not site.refusal(session_profile="sticky")
+    assert not site.refusal("next=release", **accepted(refusal))
+    changes = [redis_use.RequiredAppChange("NOPERM for stock.", "List it.")]
+    assert "stock" in site.refusal(**accepted(refusal))

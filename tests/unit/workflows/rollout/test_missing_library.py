@@ -2,6 +2,7 @@
 
 import pytest
 
+from roles.agent.queries.read_accepted import AcceptedIds
 from roles.agent.slots.reply import SlotReply, StartedApp
 from roles.agent.steps.slot import Actions
 from session_cluster.rollout.plan.model import Slot
@@ -9,6 +10,7 @@ from session_cluster.rollout.slots import SlotController
 from tests.advice import settings_in
 from tests.unit.doubles.lone_server import LoneServer
 from tests.unit.doubles.replies import printed
+from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.doubles.tomcat import App
 
 SLOT = Slot("app1", "blue", state="active")
@@ -32,6 +34,10 @@ def test_deploy_fails_until_the_operator_accepts_the_missing_library(without_lib
     assert "without the kit's library" in problem.reason
     accepting = without_library.run(**settings_in(problem.reason, after="all the same, add"))
     assert not SlotController(accepting).act(Actions.start, SLOT)
+    stored = AcceptedIds(accepting.settings.accept_differences)
+    without_library.answers["read_accepted"] = printed(stored)
+    without_library.all_facts["app1"] = ["revision 0ld.1", *FRESH_HOST.splitlines()]
+    assert not SlotController(without_library.run()).act(Actions.start, SLOT)
 
 
 @pytest.mark.parametrize("how", ["rollback", "restore"])
