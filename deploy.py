@@ -9,7 +9,7 @@ from roles.lb import needrestart
 from roles.redis import steps as redis
 from roles.redis.sentinel_steps import follow_redis
 from roles.system import steps as system
-from session_cluster.commands.deploy import hosts, network, rollout, session_check
+from session_cluster.commands.deploy import hosts, network, rollout, session_check, site_check
 from session_cluster.features.adoption import steps as adoption
 from session_cluster.features.baseline import steps as baseline
 from session_cluster.features.certificates import steps as certificates
@@ -122,8 +122,9 @@ def secure_and_monitor(run: Run, member: Member) -> None:
 
 
 def prove_sessions_and_unlock(run: Run, member: Member) -> None:
-    """Check the test sessions. `session-cluster verify` can check the whole site afterwards."""
+    """Check the test sessions, and that the site answers. `verify` can check more afterwards."""
     session_check.finish(run, member)
+    site_check.finish(run, member)
     run.lock.release(member)
     if member == run.members[0]:
         network.show_site_at_end(run)

@@ -3,7 +3,7 @@
 pyinfra -y INVENTORY drill.py [--data drill_confirm=APP_NAME]
 """
 
-from session_cluster.commands.deploy import hosts
+from session_cluster.commands.deploy import hosts, site_check
 from session_cluster.commands.drill import steps as drill
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import DRILL
@@ -15,4 +15,5 @@ run.lock.take(member)
 hosts.check_host(run, member)
 hosts.install_python(run, member)
 drill.apply(run, member)
+site_check.finish(run, member)
 run.lock.release(member)

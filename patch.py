@@ -3,7 +3,7 @@
 pyinfra -y INVENTORY patch.py [--data patch_updates=security] [--data patch_window=02:00-04:00]
 """
 
-from session_cluster.commands.deploy import hosts
+from session_cluster.commands.deploy import hosts, site_check
 from session_cluster.commands.patch import steps as patching
 from session_cluster.features.firewall import steps as firewall
 from session_cluster.rollout import load_balancers, slots
@@ -19,4 +19,5 @@ firewall.allow_redis_clients(run, member)
 load_balancers.prepare(run, member)
 slots.prepare(run, member)
 patching.apply(run, member)
+site_check.finish(run, member)
 run.lock.release(member)

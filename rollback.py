@@ -7,7 +7,7 @@ pyinfra -y INVENTORY rollback.py --data release=original   # restore the hand-ma
 from roles.app import copying
 from roles.app import steps as app
 from roles.app.revisions import ORIGINAL
-from session_cluster.commands.deploy import hosts, rollout, session_check
+from session_cluster.commands.deploy import hosts, rollout, session_check, site_check
 from session_cluster.features.adoption import way_back
 from session_cluster.features.firewall import steps as firewall
 from session_cluster.rollout import load_balancers, slots
@@ -36,4 +36,5 @@ else:
     rollout.apply(run, member)
     firewall.block_former_redis_clients(run, member)
 session_check.finish(run, member)
+site_check.finish(run, member)
 run.lock.release(member)

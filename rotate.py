@@ -4,7 +4,7 @@ pyinfra -y INVENTORY rotate.py
 """
 
 from roles.redis import password_rotation
-from session_cluster.commands.deploy import hosts, rollout, session_check
+from session_cluster.commands.deploy import hosts, rollout, session_check, site_check
 from session_cluster.features.firewall import steps as firewall
 from session_cluster.rollout import load_balancers, slots
 from session_cluster.runs import begin
@@ -33,4 +33,5 @@ if member in run.cluster.redis:
 
 firewall.block_former_redis_clients(run, member)
 session_check.finish(run, member)
+site_check.finish(run, member)
 run.lock.release(member)

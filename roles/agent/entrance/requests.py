@@ -89,13 +89,14 @@ def _is_own(commands: Commands, address: str) -> bool:
 
 
 def send(commands: Commands, request: ProbeRequest, seconds: int, *options: str) -> ProbeResponse:
+    return probe(commands, request.url, seconds, *curl_options(request), *options)
+
+
+def curl_options(request: ProbeRequest) -> list[str]:
     entrance = request.entrance
-    return probe(
-        commands,
-        request.url,
-        seconds,
+    return [
         *(AS_BROWSER if request.as_browser else NO_SESSION),
         *(["--haproxy-protocol"] if entrance.has_proxy_protocol else []),
         *("--connect-to", f"::{entrance.address}:{entrance.port}"),
-        *("--request", request.method, *options),
-    )
+        *("--request", request.method),
+    ]

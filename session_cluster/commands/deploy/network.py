@@ -14,14 +14,10 @@ from roles.engine.pyinfra_internals import Stage, replace_stages
 from roles.engine.ssh.route import SshRoute, read_route
 from roles.engine.steps.changes import Commands, refuse, step
 from session_cluster.commands.deploy.preflight import has_undeployed_role
+from session_cluster.commands.deploy.site_check import site_check_of
 from session_cluster.shared.cluster.connections import blocked_from, opening_advice
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.visits.site import (
-    connection_error,
-    reason,
-    request_start_page,
-    site_url,
-)
+from session_cluster.shared.visits.site import connection_error, reason, site_url
 
 SCRIPT_SECONDS = 30
 
@@ -71,7 +67,7 @@ def site_port_error(run: Run, lb: Member) -> str | None:
 
 
 def site_report(run: Run, lb: Member, address: str) -> tuple[bool, str]:
-    """Request the site; return whether it works, and a line with its URL."""
+    """Return whether the site answers and this machine reaches it, and a line with its URL."""
     settings = run.settings
     url = f"{site_url(settings, url_address(address))}{settings.actuator.site}/"
     if error := connection_error(address, settings.visitor_port):
@@ -80,16 +76,11 @@ def site_report(run: Run, lb: Member, address: str) -> tuple[bool, str]:
             f"{opening_advice(partial(_ask, run), lb, settings.listen_ports, None)} If the site is "
             "private on purpose, there is nothing to do."
         )
-    status = request_start_page(settings, address)
+    response = site_check_of(run, lb).findings.response
+    if response is None:
+        return False, f"{url} is deployed, but the run has not seen it answer."
     where = f" at {address} (DNS was not checked)" if settings.site_host else ""
-    if isinstance(status, int) and (status < 500 or settings.maintenance):
-        return True, f"The site answers with status {status}{where}: {url}"
-    found = f"answers {status}" if isinstance(status, int) else f"doesn't answer ({reason(status)})"
-    return (
-        False,
-        f"{url} {found}{where}: see `session-cluster logs`, and {run.paths.error_log} on "
-        f"{lb.name}.",
-    )
+    return True, f"The site answers with status {response.status}{where}: {url}"
 
 
 def _show_site(run: Run) -> None:
@@ -100,7 +91,7 @@ def _show_site(run: Run) -> None:
 
 
 def show_site_at_end(run: Run) -> None:
-    """Request the site and print its URL after a successful deploy, even if nothing changed."""
+    """Print the site's URL after a successful deploy, even if nothing changed."""
 
     def begin(set_stage: Stage, stage: StateStage) -> None:
         has_run = run.stage == StateStage.Execute

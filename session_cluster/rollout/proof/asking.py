@@ -28,15 +28,22 @@ def ask_site(
     A request that wasn't sent is missing from the result. Any sessions that the requests have
     created in Redis are deleted. Raises HostError if the program that sends the requests fails.
     """
+    found = ask_site_without_lock(run, lb, requests, patience)
+    forget(run, _keys_in_redis(run, found.values()))
+    return found
+
+
+def ask_site_without_lock(
+    run: Run, lb: Member, requests: Sequence[ProbeRequest], patience: ProbeTimeouts
+) -> dict[ProbeRequest, ProbeResponse]:
+    """Like `ask_site`, but leaves the sessions in Redis, because deleting them needs the lock."""
     if not requests:
         return {}
     call = call_of(query.main, query.Round(json.dumps(requests)), patience)
     reply = reply_in(query.Responses, run.ask(lb, *call, sum(patience) + MARGIN_SECONDS))
     if isinstance(reply, NoReply):
         raise HostError(lb.name, f"it could not request the site ({reply.reason})")
-    found = {requests[number]: response for number, response in reply.numbered}
-    forget(run, _keys_in_redis(run, found.values()))
-    return found
+    return {requests[number]: response for number, response in reply.numbered}
 
 
 def _keys_in_redis(run: Run, responses: Iterable[ProbeResponse]) -> set[str]:

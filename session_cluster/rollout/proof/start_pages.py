@@ -48,10 +48,7 @@ def start_pages(settings: Settings, lb: Member) -> list[ProbedStartPage]:
     requests). The operator may supply custom server blocks (the setting `nginx_site`). The list
     then also has the URL / of each block that serves the app or a static front end.
     """
-    host = settings.site_host or lb.url_address
-    main = Entrance(
-        host, LOOPBACK, settings.visitor_port, settings.uses_tls, settings.proxy_protocol
-    )
+    main = _main_entrance(settings, lb)
     journey = [s.path for s in settings.journey if s.method == "GET" and "{" not in s.path]
     of_app = map(settings.public_path, (f"{settings.actuator.site}/", *journey[:1]))
     paths = dict.fromkeys(["/", *of_app] if settings.nginx_site else of_app)
@@ -59,6 +56,18 @@ def start_pages(settings: Settings, lb: Member) -> list[ProbedStartPage]:
     for entrance in _other_entrances(settings):
         pages.setdefault(f"{entrance.origin}/", ProbeRequest(entrance, "/"))
     return [ProbedStartPage(name, request) for name, request in pages.items()][:MOST_PAGES]
+
+
+def _main_entrance(settings: Settings, lb: Member) -> Entrance:
+    """Return where a load balancer reaches the app. The address is "" if that is unknown."""
+    host, port, own = settings.site_host or lb.url_address, settings.visitor_port, settings.own_site
+    usual = Entrance(host, LOOPBACK, port, settings.uses_tls, settings.proxy_protocol)
+    if own is None:
+        return usual
+    # The operator's blocks may listen on one address only.
+    entrances = Entrances(own.servers)
+    of_app = [e._replace(host=host) for server in own.app_servers for e in entrances.of(server)]
+    return min(of_app, key=lambda each: each.port != port, default=usual._replace(address=""))
 
 
 def _other_entrances(settings: Settings) -> Iterator[Entrance]:

@@ -8,13 +8,12 @@ import ssl
 from contextlib import closing
 from http.client import HTTPConnection, HTTPException
 
-from roles.agent.entrance.requests import Entrance, ProbeRequest
+from roles.agent.entrance.requests import ProbeRequest
 from roles.agent.machine.network import PROBE, PROXY_PROTOCOL, TEST_HEADER
-from roles.engine.member import url_address
 from roles.lb.settings import DEFAULT_PORTS
 from session_cluster.shared.cluster.settings import Settings
 
-CONNECT_SECONDS, RESPONSE_SECONDS = 4, 15
+CONNECT_SECONDS = 4
 
 
 def site_url(settings: Settings, address: str) -> str:
@@ -35,19 +34,6 @@ def connection_error(address: str, port: int) -> OSError | None:
 
 def reason(error: Exception) -> str:
     return getattr(error, "strerror", None) or str(error)
-
-
-def request_start_page(settings: Settings, address: str) -> int | OSError | HTTPException:
-    """Request the start page from a load balancer; return the HTTP status, or the exception."""
-    place = url_address(address)
-    entrance = Entrance(
-        settings.site_host or place,
-        place,
-        settings.visitor_port,
-        settings.uses_tls,
-        settings.proxy_protocol,
-    )
-    return status_of(ProbeRequest(entrance, f"{settings.actuator.site}/"), RESPONSE_SECONDS)
 
 
 def status_of(request: ProbeRequest, seconds: int) -> int | OSError | HTTPException:

@@ -28,8 +28,8 @@ def here(hosts, agent, monkeypatch):
     """Return the example site's hosts, whose requests to the site go to this machine."""
 
     def run_script(host, script, variables, timeout=None):
-        if script.name == "ask_site":
-            return agent("queries.ask_site", variables)
+        if script.name in ("ask_site", "explain_request"):
+            return agent(f"queries.{script.name}", variables)
         return hosts.run_script(host, script, variables, timeout)
 
     monkeypatch.setattr(engine_run, "run_script", run_script)
