@@ -128,7 +128,7 @@ class Site:
         check = StartPageCheck(lambda: [self.pages], observer, self.progress)
         rollout = rollout_for(goal, model.site, start_pages=check, progress=self.progress)
         rollout.slots.act.side_effect = lambda action, *_, **__: self.done.append(action.__name__)
-        rollout.checks.watch.side_effect = lambda *_: self.done.append("watch") or []
+        rollout.checks.watch.side_effect = lambda *_, **__: self.done.append("watch") or []
         rollout.checks.tester.find_journey_error.return_value = journey_error
         rollout.execute()
 
